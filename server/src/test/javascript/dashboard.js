@@ -8,6 +8,8 @@ const { command } = await import('/dashboard/actions.js');
 const { follow, get, parseEvents, path } = await import('/dashboard/api.js');
 const { findLocalReferences } = await import('/dashboard/apply.js');
 const { nodeRef } = await import('/dashboard/node.js');
+const { html, render } = await import('/dashboard/preact.js');
+const { UsageCharts } = await import('/dashboard/usage.js');
 
 const failures = [];
 const assertEqual = (description, actual, expected) => {
@@ -39,6 +41,22 @@ const responses = [new Response(new ReadableStream({ start: (body) => body.error
 globalThis.fetch = async (url, options) => (url.endsWith('/broken') ? responses.shift() : realFetch(url, options));
 assertEqual('retries a GET request if the response is truncated', await get('/broken'), ['all']);
 globalThis.fetch = realFetch;
+
+const realSetTimeout = globalThis.setTimeout;
+const usageRequest = Promise.withResolvers();
+globalThis.fetch = (url, options) => (url.endsWith('/tasks/slow/usage') ? new Promise(usageRequest.resolve) : realFetch(url, options));
+const container = document.createElement('div');
+render(html`<${UsageCharts} task="slow" />`, container);
+const respond = await usageRequest.promise;
+globalThis.fetch = realFetch;
+render(null, container);
+const delays = [];
+globalThis.setTimeout = (action, delay) => delays.push(delay);
+// The response is handled in microtasks, so no other code can set a timer in the meantime.
+respond({ ok: true, headers: new Headers(), text: async () => '{"samples": []}' });
+for (let microtask = 0; microtask < 100; microtask++) await undefined;
+globalThis.setTimeout = realSetTimeout;
+assertEqual('stops polling if the view is closed during a request', delays, []);
 
 const event = (revision) => ({ revision, id: 'a', summary: 'TaskAssigned' });
 assertEqual('merging events removes duplicates', mergeEvents([event(1), event(2)], [event(2), event(3)]).map((each) => each.revision), [1, 2, 3]);

@@ -9,6 +9,7 @@ const POLL_INTERVAL_MS = 10_000;
 function usePolling(load, initial) {
   const [result, setResult] = useState(initial);
   useEffect(() => {
+    let active = true;
     let timer;
     const poll = async () => {
       if (!document.hidden) {
@@ -18,10 +19,13 @@ function usePolling(load, initial) {
           if (error.status === 404) return;
         }
       }
-      timer = setTimeout(poll, POLL_INTERVAL_MS);
+      if (active) timer = setTimeout(poll, POLL_INTERVAL_MS);
     };
     poll();
-    return () => clearTimeout(timer);
+    return () => {
+      active = false;
+      clearTimeout(timer);
+    };
   }, []);
   return result;
 }
