@@ -131,8 +131,7 @@ public record ComposeOracle(Path directory, int size) {
       recordedEnv.forEach((key, value) -> variables.put((String) key, String.valueOf(value)));
     }
     FileContext paths =
-        new FileContext(
-            workdir, name -> Optional.ofNullable(variables.get(name)), Inputs.none()::read);
+        new FileContext(workdir, name -> Optional.ofNullable(variables.get(name)), Inputs.none());
     Map<String, Bytes> files = new HashMap<>();
     if (context.get("stubs") instanceof List<?> stubs) {
       for (Object stub : stubs) {

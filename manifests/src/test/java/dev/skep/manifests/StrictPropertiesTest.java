@@ -40,8 +40,7 @@ class StrictPropertiesTest {
 
   private static Mapping normalizeAgain(Case file, Mapping normal) {
     Problems problems = new Problems();
-    FileContext context =
-        new FileContext(file.directory(), file.inputs()::lookup, file.inputs()::read);
+    FileContext context = new FileContext(file.directory(), file.inputs(), file.inputs());
     Mapping expanded =
         new Normalizer(context, new InlineFiles(context.files()), Dialect.DOCKER_STACK, problems)
             .normalize(normal);

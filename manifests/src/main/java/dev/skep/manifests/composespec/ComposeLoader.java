@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 
 /**
  * Parses, interpolates, validates, normalizes and merges the files of a stack in either dialect,
@@ -100,17 +99,15 @@ public final class ComposeLoader {
       }
       resolved.add(resolved(file, context));
     }
-    if (problems.hasErrors()) {
+    if (problems.hasErrors() || resolved.isEmpty()) {
       return Optional.empty();
     }
-    Merge merge = new Merge(dialect);
-    return IntStream.range(0, resolved.size())
-        .mapToObj(i -> new Document(resolved.get(i), validated.get(i).overrides()))
-        .reduce((earlier, later) ->
-            new Document(
-                merge.files(later.overrides().removeOverridden(earlier.mapping()), later.mapping()),
-                later.overrides()))
-        .map(Document::mapping);
+    Mapping merged = resolved.getFirst();
+    for (int i = 1; i < resolved.size(); i++) {
+      Mapping earlier = validated.get(i).overrides().removeOverridden(merged);
+      merged = new Merge(dialect).files(earlier, resolved.get(i));
+    }
+    return Optional.of(merged);
   }
 
   private Optional<Document> parse(InputFile file) {

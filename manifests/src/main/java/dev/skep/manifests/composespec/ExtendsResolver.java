@@ -58,14 +58,11 @@ final class ExtendsResolver {
       return cached;
     }
     Mapping service = (Mapping) services.get(name).orElseThrow();
-    Optional<Tree> extended = service.get("extends");
     Mapping definition = service.without("extends");
-    if (extended.isEmpty()) {
-      resolved.put(name, definition);
-      return definition;
-    }
     Mapping result =
-        base(name, extended.get())
+        service
+            .get("extends")
+            .flatMap(extended -> base(name, extended))
             .map(base -> new Merge(Dialect.COMPOSE_SPEC).services(base, definition))
             .orElse(definition);
     resolved.put(name, result);
@@ -83,12 +80,8 @@ final class ExtendsResolver {
       return Optional.empty();
     }
     try {
-      Scalar service =
-          extended instanceof Mapping mapping
-              ? (Scalar) mapping.get("service").orElseThrow()
-              : (Scalar) extended;
-      if (extended instanceof Mapping mapping
-          && mapping.get("file").orElse(null) instanceof Scalar file) {
+      Tree service = extended instanceof Mapping ? extended.at("service") : extended;
+      if (extended.at("file") instanceof Scalar file && !file.isNull()) {
         return otherFile.apply(file, service.text());
       }
       if (services.get(service.text()).isEmpty()) {

@@ -3,7 +3,6 @@ package dev.skep.manifests.composespec;
 import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
-import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayDeque;
@@ -11,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -49,7 +47,7 @@ public final class Profiles {
   }
 
   private Mapping apply() {
-    Mapping enabled = services.withoutMatching((_, service) -> !isEnabled((Mapping) service));
+    Mapping enabled = services.withoutMatching((_, service) -> !isEnabled(service));
     Mapping resolved =
         enabled.mapValues((name, service) ->
             withDependencies(name, ((Mapping) service).without("profiles"), enabled));
@@ -57,15 +55,11 @@ public final class Profiles {
     return resolved;
   }
 
-  private boolean isEnabled(Mapping service) {
-    Set<String> profiles = profilesOf(service);
+  private boolean isEnabled(Tree service) {
+    List<String> profiles = service.at("profiles").strings();
     return profiles.isEmpty()
         || active.contains(ALL)
         || profiles.stream().anyMatch(active::contains);
-  }
-
-  private static Set<String> profilesOf(Mapping service) {
-    return new LinkedHashSet<>(service.at("profiles").strings());
   }
 
   private Mapping withDependencies(String name, Mapping service, Mapping enabled) {
@@ -76,7 +70,7 @@ public final class Profiles {
     for (Map.Entry<String, Entry> each : declared.entries().entrySet()) {
       if (enabled.entries().containsKey(each.getKey())) {
         dependencies.put(each.getKey(), each.getValue());
-      } else if (!isOptional(each.getValue().value())) {
+      } else if (!each.getValue().value().at("required").text().equals("false")) {
         problems.error(each.getValue().key(), missingDependencyMessage(name, each.getKey()));
       }
     }
@@ -85,17 +79,11 @@ public final class Profiles {
         : service.with("depends_on", new Mapping(declared.position(), dependencies));
   }
 
-  private static boolean isOptional(Tree dependency) {
-    return dependency instanceof Mapping mapping
-        && mapping.get("required").orElse(null) instanceof Scalar required
-        && required.text().equals("false");
-  }
-
   private String missingDependencyMessage(String name, String dependency) {
     String problem = "'" + name + "' depends on '" + dependency + "', ";
     if (services.at(dependency) instanceof Mapping disabled) {
       return "%swhich belongs to an inactive profile; add --profile %s or set 'required: false'"
-          .formatted(problem, profilesOf(disabled).iterator().next());
+          .formatted(problem, disabled.at("profiles").strings().getFirst());
     }
     return problem
         + "but that service is not defined"
@@ -113,7 +101,7 @@ public final class Profiles {
     Deque<String> ready = new ArrayDeque<>();
     for (Map.Entry<String, Entry> each : enabled.entries().entrySet()) {
       String name = each.getKey();
-      List<String> dependencies = dependenciesOf((Mapping) each.getValue().value());
+      Set<String> dependencies = each.getValue().value().at("depends_on").fields().keySet();
       unresolvedCounts.put(name, dependencies.size());
       dependencies.forEach(
           needed -> dependents.computeIfAbsent(needed, _ -> new ArrayList<>()).add(name));
@@ -135,7 +123,7 @@ public final class Profiles {
         .findFirst()
         .ifPresent(entry ->
             problems.error(
-                ((Mapping) entry.getValue().value()).get("depends_on").orElseThrow().position(),
+                entry.getValue().value().at("depends_on").position(),
                 "circular 'depends_on' between services: "
                     + String.join(
                         ", ",
@@ -143,9 +131,5 @@ public final class Profiles {
                             .sorted()
                             .limit(MAX_LISTED_SERVICES)
                             .toList())));
-  }
-
-  private static List<String> dependenciesOf(Mapping service) {
-    return List.copyOf(service.at("depends_on").fields().keySet());
   }
 }

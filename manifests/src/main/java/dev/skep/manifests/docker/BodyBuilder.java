@@ -131,6 +131,20 @@ final class BodyBuilder {
     return value.isPresent() ? set(key, Scalar.integer(from.at(name), value.getAsLong())) : this;
   }
 
+  /** Copies an optional duration from the Compose file in nanoseconds, including zero. */
+  BodyBuilder durationIfPresent(String key, Fields from, String name) {
+    return setIfPresent(key, nanos(from, name));
+  }
+
+  /** Copies a duration from the Compose file in nanoseconds. Zero is omitted. */
+  BodyBuilder duration(String key, Fields from, String name) {
+    return setIfPresent(key, nanos(from, name).filter(nanos -> nanos.number() != 0));
+  }
+
+  private static Optional<Scalar> nanos(Fields from, String name) {
+    return from.duration(name).map(duration -> Scalar.integer(from.at(name), duration.toNanos()));
+  }
+
   /** Adds a null value. */
   BodyBuilder setNull(String key) {
     return set(key, Scalar.ofNull(at));
@@ -148,14 +162,14 @@ final class BodyBuilder {
 
   /** Adds a string map unless it is empty. */
   BodyBuilder stringMap(String key, Map<String, String> values) {
-    return values.isEmpty() ? this : set(key, stringMap(at, values));
+    return values.isEmpty() ? this : setStringMap(key, values);
   }
 
-  /** Converts a string map to a mapping that is sorted by key. */
-  static Mapping stringMap(Position at, Map<String, String> values) {
-    BodyBuilder body = at(at);
-    new TreeMap<>(values).forEach(body::setText);
-    return body.build();
+  /** Adds a string map, sorted by key, even if it is empty. */
+  BodyBuilder setStringMap(String key, Map<String, String> values) {
+    BodyBuilder map = at(at);
+    new TreeMap<>(values).forEach(map::setText);
+    return set(key, map);
   }
 
   Mapping build() {

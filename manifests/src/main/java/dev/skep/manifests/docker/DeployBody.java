@@ -8,7 +8,6 @@ import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.Cpus;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -27,7 +26,7 @@ final class DeployBody {
 
   /**
    * Creates the builder for a service. See {@link StackRequests#of} for the meaning of {@code
-   * composeSpec}.
+   * dialect}.
    */
   DeployBody(Fields service, Dialect dialect) {
     this.service = service;
@@ -82,9 +81,9 @@ final class DeployBody {
         .map(policy ->
             BodyBuilder.at(policy.position())
                 .setNumber("Parallelism", policy, "parallelism", 1)
-                .setIfPresent("Delay", NanoDurations.ofNonZero(policy, "delay"))
+                .duration("Delay", policy, "delay")
                 .text("FailureAction", policy, "failure_action")
-                .setIfPresent("Monitor", NanoDurations.ofNonZero(policy, "monitor"))
+                .duration("Monitor", policy, "monitor")
                 .set(
                     "MaxFailureRatio",
                     rawValue(policy, "max_failure_ratio")
@@ -103,9 +102,9 @@ final class DeployBody {
     return Optional.of(
         BodyBuilder.at(policy.position())
             .text("Condition", policy, "condition")
-            .setIfPresent("Delay", NanoDurations.of(policy, "delay"))
+            .durationIfPresent("Delay", policy, "delay")
             .numberIfPresent("MaxAttempts", policy, "max_attempts")
-            .setIfPresent("Window", NanoDurations.of(policy, "window"))
+            .durationIfPresent("Window", policy, "window")
             .build());
   }
 
@@ -241,30 +240,25 @@ final class DeployBody {
   }
 
   Mapping endpoint() {
-    List<Port> ports = new ArrayList<>();
-    service.mappings("ports").forEach(port -> ports.add(port(port)));
-    ports.sort(Comparator.comparingLong(Port::published));
-    return BodyBuilder.at(at)
-        .setIfPresent("Mode", endpointMode())
-        .items("Ports", ports.stream().map(Port::body).toList())
-        .build();
+    List<Mapping> ports =
+        service.mappings("ports").stream()
+            .map(DeployBody::port)
+            .sorted(Comparator.comparingLong(port -> port.at("PublishedPort").number()))
+            .toList();
+    return BodyBuilder.at(at).setIfPresent("Mode", endpointMode()).items("Ports", ports).build();
   }
-
-  private record Port(long published, Mapping body) {}
 
   /**
    * Converts a published port. The result uses the source position of {@code target}, so that the
    * warning about nothing listening on the target port points to that key.
    */
-  private static Port port(Fields port) {
-    return new Port(
-        port.count("published", Long.MAX_VALUE).orElse(0),
-        BodyBuilder.at(port.at("target"))
-            .text("Protocol", port, "protocol")
-            .number("TargetPort", port, "target")
-            .number("PublishedPort", port, "published")
-            .text("PublishMode", port, "mode")
-            .build());
+  private static Mapping port(Fields port) {
+    return BodyBuilder.at(port.at("target"))
+        .text("Protocol", port, "protocol")
+        .number("TargetPort", port, "target")
+        .number("PublishedPort", port, "published")
+        .text("PublishMode", port, "mode")
+        .build();
   }
 
   private Optional<Scalar> endpointMode() {

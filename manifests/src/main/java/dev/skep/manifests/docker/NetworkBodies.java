@@ -109,11 +109,9 @@ final class NetworkBodies {
     Map<String, String> options = network.pairs("driver_opts");
     return BodyBuilder.at(at)
         .setText("Name", name)
-        .set(
-            "Labels",
-            BodyBuilder.stringMap(at, namespace.withNamespaceLabel(network.pairs("labels"))))
+        .setStringMap("Labels", namespace.withNamespaceLabel(network.pairs("labels")))
         .setText("Driver", driver.isEmpty() ? DEFAULT_DRIVER : driver)
-        .set("Options", options.isEmpty() ? Scalar.ofNull(at) : BodyBuilder.stringMap(at, options))
+        .set("Options", options.isEmpty() ? Scalar.ofNull(at) : Tree.ofSortedStringMap(options))
         .set("IPAM", ipamConfig(network.within("ipam")))
         .setFlag("Internal", network.isSet("internal"))
         .setFlag("Attachable", network.isSet("attachable"))

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -75,24 +74,18 @@ record PayloadBodies(
    * name.
    */
   List<Mapping> references(Fields service, List<Mapping> others) {
-    Map<String, List<Mapping>> references = new TreeMap<>();
+    List<Mapping> references = new ArrayList<>();
     Map<String, Position> targets = new HashMap<>();
     for (Fields reference : service.mappings(kind + "s")) {
       Optional<String> name = nameOf(reference, "source");
       if (name.isPresent()) {
         used.add(reference.text("source"));
-        references
-            .computeIfAbsent(name.get(), _ -> new ArrayList<>())
-            .add(reference(reference, name.get(), targets));
+        references.add(reference(reference, name.get(), targets));
       }
     }
-    List<Mapping> result = new ArrayList<>();
-    references.values().forEach(result::addAll);
-    result.addAll(others);
-    result.sort(
-        Comparator.comparing(
-            (Mapping body) -> new Fields(body, service.problems()).text(title + "Name")));
-    return result;
+    references.addAll(others);
+    references.sort(Comparator.comparing(body -> body.text(title + "Name")));
+    return references;
   }
 
   private Mapping reference(Fields reference, String name, Map<String, Position> targets) {
@@ -149,10 +142,7 @@ record PayloadBodies(
     BodyBuilder body =
         BodyBuilder.at(payload.position())
             .setText("Name", name)
-            .set(
-                "Labels",
-                BodyBuilder.stringMap(
-                    payload.position(), namespace.withNamespaceLabel(payload.pairs("labels"))));
+            .setStringMap("Labels", namespace.withNamespaceLabel(payload.pairs("labels")));
     if (driver.isEmpty()) {
       body.text("Data", Base64.getEncoder().encodeToString(content(key, payload).toArray()));
     } else {

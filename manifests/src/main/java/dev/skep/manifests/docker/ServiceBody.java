@@ -22,12 +22,11 @@ record ServiceBody(
     PayloadBodies secrets,
     PayloadBodies configs,
     Dialect dialect) {
-  /** Matches an image ID, which is sent without normalization. */
   Mapping build(String name, Fields service) {
     Position at = service.position();
     DeployBody deploy = new DeployBody(service, dialect);
     Map<String, String> labels =
-        new TreeMap<>(namespace.withNamespaceLabel(service.within("deploy").pairs("labels")));
+        namespace.withNamespaceLabel(service.within("deploy").pairs("labels"));
     labels.put(Namespace.IMAGE_LABEL, service.text("image"));
     Mapping task =
         BodyBuilder.at(at)
@@ -41,7 +40,7 @@ record ServiceBody(
             .build();
     return BodyBuilder.at(at)
         .setText("Name", namespace.scope(name))
-        .set("Labels", BodyBuilder.stringMap(at, labels))
+        .setStringMap("Labels", labels)
         .set("TaskTemplate", task)
         .set("Mode", deploy.mode())
         .setIfPresent("UpdateConfig", deploy.policy("update_config"))
@@ -56,9 +55,7 @@ record ServiceBody(
         Capabilities.of(service.texts("cap_add"), service.texts("cap_drop"));
     return BodyBuilder.at(at)
         .text("Image", image(name, service))
-        .set(
-            "Labels",
-            BodyBuilder.stringMap(at, namespace.withNamespaceLabel(service.pairs("labels"))))
+        .setStringMap("Labels", namespace.withNamespaceLabel(service.pairs("labels")))
         .strings("Command", service.texts("entrypoint"))
         .strings("Args", service.texts("command"))
         .text("Hostname", service.text("hostname"))
@@ -74,7 +71,7 @@ record ServiceBody(
         .flag("OpenStdin", service.isSet("stdin_open"))
         .flag("ReadOnly", service.isSet("read_only"))
         .items("Mounts", mounts.mounts(service))
-        .setIfPresent("StopGracePeriod", NanoDurations.of(service, "stop_grace_period"))
+        .durationIfPresent("StopGracePeriod", service, "stop_grace_period")
         .setIfPresent("Healthcheck", service.inner("healthcheck").map(ServiceBody::healthCheck))
         .strings("Hosts", hosts(service))
         .setIfPresent("DNSConfig", dnsConfig(service))
@@ -109,16 +106,10 @@ record ServiceBody(
   }
 
   private static List<String> environment(Fields service) {
-    List<String> result = new ArrayList<>();
-    service
-        .within("environment")
-        .mapping()
-        .fields()
-        .forEach((key, value) ->
-            result.add(
-                value instanceof Scalar text && !text.isNull() ? key + "=" + text.text() : key));
-    result.sort(null);
-    return result;
+    return service.mapping().at("environment").fields().entrySet().stream()
+        .map(each -> each.getKey() + (each.getValue().isNull() ? "" : "=" + each.getValue().text()))
+        .sorted()
+        .toList();
   }
 
   private Mapping privileges(Fields service) {
@@ -205,10 +196,10 @@ record ServiceBody(
     }
     return BodyBuilder.at(at)
         .strings("Test", test)
-        .setIfPresent("Interval", NanoDurations.ofNonZero(check, "interval"))
-        .setIfPresent("Timeout", NanoDurations.ofNonZero(check, "timeout"))
-        .setIfPresent("StartPeriod", NanoDurations.ofNonZero(check, "start_period"))
-        .setIfPresent("StartInterval", NanoDurations.ofNonZero(check, "start_interval"))
+        .duration("Interval", check, "interval")
+        .duration("Timeout", check, "timeout")
+        .duration("StartPeriod", check, "start_period")
+        .duration("StartInterval", check, "start_interval")
         .number("Retries", check, "retries")
         .build();
   }

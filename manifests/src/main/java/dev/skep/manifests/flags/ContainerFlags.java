@@ -93,12 +93,10 @@ record ContainerFlags(FlagValues flags) {
     for (HostEntry removed : flags.values("host-rm", text -> HostEntry.parse(text, false))) {
       entries.removeIf(removed::matches);
     }
-    for (String flag : List.of("host", "host-add")) {
-      for (HostEntry added : flags.values(flag, text -> HostEntry.parse(text, true))) {
-        String line = added.address + " " + added.name;
-        if (!entries.contains(line)) {
-          entries.add(line);
-        }
+    for (HostEntry added : flags.added("host", text -> HostEntry.parse(text, true))) {
+      String line = added.address + " " + added.name;
+      if (!entries.contains(line)) {
+        entries.add(line);
       }
     }
     return entries;
@@ -142,9 +140,8 @@ record ContainerFlags(FlagValues flags) {
    * Swarm, two added mounts do not replace each other.
    */
   private List<Mount> mounts(List<Mount> current) throws InvalidFlagException {
-    List<Mount> added = new ArrayList<>(flags.values("mount", MountFlag::parse));
-    added.addAll(flags.values("mount-add", MountFlag::parse));
-    Set<String> removedTargets = new HashSet<>(flags.values("mount-rm", text -> text));
+    List<Mount> added = flags.added("mount", MountFlag::parse);
+    Set<String> removedTargets = new HashSet<>(flags.texts("mount-rm"));
     added.forEach(mount -> removedTargets.add(mount.target()));
     List<Mount> mounts = new ArrayList<>(current);
     mounts.removeIf(mount -> removedTargets.contains(mount.target()));
@@ -159,14 +156,10 @@ record ContainerFlags(FlagValues flags) {
   private List<FileReference> files(String kind, List<FileReference> current)
       throws InvalidFlagException {
     List<FileReference> files = new ArrayList<>(current);
-    for (String name : flags.values(kind + "-rm", text -> text)) {
-      files.removeIf(file -> file.name().equals(name));
-    }
-    for (String flag : List.of(kind, kind + "-add")) {
-      for (FileReference added : flags.values(flag, FileFlag::parse)) {
-        files.removeIf(file -> isSameFile(file, added));
-        files.add(added);
-      }
+    files.removeIf(file -> flags.texts(kind + "-rm").contains(file.name()));
+    for (FileReference added : flags.added(kind, FileFlag::parse)) {
+      files.removeIf(file -> isSameFile(file, added));
+      files.add(added);
     }
     return files;
   }
@@ -206,9 +199,7 @@ record ContainerFlags(FlagValues flags) {
    */
   private void applyCapabilities(ContainerSpecBuilder container, ContainerSpec current)
       throws InvalidFlagException {
-    Capabilities desired =
-        Capabilities.of(
-            flags.values("cap-add", text -> text), flags.values("cap-drop", text -> text));
+    Capabilities desired = Capabilities.of(flags.texts("cap-add"), flags.texts("cap-drop"));
     List<String> add = new ArrayList<>(current.capabilitiesAdd());
     add.removeAll(desired.drop());
     add.addAll(desired.add());

@@ -36,7 +36,7 @@ record FlagValues(Map<String, List<String>> flags) {
 
   /** Returns the last value of a flag, if it was specified. */
   Optional<String> text(String name) {
-    List<String> values = flags.getOrDefault(name, List.of());
+    List<String> values = texts(name);
     return values.isEmpty() ? Optional.empty() : Optional.of(values.getLast());
   }
 
@@ -51,10 +51,22 @@ record FlagValues(Map<String, List<String>> flags) {
     return text.isEmpty() ? defaultValue.get() : parseValue(name, text.get(), parser);
   }
 
+  /** Returns all values of a flag. */
+  List<String> texts(String name) {
+    return flags.getOrDefault(name, List.of());
+  }
+
+  /** Parses all values of a flag, followed by those of its {@code -add} variant. */
+  <T> List<T> added(String name, Parser<T> parser) throws InvalidFlagException {
+    List<T> added = values(name, parser);
+    added.addAll(values(name + "-add", parser));
+    return added;
+  }
+
   /** Parses all values of a flag. */
   <T> List<T> values(String name, Parser<T> parser) throws InvalidFlagException {
     List<T> values = new ArrayList<>();
-    for (String text : flags.getOrDefault(name, List.of())) {
+    for (String text : texts(name)) {
       values.add(parseValue(name, text, parser));
     }
     return values;
@@ -116,15 +128,20 @@ record FlagValues(Map<String, List<String>> flags) {
    */
   <E extends Enum<E>> E enumValue(String name, Class<E> type, E defaultValue, String errorFormat)
       throws InvalidFlagException {
-    Optional<String> enumValue = text(name);
-    if (enumValue.isEmpty()) {
-      return defaultValue;
+    try {
+      Optional<String> text = text(name);
+      return text.isEmpty() ? defaultValue : parseEnum(type, text.get(), errorFormat);
+    } catch (InvalidValueException e) {
+      throw InvalidFlagException.invalid(e.problem());
     }
+  }
+
+  static <E extends Enum<E>> E parseEnum(Class<E> type, String text, String errorFormat)
+      throws InvalidValueException {
     return Arrays.stream(type.getEnumConstants())
-        .filter(constant ->
-            constant.name().toLowerCase(Locale.ROOT).replace('_', '-').equals(enumValue.get()))
+        .filter(constant -> constant.name().toLowerCase(Locale.ROOT).replace('_', '-').equals(text))
         .findFirst()
-        .orElseThrow(() -> InvalidFlagException.invalid(errorFormat.formatted(enumValue.get())));
+        .orElseThrow(() -> new InvalidValueException(errorFormat.formatted(text)));
   }
 
   /**
@@ -152,14 +169,8 @@ record FlagValues(Map<String, List<String>> flags) {
       throws InvalidFlagException {
     SequencedMap<String, T> items = new LinkedHashMap<>();
     current.forEach(each -> items.put(key.apply(each), each));
-    flags
-        .getOrDefault(name + "-rm", List.of())
-        .forEach(text -> items.remove(keyToRemove.apply(text)));
-    for (String flag : List.of(name, name + "-add")) {
-      for (T added : values(flag, item)) {
-        items.put(key.apply(added), added);
-      }
-    }
+    texts(name + "-rm").forEach(text -> items.remove(keyToRemove.apply(text)));
+    added(name, item).forEach(each -> items.put(key.apply(each), each));
     return List.copyOf(items.values());
   }
 
@@ -170,12 +181,8 @@ record FlagValues(Map<String, List<String>> flags) {
   Map<String, String> applyEdits(Map<String, String> current, String name)
       throws InvalidFlagException {
     Map<String, String> pairs = new LinkedHashMap<>(current);
-    flags.getOrDefault(name + "-rm", List.of()).forEach(pairs::remove);
-    for (String flag : List.of(name, name + "-add")) {
-      for (String[] pair : values(flag, FlagValues::pair)) {
-        pairs.put(pair[0], pair[1]);
-      }
-    }
+    texts(name + "-rm").forEach(pairs::remove);
+    added(name, FlagValues::pair).forEach(pair -> pairs.put(pair[0], pair[1]));
     return pairs;
   }
 

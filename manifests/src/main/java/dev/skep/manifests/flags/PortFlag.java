@@ -24,21 +24,19 @@ final class PortFlag {
   static List<PublishedPort> applyEdits(List<PublishedPort> current, FlagValues flags)
       throws InvalidFlagException {
     Set<PublishedPort> ports = new LinkedHashSet<>(current);
-    for (List<PortSelector> selectors : flags.values("publish-rm", PortFlag::selectors)) {
-      selectors.forEach(selector -> ports.removeIf(selector::matches));
+    for (List<ParsedPort> removed : flags.values("publish-rm", PortFlag::parse)) {
+      removed.forEach(port -> ports.removeIf(port::matches));
     }
-    for (String flag : List.of("publish", "publish-add")) {
-      flags.values(flag, PortFlag::parse).forEach(ports::addAll);
+    for (List<ParsedPort> added : flags.added("publish", PortFlag::parse)) {
+      added.forEach(port -> ports.add(port.toPublishedPort()));
     }
     return List.copyOf(ports);
   }
 
   /** Parses a flag value. A port range yields several ports. */
-  static List<PublishedPort> parse(String text) throws InvalidValueException {
+  private static List<ParsedPort> parse(String text) throws InvalidValueException {
     if (text.contains("=")) {
-      LongForm form = LongForm.of(text);
-      return List.of(
-          new PublishedPort(form.protocol, form.target, form.published, form.modeOrDefault()));
+      return List.of(longForm(text));
     }
     PortSpec spec = PortSpec.parse(text);
     if (!spec.address().isEmpty()) {
@@ -47,14 +45,10 @@ final class PortFlag {
                   + " publish on all addresses of each node")
               .formatted(text, spec.address()));
     }
-    List<PublishedPort> ports = new ArrayList<>();
+    Protocol protocol = Protocol.valueOf(spec.protocol().toUpperCase(Locale.ROOT));
+    List<ParsedPort> ports = new ArrayList<>();
     for (PortSpec.Port port : spec.ports()) {
-      ports.add(
-          new PublishedPort(
-              Protocol.valueOf(spec.protocol().toUpperCase(Locale.ROOT)),
-              target(port.target(), text),
-              port.published(),
-              PublishMode.INGRESS));
+      ports.add(new ParsedPort(protocol, target(port.target(), text), port.published(), null));
     }
     return ports;
   }
@@ -68,13 +62,19 @@ final class PortFlag {
   }
 
   /**
-   * Selects the ports that {@code --publish-rm} removes.
+   * A port as a flag specifies it.
    *
-   * @param published the published port; 0 matches any port
-   * @param mode the publish mode; null matches any mode
+   * @param published the published port; 0 if unspecified
+   * @param mode the publish mode; null if unspecified
    */
-  private record PortSelector(
+  private record ParsedPort(
       Protocol protocol, int target, int published, @Nullable PublishMode mode) {
+    PublishedPort toPublishedPort() {
+      return new PublishedPort(
+          protocol, target, published, mode == null ? PublishMode.INGRESS : mode);
+    }
+
+    /** Returns whether {@code --publish-rm} removes a port. Unspecified fields match any value. */
     boolean matches(PublishedPort port) {
       return port.target() == target
           && port.protocol() == protocol
@@ -83,60 +83,27 @@ final class PortFlag {
     }
   }
 
-  private static List<PortSelector> selectors(String text) throws InvalidValueException {
-    if (text.contains("=")) {
-      LongForm form = LongForm.of(text);
-      return List.of(new PortSelector(form.protocol, form.target, form.published, form.mode));
-    }
-    return parse(text).stream()
-        .map(port -> new PortSelector(port.protocol(), port.target(), port.published(), null))
-        .toList();
-  }
-
-  /** A port specified in the long syntax. */
-  private static final class LongForm {
-    private Protocol protocol = Protocol.TCP;
-    private int target;
-    private int published;
-    private @Nullable PublishMode mode;
-
-    static LongForm of(String text) throws InvalidValueException {
-      LongForm form = new LongForm();
-      for (CsvFields.Field field : CsvFields.of(text)) {
-        form.set(field);
-      }
-      if (form.target == 0) {
-        throw new InvalidValueException("'" + text + "': missing mandatory field \"target\"");
-      }
-      return form;
-    }
-
-    private void set(CsvFields.Field field) throws InvalidValueException {
+  /** Parses a port in the long syntax. */
+  private static ParsedPort longForm(String text) throws InvalidValueException {
+    Protocol protocol = Protocol.TCP;
+    int target = 0;
+    int published = 0;
+    PublishMode mode = null;
+    for (CsvFields.Field field : CsvFields.of(text)) {
       String value = field.value().toLowerCase(Locale.ROOT);
       switch (field.key()) {
         case "target" -> target = (int) FlagValues.parseUnsigned(value, MAX_PORT);
         case "published" -> published = (int) FlagValues.parseUnsigned(value, MAX_PORT);
         case "protocol" ->
-            protocol =
-                switch (value) {
-                  case "tcp" -> Protocol.TCP;
-                  case "udp" -> Protocol.UDP;
-                  case "sctp" -> Protocol.SCTP;
-                  default -> throw new InvalidValueException("invalid protocol value " + value);
-                };
+            protocol = FlagValues.parseEnum(Protocol.class, value, "invalid protocol value %s");
         case "mode" ->
-            mode =
-                switch (value) {
-                  case "ingress" -> PublishMode.INGRESS;
-                  case "host" -> PublishMode.HOST;
-                  default -> throw new InvalidValueException("invalid publish mode value " + value);
-                };
+            mode = FlagValues.parseEnum(PublishMode.class, value, "invalid publish mode value %s");
         default -> throw new InvalidValueException("invalid field key " + field.key());
       }
     }
-
-    PublishMode modeOrDefault() {
-      return mode == null ? PublishMode.INGRESS : mode;
+    if (target == 0) {
+      throw new InvalidValueException("'" + text + "': missing mandatory field \"target\"");
     }
+    return new ParsedPort(protocol, target, published, mode);
   }
 }

@@ -50,11 +50,9 @@ record TaskFlags(FlagValues flags) {
   private Map<String, Long> genericResources(Map<String, Long> current)
       throws InvalidFlagException {
     Map<String, Long> amounts = new TreeMap<>(current);
-    flags.values("generic-resource-rm", text -> text).forEach(amounts::remove);
-    for (String flag : List.of("generic-resource", "generic-resource-add")) {
-      for (String[] pair : flags.values(flag, TaskFlags::resource)) {
-        amounts.put(pair[0], Long.parseLong(pair[1]));
-      }
+    flags.texts("generic-resource-rm").forEach(amounts::remove);
+    for (String[] pair : flags.added("generic-resource", TaskFlags::resource)) {
+      amounts.put(pair[0], Long.parseLong(pair[1]));
     }
     return amounts;
   }

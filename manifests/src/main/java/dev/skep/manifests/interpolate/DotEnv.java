@@ -199,8 +199,8 @@ public final class DotEnv {
                   ("line %s: variable %s is not set; defaulting to an empty string. For a literal"
                           + " dollar sign, use $$ or single quotes")
                       .formatted(lineNumber, name)));
-    } catch (Template.InterpolationException e) {
-      throw new InvalidValueException("line " + lineNumber + ": " + e.problem);
+    } catch (InvalidValueException e) {
+      throw new InvalidValueException("line " + lineNumber + ": " + e.problem());
     }
   }
 }

@@ -8,7 +8,9 @@ import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.tree.Dialect;
+import dev.skep.manifests.tree.PathTrie;
 import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -92,25 +94,26 @@ public final class Interpolation {
 
   /** Transforms a string scalar at a given path. */
   private interface ScalarTransformer {
-    Scalar transform(Scalar text, Optional<CastPaths> path);
+    Scalar transform(Scalar text, Optional<PathTrie<Cast>> path);
   }
 
   private static Mapping transformSections(
       Mapping file, boolean all, ScalarTransformer transformer) {
     return file.mapValues((section, value) ->
         all || SECTIONS.contains(section)
-            ? transformTree(value, CastPaths.root().descend(section), transformer)
+            ? transformTree(value, CastPaths.descend(CastPaths.ROOT, section), transformer)
             : value);
   }
 
   private static Tree transformTree(
-      Tree tree, Optional<CastPaths> path, ScalarTransformer transformer) {
+      Tree tree, Optional<PathTrie<Cast>> path, ScalarTransformer transformer) {
     return switch (tree) {
       case Mapping mapping ->
           mapping.mapValues((key, value) ->
-              transformTree(value, path.flatMap(node -> node.descend(key)), transformer));
+              transformTree(
+                  value, path.flatMap(node -> CastPaths.descend(node, key)), transformer));
       case Sequence sequence -> {
-        Optional<CastPaths> itemPath = path.flatMap(node -> node.descend(""));
+        Optional<PathTrie<Cast>> itemPath = path.flatMap(node -> CastPaths.descend(node, ""));
         yield sequence.mapItems(item -> transformTree(item, itemPath, transformer));
       }
       case Scalar scalar ->
@@ -119,7 +122,7 @@ public final class Interpolation {
   }
 
   private Scalar apply(
-      Scalar scalar, Optional<CastPaths> path, Environment variables, Set<Position> builds) {
+      Scalar scalar, Optional<PathTrie<Cast>> path, Environment variables, Set<Position> builds) {
     String before = scalar.text();
     String after;
     try {
@@ -130,11 +133,11 @@ public final class Interpolation {
               dialect,
               MAX_CHARACTERS - characters,
               name -> warnUnset(scalar, name));
-    } catch (Template.InterpolationException e) {
+    } catch (InvalidValueException e) {
       if (builds.contains(scalar.position())) {
-        problems.warning(scalar.position(), e.problem + " (used only by 'build')");
+        problems.warning(scalar.position(), e.problem() + " (used only by 'build')");
       } else {
-        problems.error(scalar.position(), e.problem);
+        problems.error(scalar.position(), e.problem());
       }
       return scalar;
     }
@@ -142,7 +145,7 @@ public final class Interpolation {
       return scalar;
     }
     characters += after.length();
-    return path.flatMap(CastPaths::cast)
+    return path.flatMap(PathTrie::value)
         .filter(cast -> !dialect.hasSpecInterpolation() || cast != Cast.FILE_MODE)
         .map(cast -> cast(scalar, after, cast))
         .orElse(Scalar.text(scalar.position(), after));

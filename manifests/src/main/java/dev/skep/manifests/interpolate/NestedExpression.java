@@ -22,11 +22,7 @@ record NestedExpression(String name, String operator, String argument, int end) 
    *     {@code docker stack} supports
    */
   static Optional<NestedExpression> parseAt(String text, int start) {
-    int endOfName = start;
-    while (endOfName < text.length()
-        && Template.isNamePart(text.charAt(endOfName), endOfName == start)) {
-      endOfName++;
-    }
+    int endOfName = Template.endOfName(text, start);
     int operator =
         endOfName < text.length() && text.charAt(endOfName) == ':' ? endOfName + 1 : endOfName;
     if (endOfName == start

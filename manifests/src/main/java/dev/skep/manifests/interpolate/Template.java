@@ -2,6 +2,8 @@ package dev.skep.manifests.interpolate;
 
 import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.tree.Dialect;
+import dev.skep.manifests.values.InvalidValueException;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +21,7 @@ public final class Template {
   private final int depth;
   private final StringBuilder result = new StringBuilder();
   private int offset = 0;
-  private @Nullable InterpolationException pendingError;
+  private @Nullable InvalidValueException pendingError;
 
   private Template(
       String text,
@@ -43,19 +45,19 @@ public final class Template {
    *     string if a valid variable follows it in the same string.
    * @param maxLength the maximum length of the result
    * @param onUnset receives the names of variables that have neither a value nor a default
-   * @throws InterpolationException if a braced expression is malformed, a required variable is
+   * @throws InvalidValueException if a braced expression is malformed, a required variable is
    *     missing, or the result is too long; in strict mode, also if a dollar sign does not start a
    *     variable
    */
   static String substitute(
       String text, Environment variables, Dialect dialect, long maxLength, Consumer<String> onUnset)
-      throws InterpolationException {
+      throws InvalidValueException {
     return text.indexOf('$') < 0
         ? text
         : new Template(text, variables, dialect, maxLength, onUnset, 0).run();
   }
 
-  private String run() throws InterpolationException {
+  private String run() throws InvalidValueException {
     while (offset < text.length()) {
       char next = text.charAt(offset++);
       if (next != '$') {
@@ -67,7 +69,7 @@ public final class Template {
         result.append(variableOrDeferError());
       }
       if (result.length() > maxLength) {
-        throw new InterpolationException("values are too long after variable interpolation");
+        throw new InvalidValueException("values are too long after variable interpolation");
       }
     }
     if (pendingError != null) {
@@ -76,12 +78,12 @@ public final class Template {
     return result.toString();
   }
 
-  private String variableOrDeferError() throws InterpolationException {
+  private String variableOrDeferError() throws InvalidValueException {
     try {
       String value = variable();
       pendingError = null;
       return value;
-    } catch (InterpolationException e) {
+    } catch (InvalidValueException e) {
       if (dialect.hasSpecInterpolation()) {
         throw e;
       }
@@ -90,7 +92,7 @@ public final class Template {
     }
   }
 
-  private String variable() throws InterpolationException {
+  private String variable() throws InvalidValueException {
     boolean braced = offset < text.length() && text.charAt(offset) == '{';
     int start = braced ? offset + 1 : offset;
     Optional<NestedExpression> nested =
@@ -99,14 +101,15 @@ public final class Template {
             : Optional.empty();
     if (nested.isPresent()) {
       offset = nested.get().end();
-      return value(nested.get());
+      NestedExpression expression = nested.get();
+      return evaluate(expression.name(), expression.operator(), expression.argument(), true);
     }
     int end = endOfExpression(start);
     if (end == start && !braced && dialect.hasSpecInterpolation()) {
       return "$"; // The Compose Specification treats this dollar sign as a literal.
     }
     if (end == start || braced && (end == text.length() || text.charAt(end) != '}')) {
-      throw new InterpolationException(
+      throw new InvalidValueException(
           "invalid interpolation format; use '$$' for a literal dollar sign, or one of $NAME,"
               + " ${NAME}, ${NAME:-default}, ${NAME:?message}");
     }
@@ -115,43 +118,38 @@ public final class Template {
   }
 
   /**
-   * Evaluates the syntax that {@code docker stack} does not support: alternative values and nested
-   * variables.
+   * Applies an operator to a variable. With a colon, the operator treats an empty value as unset.
+   *
+   * @param nested whether to interpolate the variables in the argument
    */
-  private String value(NestedExpression nested) throws InterpolationException {
-    Optional<String> value = variables.lookup(nested.name());
-    boolean isSet =
-        nested.operator().startsWith(":")
-            ? value.isPresent() && !value.get().isEmpty()
-            : value.isPresent();
-    return switch (nested.operator()) {
-      case "+", ":+" -> isSet ? argument(nested) : "";
-      case "-", ":-" -> isSet ? value.get() : argument(nested);
-      default -> {
-        if (!isSet) {
-          throw missing(nested.name(), argument(nested));
-        }
-        yield value.get();
-      }
-    };
+  private String evaluate(String name, String operator, String argument, boolean nested)
+      throws InvalidValueException {
+    Optional<String> value =
+        variables.lookup(name).filter(found -> !operator.startsWith(":") || !found.isEmpty());
+    // '+' uses its argument if the variable is set. '-' and '?' use it if the variable is unset.
+    boolean usesArgument = operator.endsWith("+") ? value.isPresent() : value.isEmpty();
+    if (!usesArgument) {
+      return value.orElse("");
+    }
+    String replacement = nested ? interpolateArgument(argument) : argument;
+    if (operator.endsWith("?")) {
+      throw new InvalidValueException(
+          "variable " + name + " must be set" + (replacement.isEmpty() ? "" : ": " + replacement));
+    }
+    return replacement;
   }
 
-  private String argument(NestedExpression nested) throws InterpolationException {
+  private String interpolateArgument(String argument) throws InvalidValueException {
     if (depth == MAX_DEPTH) {
-      throw new InterpolationException(
+      throw new InvalidValueException(
           "variables are nested more than " + MAX_DEPTH + " levels deep");
     }
-    Template inner =
-        new Template(nested.argument(), variables, dialect, maxLength, onUnset, depth + 1);
-    return inner.run();
+    return new Template(argument, variables, dialect, maxLength, onUnset, depth + 1).run();
   }
 
   /** Returns the index after the variable name and its optional operator and argument. */
   private int endOfExpression(int start) {
-    int end = start;
-    while (end < text.length() && isNamePart(text.charAt(end), end == start)) {
-      end++;
-    }
+    int end = endOfName(text, start);
     if (end == start) {
       return start;
     }
@@ -164,7 +162,16 @@ public final class Template {
     return end;
   }
 
-  static boolean isNamePart(char character, boolean first) {
+  /** Returns the index after the variable name that starts at the given index. */
+  static int endOfName(String text, int start) {
+    int end = start;
+    while (end < text.length() && isNamePart(text.charAt(end), end == start)) {
+      end++;
+    }
+    return end;
+  }
+
+  private static boolean isNamePart(char character, boolean first) {
     return character >= 'a' && character <= 'z'
         || character >= 'A' && character <= 'Z'
         || character == '_'
@@ -176,57 +183,18 @@ public final class Template {
    * order, so a '-' in the message of a '?' operator is treated as a default. This quirk is
    * preserved so that a file has the same meaning in Docker and skep.
    */
-  private String value(String expression) throws InterpolationException {
-    int offset = expression.indexOf(":-");
-    if (offset >= 0) {
-      String fallback = expression.substring(offset + 2);
-      return lookup(expression, offset).filter(value -> !value.isEmpty()).orElse(fallback);
-    }
-    offset = expression.indexOf('-');
-    if (offset >= 0) {
-      return lookup(expression, offset).orElse(expression.substring(offset + 1));
-    }
-    offset = expression.indexOf(":?");
-    if (offset >= 0) {
-      Optional<String> value = lookup(expression, offset).filter(text -> !text.isEmpty());
-      return required(value, expression, offset, offset + 2);
-    }
-    offset = expression.indexOf('?');
-    if (offset >= 0) {
-      return required(lookup(expression, offset), expression, offset, offset + 1);
+  private String value(String expression) throws InvalidValueException {
+    for (String operator : List.of(":-", "-", ":?", "?")) {
+      int index = expression.indexOf(operator);
+      if (index >= 0) {
+        String argument = expression.substring(index + operator.length());
+        return evaluate(expression.substring(0, index), operator, argument, false);
+      }
     }
     Optional<String> value = variables.lookup(expression);
     if (value.isEmpty()) {
       onUnset.accept(expression);
     }
     return value.orElse("");
-  }
-
-  private Optional<String> lookup(String expression, int endOfName) {
-    return variables.lookup(expression.substring(0, endOfName));
-  }
-
-  private static String required(
-      Optional<String> value, String expression, int endOfName, int message)
-      throws InterpolationException {
-    if (value.isPresent()) {
-      return value.get();
-    }
-    throw missing(expression.substring(0, endOfName), expression.substring(message));
-  }
-
-  private static InterpolationException missing(String name, String reason) {
-    return new InterpolationException(
-        "variable " + name + " must be set" + (reason.isEmpty() ? "" : ": " + reason));
-  }
-
-  /** Thrown when a string cannot be interpolated. The message gives the reason. */
-  static final class InterpolationException extends Exception {
-    final String problem;
-
-    InterpolationException(String problem) {
-      super(problem, null, false, false);
-      this.problem = problem;
-    }
   }
 }

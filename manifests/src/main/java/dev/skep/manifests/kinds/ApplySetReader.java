@@ -17,6 +17,7 @@ import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.input.InputRecorder;
+import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.input.Source;
 import dev.skep.manifests.tree.Fields;
@@ -24,7 +25,6 @@ import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.KindValidator;
 import dev.skep.manifests.yaml.YamlReader;
 import dev.skep.schemas.Schemas;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -72,7 +72,7 @@ public final class ApplySetReader {
 
   private ApplySetReader(
       List<ManifestFile> files, InputRecorder recorder, ReadOptions options, ReadScope scope) {
-    this.files = files;
+    this.files = files.stream().sorted(Comparator.comparing(file -> !file.explicit())).toList();
     this.recorder = recorder;
     stacks = new StackCollector(options, scope, recorder, problems, this::register);
     ObjectDocuments objects = new ObjectDocuments(scope);
@@ -101,7 +101,7 @@ public final class ApplySetReader {
       ReferencedFiles referenced,
       ReadOptions options) {
     return new ApplySetReader(
-            sorted(files), new InputRecorder(environment, referenced), options, ReadScope.ALL)
+            files, new InputRecorder(environment, referenced), options, ReadScope.ALL)
         .read();
   }
 
@@ -117,19 +117,8 @@ public final class ApplySetReader {
    */
   public static ReadResult readNames(
       List<ManifestFile> files, Environment environment, ReadOptions options) {
-    InputRecorder recorder =
-        new InputRecorder(
-            environment,
-            (path, maxBytes) -> {
-              throw new NoSuchFileException(path);
-            });
-    return new ApplySetReader(sorted(files), recorder, options, ReadScope.NAMES).read();
-  }
-
-  private static List<ManifestFile> sorted(List<ManifestFile> files) {
-    return files.stream()
-        .sorted(Comparator.comparing((ManifestFile file) -> !file.explicit()))
-        .toList();
+    InputRecorder recorder = new InputRecorder(environment, Inputs.none());
+    return new ApplySetReader(files, recorder, options, ReadScope.NAMES).read();
   }
 
   /**
@@ -172,17 +161,14 @@ public final class ApplySetReader {
   private void readAll() {
     YamlReader yaml = new YamlReader(problems);
     for (ManifestFile file : files) {
-      yaml.readAll(file.name(), file.text()).ifPresent(documents -> dispatch(file, documents));
+      List<Mapping> documents = yaml.readAll(file.name(), file.text()).orElse(List.of());
+      documents.forEach(document -> dispatch(file, document, documents.size() == 1));
     }
     stacks.readCompose();
     stacks.reportUnrecognized();
     if (definitions.isEmpty() && !problems.hasErrors()) {
       problems.error(Position.of(files.getFirst().name()), "no manifests found");
     }
-  }
-
-  private void dispatch(ManifestFile file, List<Mapping> documents) {
-    documents.forEach(document -> dispatch(file, document, documents.size() == 1));
   }
 
   /**
@@ -193,7 +179,7 @@ public final class ApplySetReader {
     Optional<Tree> version = document.get("apiVersion");
     if (version.isEmpty()) {
       stacks.addCompose(file, document, onlyDocument);
-    } else if (!isText(version.get(), Schemas.API_VERSION)) {
+    } else if (!version.get().text().equals(Schemas.API_VERSION)) {
       stacks.addUnrecognized(
           file,
           version.get().position(),
@@ -201,10 +187,6 @@ public final class ApplySetReader {
     } else {
       readNative(file, document);
     }
-  }
-
-  private static boolean isText(Tree tree, String text) {
-    return tree instanceof Scalar scalar && scalar.text().equals(text);
   }
 
   private void readNative(ManifestFile file, Mapping tree) {

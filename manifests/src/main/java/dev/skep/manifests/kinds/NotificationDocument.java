@@ -69,9 +69,7 @@ final class NotificationDocument {
         && !WebhookUrl.validate(url).isEmpty()) {
       spec.reject("url", "'url' " + WebhookUrl.validate(url));
     }
-    String body =
-        JsonWriter.compact(
-            spec.mapping().get("body").isPresent() ? spec.mapping().at("body") : DEFAULT_BODY);
+    String body = JsonWriter.compact(spec.mapping().get("body").orElse(DEFAULT_BODY));
     if (body.length() > MAX_BODY_LENGTH) {
       spec.reject("body", "'body' is longer than " + MAX_BODY_LENGTH + " characters of JSON");
     }

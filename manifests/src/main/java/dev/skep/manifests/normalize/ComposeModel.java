@@ -12,214 +12,214 @@ final class ComposeModel {
   private static final ObjectKind BUILD =
       group()
           .with(Plain.TEXT, "context", "dockerfile")
-          .with("args", Plain.PAIRS_OR_NULLS)
-          .with("labels", Plain.PAIRS)
+          .with(Plain.PAIRS_OR_NULLS, "args")
+          .with(Plain.PAIRS, "labels")
           .with(Plain.STRINGS, "cache_from", "extra_hosts")
           .with(Plain.TEXT, "network", "target");
 
   private static final ObjectKind FILE_REFERENCE =
-      group().with(Plain.TEXT, "source", "target", "uid", "gid").with("mode", Plain.SET_COUNT_32);
+      group().with(Plain.TEXT, "source", "target", "uid", "gid").with(Plain.SET_COUNT_32, "mode");
 
   private static final ObjectKind UPDATE_POLICY =
       group()
-          .with("parallelism", Plain.SET_COUNT)
-          .with("delay", Plain.DURATION)
-          .with("failure_action", Plain.TEXT)
-          .with("monitor", Plain.DURATION)
-          .with("max_failure_ratio", Plain.RATIO)
-          .with("order", Plain.TEXT)
+          .with(Plain.SET_COUNT, "parallelism")
+          .with(Plain.DURATION, "delay")
+          .with(Plain.TEXT, "failure_action")
+          .with(Plain.DURATION, "monitor")
+          .with(Plain.RATIO, "max_failure_ratio")
+          .with(Plain.TEXT, "order")
           .keepEmpty();
 
   private static final ObjectKind LIMITS =
-      group().with("cpus", Plain.TEXT).with("memory", Plain.BYTES).with("pids", Plain.INTEGER);
+      group().with(Plain.TEXT, "cpus").with(Plain.BYTES, "memory").with(Plain.INTEGER, "pids");
 
   private static final ObjectKind DISCRETE_RESOURCE =
-      group().with("kind", Plain.SET_TEXT).with("value", Plain.SET_INTEGER).keepEmpty();
+      group().with(Plain.SET_TEXT, "kind").with(Plain.SET_INTEGER, "value").keepEmpty();
 
   private static final ObjectKind RESERVATIONS =
       group()
-          .with("cpus", Plain.TEXT)
-          .with("memory", Plain.BYTES)
+          .with(Plain.TEXT, "cpus")
+          .with(Plain.BYTES, "memory")
           .with(
-              "generic_resources",
-              new ListKind(group().with("discrete_resource_spec", DISCRETE_RESOURCE)));
+              new ListKind(group().with(DISCRETE_RESOURCE, "discrete_resource_spec")),
+              "generic_resources");
 
   private static final ObjectKind RESTART_POLICY =
       group()
-          .with("condition", Plain.TEXT)
-          .with("delay", Plain.SET_DURATION)
-          .with("max_attempts", Plain.SET_COUNT)
-          .with("window", Plain.SET_DURATION)
+          .with(Plain.TEXT, "condition")
+          .with(Plain.SET_DURATION, "delay")
+          .with(Plain.SET_COUNT, "max_attempts")
+          .with(Plain.SET_DURATION, "window")
           .keepEmpty();
 
   private static final ObjectKind PLACEMENT =
       group()
-          .with("constraints", Plain.STRINGS)
-          .with("preferences", new ListKind(group().with("spread", Plain.TEXT)))
-          .with("max_replicas_per_node", Plain.COUNT);
+          .with(Plain.STRINGS, "constraints")
+          .with(new ListKind(group().with(Plain.TEXT, "spread")), "preferences")
+          .with(Plain.COUNT, "max_replicas_per_node");
 
   private static final ObjectKind DEPLOY =
       group()
-          .with("mode", Plain.TEXT)
-          .with("replicas", Plain.SET_COUNT)
-          .with("labels", Plain.PAIRS)
+          .with(Plain.TEXT, "mode")
+          .with(Plain.SET_COUNT, "replicas")
+          .with(Plain.PAIRS, "labels")
           .with(UPDATE_POLICY, "update_config", "rollback_config")
           .with(
-              "resources",
               group()
-                  .with("limits", LIMITS.keepEmpty())
-                  .with("reservations", RESERVATIONS.keepEmpty()))
-          .with("restart_policy", RESTART_POLICY)
-          .with("placement", PLACEMENT)
-          .with("endpoint_mode", Plain.TEXT);
+                  .with(LIMITS.keepEmpty(), "limits")
+                  .with(RESERVATIONS.keepEmpty(), "reservations"),
+              "resources")
+          .with(RESTART_POLICY, "restart_policy")
+          .with(PLACEMENT, "placement")
+          .with(Plain.TEXT, "endpoint_mode");
 
   private static final ObjectKind HEALTH_CHECK =
       group()
-          .with("test", Plain.STRINGS)
+          .with(Plain.STRINGS, "test")
           .with(Plain.SET_DURATION, "timeout", "interval")
-          .with("retries", Plain.SET_COUNT)
+          .with(Plain.SET_COUNT, "retries")
           .with(Plain.SET_DURATION, "start_period", "start_interval")
-          .with("disable", Plain.FLAG)
+          .with(Plain.FLAG, "disable")
           .keepEmpty();
 
   private static final ObjectKind PORT =
       group()
-          .with("mode", Plain.TEXT)
+          .with(Plain.TEXT, "mode")
           .with(Plain.COUNT_32, "target", "published")
-          .with("protocol", Plain.TEXT);
+          .with(Plain.TEXT, "protocol");
 
   private static final ObjectKind MOUNT =
       group()
           .with(Plain.TEXT, "type", "source", "target")
-          .with("read_only", Plain.FLAG)
-          .with("consistency", Plain.TEXT)
-          .with("bind", group().with("propagation", Plain.TEXT).keepEmpty())
-          .with("volume", group().with("nocopy", Plain.FLAG).keepEmpty())
-          .with("tmpfs", group().with("size", Plain.INTEGER).keepEmpty())
-          .with("cluster", group().keepEmpty());
+          .with(Plain.FLAG, "read_only")
+          .with(Plain.TEXT, "consistency")
+          .with(group().with(Plain.TEXT, "propagation").keepEmpty(), "bind")
+          .with(group().with(Plain.FLAG, "nocopy").keepEmpty(), "volume")
+          .with(group().with(Plain.INTEGER, "size").keepEmpty(), "tmpfs")
+          .with(group().keepEmpty(), "cluster");
 
   private static final ObjectKind ATTACHMENT =
       group()
-          .with("aliases", Plain.STRINGS)
-          .with("driver_opts", Plain.PAIRS)
+          .with(Plain.STRINGS, "aliases")
+          .with(Plain.PAIRS, "driver_opts")
           .with(Plain.TEXT, "ipv4_address", "ipv6_address");
 
   private static final ObjectKind LOGGING =
-      group().with("driver", Plain.TEXT).with("options", Plain.PAIRS).keepEmpty();
+      group().with(Plain.TEXT, "driver").with(Plain.PAIRS, "options").keepEmpty();
 
   private static final ObjectKind SERVICE =
       group()
-          .with("build", BUILD)
+          .with(BUILD, "build")
           .with(Plain.STRINGS, "cap_add", "cap_drop")
           .with(Plain.TEXT, "cgroupns_mode", "cgroup_parent")
-          .with("command", Plain.STRINGS)
-          .with("configs", new ListKind(FILE_REFERENCE))
-          .with("container_name", Plain.TEXT)
-          .with("credential_spec", group().with(Plain.TEXT, "config", "file", "registry"))
-          .with("depends_on", Plain.STRINGS)
-          .with("deploy", DEPLOY)
+          .with(Plain.STRINGS, "command")
+          .with(new ListKind(FILE_REFERENCE), "configs")
+          .with(Plain.TEXT, "container_name")
+          .with(group().with(Plain.TEXT, "config", "file", "registry"), "credential_spec")
+          .with(Plain.STRINGS, "depends_on")
+          .with(DEPLOY, "deploy")
           .with(Plain.STRINGS, "devices", "dns", "dns_search")
-          .with("domainname", Plain.TEXT)
-          .with("entrypoint", Plain.STRINGS)
-          .with("environment", Plain.PAIRS_OR_NULLS)
-          .with("env_file", Plain.STRINGS)
-          .with("expose", Plain.MIXED)
+          .with(Plain.TEXT, "domainname")
+          .with(Plain.STRINGS, "entrypoint")
+          .with(Plain.PAIRS_OR_NULLS, "environment")
+          .with(Plain.STRINGS, "env_file")
+          .with(Plain.MIXED, "expose")
           .with(Plain.STRINGS, "external_links", "extra_hosts")
-          .with("hostname", Plain.TEXT)
-          .with("healthcheck", HEALTH_CHECK)
-          .with("image", Plain.TEXT)
-          .with("init", Plain.SET_FLAG)
+          .with(Plain.TEXT, "hostname")
+          .with(HEALTH_CHECK, "healthcheck")
+          .with(Plain.TEXT, "image")
+          .with(Plain.SET_FLAG, "init")
           .with(Plain.TEXT, "ipc", "isolation")
-          .with("labels", Plain.PAIRS)
-          .with("links", Plain.STRINGS)
-          .with("logging", LOGGING)
+          .with(Plain.PAIRS, "labels")
+          .with(Plain.STRINGS, "links")
+          .with(LOGGING, "logging")
           .with(Plain.TEXT, "mac_address", "network_mode")
-          .with("networks", new MapKind(ATTACHMENT.keepEmpty(), true))
-          .with("pid", Plain.TEXT)
-          .with("ports", new ListKind(PORT))
+          .with(new MapKind(ATTACHMENT.keepEmpty(), true), "networks")
+          .with(Plain.TEXT, "pid")
+          .with(new ListKind(PORT), "ports")
           .with(Plain.FLAG, "privileged", "read_only")
-          .with("restart", Plain.TEXT)
-          .with("secrets", new ListKind(FILE_REFERENCE))
-          .with("security_opt", Plain.STRINGS)
-          .with("shm_size", Plain.TEXT)
-          .with("stdin_open", Plain.FLAG)
-          .with("stop_grace_period", Plain.SET_DURATION)
-          .with("stop_signal", Plain.TEXT)
-          .with("sysctls", Plain.PAIRS)
-          .with("tmpfs", Plain.STRINGS)
-          .with("tty", Plain.FLAG)
-          .with("ulimits", new MapKind(Plain.LIMIT, false))
+          .with(Plain.TEXT, "restart")
+          .with(new ListKind(FILE_REFERENCE), "secrets")
+          .with(Plain.STRINGS, "security_opt")
+          .with(Plain.TEXT, "shm_size")
+          .with(Plain.FLAG, "stdin_open")
+          .with(Plain.SET_DURATION, "stop_grace_period")
+          .with(Plain.TEXT, "stop_signal")
+          .with(Plain.PAIRS, "sysctls")
+          .with(Plain.STRINGS, "tmpfs")
+          .with(Plain.FLAG, "tty")
+          .with(new MapKind(Plain.LIMIT, false), "ulimits")
           .with(Plain.TEXT, "user", "userns_mode")
-          .with("volumes", new ListKind(MOUNT))
-          .with("working_dir", Plain.TEXT)
+          .with(new ListKind(MOUNT), "volumes")
+          .with(Plain.TEXT, "working_dir")
           .withExtensions();
 
   private static final ObjectKind IPAM =
       group()
-          .with("driver", Plain.TEXT)
-          .with("config", new ListKind(group().with("subnet", Plain.TEXT).keepEmpty()));
+          .with(Plain.TEXT, "driver")
+          .with(new ListKind(group().with(Plain.TEXT, "subnet").keepEmpty()), "config");
 
   private static final ObjectKind NETWORK =
       group()
           .with(Plain.TEXT, "name", "driver")
-          .with("driver_opts", Plain.PAIRS)
-          .with("ipam", IPAM)
+          .with(Plain.PAIRS, "driver_opts")
+          .with(IPAM, "ipam")
           .with(Plain.FLAG, "external", "internal", "attachable")
-          .with("labels", Plain.PAIRS)
+          .with(Plain.PAIRS, "labels")
           .withExtensions();
 
   private static final ObjectKind ACCESS_MODE =
       group()
           .with(Plain.TEXT, "scope", "sharing")
           .with(
-              "mount_volume",
-              group().with("fs_type", Plain.TEXT).with("mount_flags", Plain.STRINGS).keepEmpty())
-          .with("block_volume", group().keepEmpty());
+              group().with(Plain.TEXT, "fs_type").with(Plain.STRINGS, "mount_flags").keepEmpty(),
+              "mount_volume")
+          .with(group().keepEmpty(), "block_volume");
 
-  private static final ListKind TOPOLOGIES = new ListKind(group().with("segments", Plain.PAIRS));
+  private static final ListKind TOPOLOGIES = new ListKind(group().with(Plain.PAIRS, "segments"));
 
   private static final ObjectKind CLUSTER_VOLUME =
       group()
-          .with("group", Plain.TEXT)
-          .with("access_mode", ACCESS_MODE.keepEmpty())
+          .with(Plain.TEXT, "group")
+          .with(ACCESS_MODE.keepEmpty(), "access_mode")
           .with(
-              "accessibility_requirements",
-              group().with(TOPOLOGIES, "requisite", "preferred").keepEmpty())
+              group().with(TOPOLOGIES, "requisite", "preferred").keepEmpty(),
+              "accessibility_requirements")
           .with(
-              "capacity_range",
-              group().with(Plain.BYTES, "required_bytes", "limit_bytes").keepEmpty())
-          .with("secrets", new ListKind(group().with(Plain.TEXT, "key", "secret")))
-          .with("availability", Plain.TEXT)
+              group().with(Plain.BYTES, "required_bytes", "limit_bytes").keepEmpty(),
+              "capacity_range")
+          .with(new ListKind(group().with(Plain.TEXT, "key", "secret")), "secrets")
+          .with(Plain.TEXT, "availability")
           .keepEmpty();
 
   private static final ObjectKind VOLUME =
       group()
           .with(Plain.TEXT, "name", "driver")
-          .with("driver_opts", Plain.PAIRS)
-          .with("external", Plain.FLAG)
-          .with("labels", Plain.PAIRS)
-          .with("x-cluster-spec", CLUSTER_VOLUME)
+          .with(Plain.PAIRS, "driver_opts")
+          .with(Plain.FLAG, "external")
+          .with(Plain.PAIRS, "labels")
+          .with(CLUSTER_VOLUME, "x-cluster-spec")
           .withExtensions();
 
   private static final ObjectKind PAYLOAD =
       group()
           .with(Plain.TEXT, "name", "file")
-          .with("external", Plain.FLAG)
-          .with("labels", Plain.PAIRS)
-          .with("driver", Plain.TEXT)
-          .with("driver_opts", Plain.PAIRS)
-          .with("template_driver", Plain.TEXT)
+          .with(Plain.FLAG, "external")
+          .with(Plain.PAIRS, "labels")
+          .with(Plain.TEXT, "driver")
+          .with(Plain.PAIRS, "driver_opts")
+          .with(Plain.TEXT, "template_driver")
           .withExtensions();
 
   /** The data model of an entire Compose file. */
   static final ObjectKind FILE =
       group()
           .with(Plain.TEXT, "version", "name")
-          .with("services", new MapKind(SERVICE, false))
-          .with("networks", new MapKind(NETWORK, false))
-          .with("volumes", new MapKind(VOLUME, false))
-          .with("secrets", new MapKind(PAYLOAD, false))
-          .with("configs", new MapKind(PAYLOAD, false))
+          .with(new MapKind(SERVICE, false), "services")
+          .with(new MapKind(NETWORK, false), "networks")
+          .with(new MapKind(VOLUME, false), "volumes")
+          .with(new MapKind(PAYLOAD, false), "secrets")
+          .with(new MapKind(PAYLOAD, false), "configs")
           .withExtensions();
 
   private ComposeModel() {}

@@ -54,11 +54,7 @@ final class ComposeSpecNormalizer {
           return result.without(source);
         }
         String path = context.absolute("(" + source + " of the " + kind + " " + name + ")");
-        content(source, value)
-            .ifPresentOrElse(
-                content -> inline.put(path, content),
-                () -> inline.putMissing(path, "variable " + value.text() + " is not set"));
-        inline.putDeclaration(path, source, value);
+        inline.put(path, new InlineFiles.InlineContent(source, value, content(source, value)));
         result = result.without(source).with("file", Scalar.text(at, path));
       }
     }

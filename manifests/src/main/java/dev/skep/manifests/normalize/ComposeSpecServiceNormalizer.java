@@ -13,7 +13,6 @@ import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.FileMode;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
@@ -46,15 +45,13 @@ final class ComposeSpecServiceNormalizer {
     service = files.labels(service);
     warnAboutQuotes(service, "environment");
     warnAboutQuotes(service, "labels");
-    if (service.at("deploy") instanceof Mapping deploy) {
-      warnAboutQuotes(deploy, "labels");
-    }
+    warnAboutQuotes(service.at("deploy"), "labels");
     service = service.mapValue("depends_on", ComposeSpecServiceNormalizer::dependencies);
     service = service.mapValue("annotations", KeyValuePairs::withEmptyValues);
     service = service.mapValue("storage_opt", KeyValuePairs::withEmptyValues);
     service = service.mapValue("gpus", ComposeSpecServiceNormalizer::gpus);
     service = items(service, "devices", this::device);
-    service = items(service, "group_add", ComposeSpecServiceNormalizer::asText);
+    service = items(service, "group_add", id -> Scalar.text(id.position(), id.text()));
     service = items(service, "secrets", this::withOctalMode);
     service = items(service, "configs", this::withOctalMode);
     service = items(service, "volumes", this::mount);
@@ -66,12 +63,9 @@ final class ComposeSpecServiceNormalizer {
    * Warns about quotes after the '=' in a list item. They are not YAML quotes, so they become part
    * of the value.
    */
-  private void warnAboutQuotes(Mapping owner, String key) {
-    if (!(owner.at(key) instanceof Sequence pairs)) {
-      return;
-    }
-    for (Tree item : pairs.items()) {
-      if (item instanceof Scalar pair && QUOTED_VALUE.matcher(pair.text()).matches()) {
+  private void warnAboutQuotes(Tree owner, String key) {
+    for (Tree pair : owner.at(key).items()) {
+      if (QUOTED_VALUE.matcher(pair.text()).matches()) {
         problems.warning(
             pair.position(),
             "quotes after '=' are part of the value; remove them or quote the whole item");
@@ -97,24 +91,19 @@ final class ComposeSpecServiceNormalizer {
 
   private Mapping put(Mapping into, String from, Scalar value, List<String> path) {
     String key = path.getFirst();
-    Optional<Tree> existing = into.get(key).filter(tree -> !tree.isNull());
     if (path.size() > 1) {
-      Mapping inner =
-          existing.orElse(null) instanceof Mapping mapping
-              ? mapping
-              : Mapping.empty(value.position());
+      Mapping inner = into.findMapping(key).orElse(Mapping.empty(value.position()));
       return into.with(key, put(inner, from, value, path.subList(1, path.size())));
     }
-    if (existing.isPresent()) {
-      boolean same = existing.get() instanceof Scalar scalar && scalar.text().equals(value.text());
-      if (!same) {
-        problems.error(
-            value.position(),
-            "'" + from + "' conflicts with '" + key + "' under 'deploy'; remove one of them");
-      }
-      return into;
+    if (into.at(key).isNull()) {
+      return into.with(key, value);
     }
-    return into.with(key, value);
+    if (!into.text(key).equals(value.text())) {
+      problems.error(
+          value.position(),
+          "'" + from + "' conflicts with '" + key + "' under 'deploy'; remove one of them");
+    }
+    return into;
   }
 
   private static Tree dependencies(Tree tree) {
@@ -126,8 +115,7 @@ final class ComposeSpecServiceNormalizer {
       Position at = name.position();
       result =
           result.with(
-              ((Scalar) name).text(),
-              Mapping.empty(at).with("condition", Scalar.text(at, "service_started")));
+              name.text(), Mapping.empty(at).with("condition", Scalar.text(at, "service_started")));
     }
     return result;
   }
@@ -166,17 +154,13 @@ final class ComposeSpecServiceNormalizer {
     return parts.length > 2 ? device.with("permissions", Scalar.text(at, parts[2])) : device;
   }
 
-  private static Tree asText(Tree tree) {
-    return Scalar.text(tree.position(), ((Scalar) tree).text());
-  }
-
   /**
    * Parses a string mode as octal, whether it was written literally or interpolated. A numeric mode
    * keeps the value that YAML parsed.
    */
   private Tree withOctalMode(Tree tree) {
     if (!(tree instanceof Mapping file)
-        || !(file.get("mode").orElse(null) instanceof Scalar mode)
+        || !(file.at("mode") instanceof Scalar mode)
         || mode.isNull()) {
       return tree;
     }
@@ -202,7 +186,7 @@ final class ComposeSpecServiceNormalizer {
     if (!(mount.at("tmpfs") instanceof Mapping tmpfs)) {
       return tree;
     }
-    if (tmpfs.get("size").orElse(null) instanceof Scalar size && size.type() == Type.STRING) {
+    if (tmpfs.at("size") instanceof Scalar size && size.type() == Type.STRING) {
       try {
         tmpfs = tmpfs.with("size", Scalar.integer(size.position(), ByteSize.parse(size.text())));
       } catch (InvalidValueException e) {

@@ -6,6 +6,7 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.interpolate.DotEnv;
 import dev.skep.manifests.tree.Dialect;
@@ -57,18 +58,14 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
 
   /** Returns the env file format that a service specifies. */
   Format formatFor(Mapping service) {
-    Optional<Entry> setting =
-        service.at(EXTENSION) instanceof Mapping extension
-            ? extension.entry(FORMAT)
-            : Optional.empty();
+    Optional<Entry> setting = service.mappingOrEmpty(EXTENSION).entry(FORMAT);
     if (setting.isPresent() && service.get("env_file").isEmpty()) {
       problems.warning(
           setting.get().key(),
           "'" + FORMAT + "' has no effect because the service has no 'env_file' in this file");
     }
     return setting
-        .map(entry -> ((Scalar) entry.value()).text().equals("compose"))
-        .map(compose -> compose ? Format.COMPOSE : Format.RAW)
+        .map(entry -> entry.value().text().equals("compose") ? Format.COMPOSE : Format.RAW)
         .orElse(Format.UNSPECIFIED);
   }
 
@@ -94,7 +91,7 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
    */
   Optional<Scalar> load(Tree file, Format format, Map<String, Entry> variables) {
     boolean raw = file instanceof Mapping entry && entry.get("format").isPresent();
-    Scalar declaredPath = pathOf(file);
+    Tree declaredPath = file instanceof Mapping ? file.at("path") : file;
     Position at = declaredPath.position();
     String path = context.absolute(declaredPath.text());
     try {
@@ -125,13 +122,9 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
         warning -> problems.warningOnce(at, "env file " + path + ", " + warning);
     String text = EnvFile.text(content);
     if (format == Format.COMPOSE) {
-      return DotEnv.parse(
-          text,
-          name ->
-              Optional.ofNullable(earlier.get(name))
-                  .map(entry -> ((Scalar) entry.value()).text())
-                  .or(() -> context.variables().lookup(name)),
-          warnings);
+      Environment defined =
+          name -> Optional.ofNullable(earlier.get(name)).map(entry -> entry.value().text());
+      return DotEnv.parse(text, defined.or(context.variables()), warnings);
     }
     EnvFile file = dialect.decodesLikeDockerCli() ? EnvFile.parse(text) : parseLeniently(text);
     if (format == Format.UNSPECIFIED && !dialect.decodesLikeDockerCli()) {
@@ -158,12 +151,8 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
     }
   }
 
-  private static Scalar pathOf(Tree file) {
-    return (Scalar) (file instanceof Mapping entry ? entry.get("path").orElseThrow() : file);
-  }
-
   /** Reports that a required env file does not exist. */
-  static void reportMissing(Scalar path, Problems problems) {
+  static void reportMissing(Tree path, Problems problems) {
     problems.error(path.position(), "env file " + path.text() + " does not exist");
   }
 }

@@ -34,7 +34,7 @@ final class ExtraHosts {
           sequence
               .items()
               .forEach(item -> {
-                String host = withColon(((Scalar) item).text());
+                String host = withColon(item.text());
                 if (!dialect.decodesLikeDockerCli() || host.contains(":")) {
                   items.add(Scalar.text(item.position(), host));
                 }

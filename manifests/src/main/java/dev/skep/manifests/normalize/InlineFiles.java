@@ -25,12 +25,16 @@ public final class InlineFiles implements ReferencedFiles {
 
   private final ReferencedFiles files;
   private long bytesRead = 0;
-  private final Map<String, Bytes> inline = new HashMap<>();
-  private final Map<String, String> missing = new HashMap<>();
-  private final Map<String, InlineDeclaration> declarations = new HashMap<>();
+  private final Map<String, InlineContent> inline = new HashMap<>();
 
-  /** The key and value with which a secret or config originally declared its inline content. */
-  private record InlineDeclaration(String key, Scalar value) {}
+  /**
+   * The content that a secret or config declares inline.
+   *
+   * @param key the key that declares it, either {@code content} or {@code environment}
+   * @param value the value of that key
+   * @param bytes the content, or empty if the environment variable is not set
+   */
+  record InlineContent(String key, Scalar value, Optional<Bytes> bytes) {}
 
   /**
    * Creates an instance that falls back to the given files for paths that have no inline content.
@@ -39,24 +43,16 @@ public final class InlineFiles implements ReferencedFiles {
     this.files = files;
   }
 
-  void put(String path, Bytes content) {
+  /** Adds inline content. Unavailable content becomes an error only if a service needs it. */
+  void put(String path, InlineContent content) {
     inline.put(path, content);
   }
 
-  /**
-   * Records that inline content is unavailable. This becomes an error only if a service needs the
-   * content.
-   */
-  void putMissing(String path, String reason) {
-    missing.put(path, reason);
-  }
-
-  /**
-   * Returns the reason why the inline content at a path is unavailable, or empty if no such reason
-   * was recorded.
-   */
+  /** Returns the reason why the inline content at a path is unavailable, if it is. */
   Optional<String> missing(String path) {
-    return Optional.ofNullable(missing.get(path));
+    return Optional.ofNullable(inline.get(path))
+        .filter(content -> content.bytes().isEmpty())
+        .map(content -> "variable " + content.value().text() + " is not set");
   }
 
   /**
@@ -64,7 +60,7 @@ public final class InlineFiles implements ReferencedFiles {
    * readable.
    */
   Optional<String> findReadError(String path) {
-    if (missing.containsKey(path)) {
+    if (missing(path).isPresent()) {
       return missing(path);
     }
     try {
@@ -75,10 +71,6 @@ public final class InlineFiles implements ReferencedFiles {
     }
   }
 
-  void putDeclaration(String path, String key, Scalar value) {
-    declarations.put(path, new InlineDeclaration(key, value));
-  }
-
   /** Restores the original inline declarations in a normalized file, for display. */
   public Mapping restoreInlineContent(Mapping file) {
     return file.mapValues("secrets", (_, secret) -> payload(secret))
@@ -86,10 +78,7 @@ public final class InlineFiles implements ReferencedFiles {
   }
 
   private Mapping payload(Mapping payload) {
-    InlineDeclaration original =
-        payload.get("file").orElse(null) instanceof Scalar path
-            ? declarations.get(path.text())
-            : null;
+    InlineContent original = inline.get(payload.text("file"));
     return original == null
         ? payload
         : payload.without("file").with(original.key(), original.value());
@@ -97,7 +86,8 @@ public final class InlineFiles implements ReferencedFiles {
 
   @Override
   public Bytes read(String path, int maxBytes) throws IOException {
-    Bytes content = inline.get(path);
+    Bytes content =
+        Optional.ofNullable(inline.get(path)).flatMap(InlineContent::bytes).orElse(null);
     if (content == null) {
       Bytes bytes = files.read(path, maxBytes);
       bytesRead += bytes.length();

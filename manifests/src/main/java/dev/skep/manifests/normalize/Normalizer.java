@@ -3,7 +3,6 @@ package dev.skep.manifests.normalize;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
-import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.tree.Dialect;
@@ -73,7 +72,7 @@ public final class Normalizer {
       for (String setting : NON_EXTERNAL_VOLUME_KEYS) {
         volume
             .entry(setting)
-            .filter(entry -> isNonEmpty(entry.value()))
+            .filter(entry -> entry.value().isPresent())
             .ifPresent(entry ->
                 problems.error(
                     entry.key(),
@@ -83,14 +82,6 @@ public final class Normalizer {
       }
     }
     return volume;
-  }
-
-  private static boolean isNonEmpty(Tree value) {
-    return switch (value) {
-      case Scalar scalar -> !scalar.text().isEmpty();
-      case Mapping mapping -> !mapping.entries().isEmpty();
-      case Sequence sequence -> !sequence.items().isEmpty();
-    };
   }
 
   /** Normalizes the keys that networks, volumes, secrets and configs have in common. */
@@ -103,28 +94,23 @@ public final class Normalizer {
   }
 
   private Mapping external(String name, Mapping declared) {
-    Optional<Tree> external = declared.get("external");
-    if (external.isEmpty()) {
-      return declared;
-    }
-    Position at = external.get().position();
-    if (external.get() instanceof Mapping inner) {
+    Tree external = declared.at("external");
+    if (external instanceof Mapping inner) {
       return externalWithName(name, declared, inner);
     }
-    boolean isExternal = ((Scalar) external.get()).text().equals("true");
-    if (!isExternal) {
+    if (!external.text().equals("true")) {
       return declared.without("external");
     }
-    return declared.get("name").filter(Normalizer::isNonEmpty).isPresent()
+    return declared.at("name").isPresent()
         ? declared
-        : declared.with("name", Scalar.text(at, name));
+        : declared.with("name", Scalar.text(external.position(), name));
   }
 
   private Mapping externalWithName(String name, Mapping declared, Mapping external) {
     Position at = external.position();
     Mapping result = declared.with("external", Scalar.bool(at, true));
-    Optional<Tree> inner = external.get("name").filter(Normalizer::isNonEmpty);
-    Optional<Tree> outer = declared.get("name").filter(Normalizer::isNonEmpty);
+    Optional<Tree> inner = external.get("name").filter(Tree::isPresent);
+    Optional<Tree> outer = declared.get("name").filter(Tree::isPresent);
     if (inner.isPresent() && outer.isPresent()) {
       problems.error(
           inner.get().position(),
@@ -147,13 +133,13 @@ public final class Normalizer {
    * Resolves {@code file} as the Docker CLI does: a missing path means the base directory, and '~'
    * is an ordinary directory name.
    */
-  private Mapping strictPayload(Mapping payload, Optional<Tree> file) {
-    boolean hasDriver = payload.get("driver").filter(Normalizer::isNonEmpty).isPresent();
-    String path = file.map(value -> ((Scalar) value).text()).orElse("");
-    Position at = file.map(Tree::position).orElse(payload.position());
+  private Mapping strictPayload(Mapping payload) {
     if (payload.get("external").isPresent()) {
       return payload;
     }
+    boolean hasDriver = payload.at("driver").isPresent();
+    String path = payload.text("file");
+    Position at = payload.positionOf("file");
     if (hasDriver && !path.isEmpty()) {
       problems.error(at, "'driver' and 'file' are mutually exclusive; remove one of them");
     }
@@ -164,14 +150,9 @@ public final class Normalizer {
 
   private Mapping payload(String name, Mapping original) {
     Mapping payload = declared(name, original);
-    Optional<Tree> file = payload.get("file");
-    if (dialect.decodesLikeDockerCli()) {
-      return strictPayload(payload, file);
-    }
-    return file.isPresent()
-        ? payload.with(
-            "file",
-            Scalar.text(file.get().position(), context.absolute(((Scalar) file.get()).text())))
-        : payload;
+    return dialect.decodesLikeDockerCli()
+        ? strictPayload(payload)
+        : payload.mapValue(
+            "file", file -> Scalar.text(file.position(), context.absolute(file.text())));
   }
 }

@@ -2,8 +2,6 @@ package dev.skep.manifests.normalize;
 
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
-import dev.skep.api.wire.json.Scalar;
-import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
 import java.util.HashSet;
@@ -36,13 +34,7 @@ public final class RequiredInputs {
    * @param problems collects errors for missing inputs and warnings for omitted resources
    */
   public static Mapping check(Mapping file, InlineFiles files, Problems problems) {
-    RequiredInputs inputs =
-        new RequiredInputs(
-            file.at("services") instanceof Mapping services
-                ? services
-                : Mapping.empty(file.position()),
-            files,
-            problems);
+    RequiredInputs inputs = new RequiredInputs(file.mappingOrEmpty("services"), files, problems);
     inputs.checkEnvFiles();
     return inputs.payloads(inputs.payloads(file, "secret"), "config");
   }
@@ -52,14 +44,9 @@ public final class RequiredInputs {
    * exist.
    */
   private void checkEnvFiles() {
-    services
-        .fields()
-        .values()
-        .forEach(service -> {
-          if (((Mapping) service).at("env_file") instanceof Sequence missing) {
-            missing.items().forEach(path -> EnvFiles.reportMissing((Scalar) path, problems));
-          }
-        });
+    for (Tree service : services.fields().values()) {
+      service.at("env_file").items().forEach(path -> EnvFiles.reportMissing(path, problems));
+    }
   }
 
   private Mapping payloads(Mapping file, String kind) {
@@ -69,14 +56,11 @@ public final class RequiredInputs {
     }
     Set<String> used = new HashSet<>();
     Set<String> usedByBuild = new HashSet<>();
-    for (Tree tree : services.fields().values()) {
-      Mapping service = (Mapping) tree;
-      addSources(service, section, used);
-      if (service.at("credential_spec") instanceof Mapping credentials) {
-        credentials.get("config").ifPresent(name -> used.add(((Scalar) name).text()));
-      }
-      if (service.at("build") instanceof Mapping build) {
-        addSources(build, section, usedByBuild);
+    for (Tree service : services.fields().values()) {
+      addSources(service.at(section), used);
+      addSources(service.at("build").at(section), usedByBuild);
+      if (service.at("credential_spec").at("config").isPresent()) {
+        used.add(service.at("credential_spec").at("config").text());
       }
     }
     LinkedHashMap<String, Entry> needed = new LinkedHashMap<>();
@@ -100,39 +84,25 @@ public final class RequiredInputs {
     return file.with(section, new Mapping(declared.position(), needed));
   }
 
-  private static void addSources(Mapping owner, String section, Set<String> names) {
-    if (owner.at(section) instanceof Sequence references) {
-      for (Tree reference : references.items()) {
-        Tree source =
-            reference instanceof Mapping mapping
-                ? mapping.get("source").orElse(reference)
-                : reference;
-        if (source instanceof Scalar name) {
-          names.add(name.text());
-        }
-      }
+  private static void addSources(Tree references, Set<String> names) {
+    for (Tree reference : references.items()) {
+      names.add((reference instanceof Mapping ? reference.at("source") : reference).text());
     }
   }
 
-  private static Optional<Scalar> pathOf(Mapping payload) {
-    return payload.get("file").map(Scalar.class::cast);
-  }
-
   private Optional<String> missing(Mapping payload) {
-    return pathOf(payload).flatMap(path -> files.findReadError(path.text()));
+    return payload.get("file").flatMap(path -> files.findReadError(path.text()));
   }
 
   /**
    * Reports unavailable inline content. Real files are checked later, when their content is read.
    */
   private void reportMissing(String name, String kind, Mapping payload) {
-    pathOf(payload)
-        .ifPresent(path ->
-            files
-                .missing(path.text())
-                .ifPresent(reason ->
-                    problems.error(
-                        path.position(),
-                        reason + "; it provides the content of " + kind + " '" + name + "'")));
+    files
+        .missing(payload.text("file"))
+        .ifPresent(reason ->
+            problems.error(
+                payload.positionOf("file"),
+                reason + "; it provides the content of " + kind + " '" + name + "'"));
   }
 }

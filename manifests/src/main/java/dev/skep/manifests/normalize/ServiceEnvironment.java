@@ -11,7 +11,6 @@ import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Builds a container's environment from its env files, in order, and then from {@code environment},
@@ -39,21 +38,13 @@ final class ServiceEnvironment {
    * missing files, which are reported later if the service is enabled.
    */
   Mapping apply(Mapping service) {
-    List<Tree> files =
-        service.get(ENV_FILE_KEY).map(list -> ((Sequence) list).items()).orElse(List.of());
     LinkedHashMap<String, Entry> variables = new LinkedHashMap<>();
     List<Tree> missing = new ArrayList<>();
     EnvFiles.Format format = reader.formatFor(service);
-    for (Tree file : files) {
+    for (Tree file : service.at(ENV_FILE_KEY).items()) {
       reader.load(file, format, variables).ifPresent(missing::add);
     }
-    Optional<Mapping> declared = service.get(ENVIRONMENT_KEY).map(Mapping.class::cast);
-    declared.ifPresent(mapping ->
-        mapping
-            .entries()
-            .forEach((name, entry) ->
-                variables.put(
-                    name, new Entry(entry.key(), resolve(name, (Scalar) entry.value())))));
+    variables.putAll(service.mappingOrEmpty(ENVIRONMENT_KEY).mapValues(this::resolve).entries());
     Mapping resolved =
         variables.isEmpty()
             ? service.without(ENVIRONMENT_KEY)
@@ -68,13 +59,13 @@ final class ServiceEnvironment {
         : stripped.with(ENV_FILE_KEY, new Sequence(missing.getFirst().position(), missing));
   }
 
-  private Scalar resolve(String name, Scalar value) {
+  private Tree resolve(String name, Tree value) {
     boolean inherits = dialect.decodesLikeDockerCli() ? value.text().isEmpty() : value.isNull();
     return inherits
         ? context
             .variables()
             .lookup(name)
-            .map(text -> Scalar.text(value.position(), text))
+            .<Tree>map(text -> Scalar.text(value.position(), text))
             .orElse(value)
         : value;
   }

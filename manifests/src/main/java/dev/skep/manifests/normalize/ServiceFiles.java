@@ -2,6 +2,7 @@ package dev.skep.manifests.normalize;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,11 +37,10 @@ record ServiceFiles(FileContext context, Problems problems) {
    * Replaces the path of a seccomp profile with its content, because the file does not exist on the
    * engine's host.
    */
-  Tree securityOption(Tree tree) {
-    Scalar option = (Scalar) tree;
+  Tree securityOption(Tree option) {
     var file = SECCOMP_FILE.matcher(option.text());
     if (!file.matches() || file.group(1).startsWith("{")) {
-      return tree;
+      return option;
     }
     String path = context.absolute(file.group(1));
     return read(path, MAX_SECCOMP_BYTES, option.position(), "the seccomp profile")
@@ -48,7 +49,7 @@ record ServiceFiles(FileContext context, Problems problems) {
                 Scalar.text(
                     option.position(),
                     "seccomp=" + new String(profile.toArray(), StandardCharsets.UTF_8)))
-        .orElse(tree);
+        .orElse(option);
   }
 
   /**
@@ -56,16 +57,15 @@ record ServiceFiles(FileContext context, Problems problems) {
    * precedence.
    */
   Mapping labels(Mapping service) {
-    Optional<Tree> labelFiles = service.get("label_file").filter(tree -> !tree.isNull());
-    if (labelFiles.isEmpty()) {
+    Tree labelFiles = service.at("label_file");
+    if (labelFiles.isNull()) {
       return service;
     }
-    List<Tree> files =
-        labelFiles.get() instanceof Sequence list ? list.items() : List.of(labelFiles.get());
-    Mapping labels = Mapping.empty(labelFiles.get().position());
+    List<Tree> files = labelFiles instanceof Sequence ? labelFiles.items() : List.of(labelFiles);
+    LinkedHashMap<String, Entry> labels = new LinkedHashMap<>();
     for (Tree file : files) {
       Position at = file.position();
-      String path = context.absolute(((Scalar) file).text());
+      String path = context.absolute(file.text());
       try {
         Optional<Bytes> content = read(path, EnvFiles.MAX_BYTES, at, "the file");
         Map<String, String> read =
@@ -73,20 +73,15 @@ record ServiceFiles(FileContext context, Problems problems) {
                 EnvFile.text(content.orElse(Bytes.EMPTY)),
                 context.variables(),
                 warning -> problems.warningOnce(at, "the file " + path + ", " + warning));
-        for (Map.Entry<String, String> label : read.entrySet()) {
-          labels = labels.with(label.getKey(), Scalar.text(at, label.getValue()));
-        }
+        read.forEach((key, value) -> labels.put(key, new Entry(at, Scalar.text(at, value))));
       } catch (InvalidValueException e) {
         problems.error(at, "the file " + path + ": " + e.problem());
       }
     }
-    Optional<Tree> declared = service.get("labels").filter(tree -> !tree.isNull());
-    if (declared.isPresent()) {
-      for (var entry : KeyValuePairs.withEmptyValues(declared.get()).fields().entrySet()) {
-        labels = labels.with(entry.getKey(), entry.getValue());
-      }
+    if (!service.at("labels").isNull()) {
+      labels.putAll(KeyValuePairs.withEmptyValues(service.at("labels")).entries());
     }
-    return service.without("label_file").with("labels", labels);
+    return service.without("label_file").with("labels", new Mapping(labelFiles.position(), labels));
   }
 
   /**
@@ -103,7 +98,7 @@ record ServiceFiles(FileContext context, Problems problems) {
         paths.add(item);
         continue;
       }
-      Scalar path = (Scalar) file.get("path").orElseThrow();
+      Tree path = file.at("path");
       if (file.get("format").orElse(null) instanceof Scalar format
           && !format.text().equals("raw")) {
         problems.error(
@@ -111,9 +106,7 @@ record ServiceFiles(FileContext context, Problems problems) {
             "the 'format' of an env file must be raw or omitted; to use the docker compose rules,"
                 + " set 'x-skep: {env_file_format: compose}' on the service");
       }
-      boolean optional =
-          file.get("required").orElse(null) instanceof Scalar required
-              && required.text().equals("false");
+      boolean optional = file.text("required").equals("false");
       if (!optional || exists(context.absolute(path.text()))) {
         paths.add(file.get("format").isPresent() ? file.without("required") : path);
       }

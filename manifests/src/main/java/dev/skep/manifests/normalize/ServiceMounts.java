@@ -25,7 +25,7 @@ final class ServiceMounts {
 
   static Sequence normalize(Tree tree, FileContext context, Problems problems) {
     List<Tree> mounts = new ArrayList<>();
-    for (Tree item : ((Sequence) tree).items()) {
+    for (Tree item : tree.items()) {
       try {
         Mapping mount =
             item instanceof Scalar scalar
@@ -62,10 +62,10 @@ final class ServiceMounts {
 
   private static Mapping withHostPath(Mapping mount, FileContext context)
       throws InvalidValueException {
-    if (!mount.get("type").map(type -> ((Scalar) type).text()).orElse("").equals("bind")) {
+    if (!mount.text("type").equals("bind")) {
       return mount;
     }
-    Scalar source = (Scalar) mount.get("source").orElse(Scalar.ofNull(mount.position()));
+    Tree source = mount.at("source");
     if (source.text().isEmpty()) {
       throw new InvalidValueException("a bind mount requires the host path in 'source'");
     }

@@ -90,9 +90,8 @@ final class ServiceNormalizer {
       return mapping;
     }
     LinkedHashMap<String, Entry> entries = new LinkedHashMap<>();
-    for (Tree item : ((Sequence) networks).items()) {
-      entries.put(
-          ((Scalar) item).text(), new Entry(item.position(), Scalar.ofNull(item.position())));
+    for (Tree item : networks.items()) {
+      entries.put(item.text(), new Entry(item.position(), Scalar.ofNull(item.position())));
     }
     return new Mapping(networks.position(), entries);
   }

@@ -1,7 +1,7 @@
 package dev.skep.manifests.normalize;
 
 import dev.skep.api.wire.json.Mapping;
-import dev.skep.api.wire.json.Mapping.Entry;
+import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Sequence;
@@ -11,9 +11,7 @@ import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.values.PortSpec;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /** Normalizes published ports to long syntax. */
 final class ServicePorts {
@@ -34,7 +32,7 @@ final class ServicePorts {
 
   Sequence normalize(Tree tree) {
     List<Tree> ports = new ArrayList<>();
-    for (Tree item : ((Sequence) tree).items()) {
+    for (Tree item : tree.items()) {
       if (item instanceof Scalar scalar) {
         ports.addAll(fromShortForm(scalar));
       } else {
@@ -62,25 +60,22 @@ final class ServicePorts {
                     + " use a firewall on the nodes to restrict access")
                 .formatted(spec.address()));
       }
-      return spec.ports().stream().map(port -> longForm(scalar, port, spec.protocol())).toList();
+      return spec.ports().stream()
+          .map(port -> longForm(scalar.position(), port, spec.protocol()))
+          .toList();
     } catch (InvalidValueException e) {
       problems.error(scalar.position(), e.problem());
       return List.of();
     }
   }
 
-  private static Mapping longForm(Scalar scalar, PortSpec.Port port, String protocol) {
-    LinkedHashMap<String, Entry> entries = new LinkedHashMap<>();
-    put(entries, "mode", Scalar.text(scalar.position(), "ingress"));
-    put(entries, "target", Scalar.integer(scalar.position(), port.target()));
-    if (port.published() != 0) {
-      put(entries, "published", Scalar.integer(scalar.position(), port.published()));
-    }
-    put(entries, "protocol", Scalar.text(scalar.position(), protocol));
-    return new Mapping(scalar.position(), entries);
-  }
-
-  private static void put(Map<String, Entry> entries, String key, Scalar value) {
-    entries.put(key, new Entry(value.position(), value));
+  private static Mapping longForm(Position at, PortSpec.Port port, String protocol) {
+    Mapping mapping =
+        Mapping.empty(at)
+            .with("mode", Scalar.text(at, "ingress"))
+            .with("target", Scalar.integer(at, port.target()))
+            .with("published", Scalar.integer(at, port.published()))
+            .with("protocol", Scalar.text(at, protocol));
+    return port.published() == 0 ? mapping.without("published") : mapping;
   }
 }

@@ -2,7 +2,7 @@ package dev.skep.manifests.normalize;
 
 import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.List;
 import java.util.SequencedMap;
 
 /**
@@ -78,20 +78,11 @@ sealed interface ValueKind {
       return new ObjectKind(keys, keepsEmpty, true);
     }
 
-    /** Returns a copy with an additional key. */
-    ObjectKind with(String key, ValueKind kind) {
-      LinkedHashMap<String, ValueKind> extended = new LinkedHashMap<>(keys);
-      extended.put(key, kind);
-      return new ObjectKind(extended, keepsEmpty, extensions);
-    }
-
     /** Returns a copy with additional keys of the same type. */
     ObjectKind with(ValueKind kind, String... names) {
-      ObjectKind extended = this;
-      for (String name : names) {
-        extended = extended.with(name, kind);
-      }
-      return extended;
+      LinkedHashMap<String, ValueKind> extended = new LinkedHashMap<>(keys);
+      List.of(names).forEach(name -> extended.put(name, kind));
+      return new ObjectKind(extended, keepsEmpty, extensions);
     }
   }
 
@@ -108,6 +99,6 @@ sealed interface ValueKind {
 
   /** Returns a mapping type with no keys, to which keys can then be added. */
   static ObjectKind group() {
-    return new ObjectKind(new LinkedHashMap<>(Map.of()), false, false);
+    return new ObjectKind(new LinkedHashMap<>(), false, false);
   }
 }

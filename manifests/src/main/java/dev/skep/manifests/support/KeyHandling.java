@@ -7,17 +7,16 @@ import java.util.List;
  * in {@code docs/reference/compose.md} lists the same information for every key, and a test keeps
  * the two in sync.
  *
- * @param path the path of the key; {@code *} matches any name, and list items do not add a segment
+ * @param path the dotted path of the key; {@code *} matches any name, and list items do not add a
+ *     segment
  * @param kind how the key is handled
  * @param noOpValue the value that has no effect and is therefore accepted silently, or an empty
  *     string if there is none
  * @param reason the reason and a workaround
  */
-public record KeyHandling(List<String> path, Kind kind, String noOpValue, String reason) {
+public record KeyHandling(String path, Kind kind, String noOpValue, String reason) {
   /** The level of support for a Compose key. */
   public enum Kind {
-    /** The key is supported. */
-    SUPPORTED,
     /**
      * The key is kept and will take effect in a later version. Until then it produces a warning.
      */
@@ -50,7 +49,7 @@ public record KeyHandling(List<String> path, Kind kind, String noOpValue, String
           ignored(SERVICE + "ports.host_ip", "ports are published on all addresses of each node"),
           ignored(SERVICE + "volumes.consistency", "mounts are always consistent on Linux"),
           new KeyHandling(
-              path(SERVICE + "volumes.bind.create_host_path"),
+              SERVICE + "volumes.bind.create_host_path",
               Kind.IGNORED,
               "false",
               "the directory must already exist on each node; use a volume to have it created"
@@ -78,12 +77,12 @@ public record KeyHandling(List<String> path, Kind kind, String noOpValue, String
               "networks.*.ipam.config.aux_addresses", "reserving addresses is not supported yet"),
           planned("networks.*.ipam.options", "IPAM drivers are not supported yet"),
           new KeyHandling(
-              path("networks.*.enable_ipv6"),
+              "networks.*.enable_ipv6",
               Kind.REJECTED,
               "false",
               "cluster networks support only IPv4; remove this key"),
           new KeyHandling(
-              path("networks.*.enable_ipv4"),
+              "networks.*.enable_ipv4",
               Kind.REJECTED,
               "true",
               "cluster networks always use IPv4; remove this key"),
@@ -125,28 +124,20 @@ public record KeyHandling(List<String> path, Kind kind, String noOpValue, String
           rejected(
               SERVICE + "blkio_config.device_write_iops", "only 'weight' can be set in a cluster"));
 
-  public KeyHandling {
-    path = List.copyOf(path);
-  }
-
   /** Returns the handling of every key that is not fully supported. */
   public static List<KeyHandling> all() {
     return ALL;
   }
 
-  private static List<String> path(String dotted) {
-    return List.of(dotted.split("\\."));
-  }
-
   private static KeyHandling ignored(String path, String reason) {
-    return new KeyHandling(path(path), Kind.IGNORED, "", reason);
+    return new KeyHandling(path, Kind.IGNORED, "", reason);
   }
 
   private static KeyHandling planned(String path, String reason) {
-    return new KeyHandling(path(path), Kind.PLANNED, "", reason);
+    return new KeyHandling(path, Kind.PLANNED, "", reason);
   }
 
   private static KeyHandling rejected(String path, String reason) {
-    return new KeyHandling(path(path), Kind.REJECTED, "", reason);
+    return new KeyHandling(path, Kind.REJECTED, "", reason);
   }
 }

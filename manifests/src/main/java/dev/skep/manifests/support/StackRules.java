@@ -6,6 +6,7 @@ import dev.skep.api.validation.engine.Placeholder;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
@@ -105,16 +106,10 @@ record StackRules(String stack, Mapping file, Problems problems) {
   private void checkUnused() {
     Set<String> networks = new HashSet<>();
     Set<String> volumes = new HashSet<>();
-    section("services")
-        .entries()
-        .values()
-        .forEach(entry -> {
-          Mapping service = (Mapping) entry.value();
-          service
-              .findMapping("networks")
-              .ifPresent(attached -> networks.addAll(attached.entries().keySet()));
-          service.mappings("volumes").forEach(mount -> volumes.add(mount.text("source")));
-        });
+    for (Tree service : section("services").fields().values()) {
+      networks.addAll(service.at("networks").fields().keySet());
+      service.at("volumes").items().forEach(mount -> volumes.add(mount.at("source").text()));
+    }
     networks.add("default");
     warnAboutUnused("networks", networks);
     warnAboutUnused("volumes", volumes);

@@ -60,10 +60,9 @@ public final class ImportDirectory {
             .sorted(Comparator.comparing(spec -> spec.at("Name").text()))
             .collect(
                 Collectors.groupingBy(SwarmSnapshot::stackOf, TreeMap::new, Collectors.toList()));
-    List<Tree> standalone = stacks.getOrDefault("", List.of());
-    stacks.remove("");
+    List<Tree> standalone = stacks.remove("");
     stacks.forEach(this::stack);
-    if (!standalone.isEmpty()) {
+    if (standalone != null) {
       stack(unusedName(STANDALONE_STACK, stacks.keySet()), standalone);
     }
   }

@@ -1,11 +1,9 @@
 package dev.skep.manifests.swarmimport;
 
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * The report of a Swarm import: the settings that could not be imported, with reasons, and the
@@ -43,15 +41,15 @@ final class ImportReport {
       text.append("Everything was imported.\n");
     }
     omissions.forEach((object, reasons) ->
-        text.append("- **").append(object).append("**: ").append(join(reasons)).append('\n'));
+        text.append("- **")
+            .append(object)
+            .append("**: ")
+            .append(String.join("; ", reasons))
+            .append('\n'));
     manualStep.forEach((heading, objects) -> {
       text.append("\n## ").append(heading).append("\n\n");
       objects.forEach(object -> text.append("- ").append(object).append('\n'));
     });
     return text.toString();
-  }
-
-  private static String join(Set<String> reasons) {
-    return reasons.stream().collect(Collectors.joining("; "));
   }
 }

@@ -173,7 +173,7 @@ record ServiceSection(
           networks.apply(each.getKey()),
           aliases.isEmpty()
               ? Scalar.NULL_VALUE
-              : Tree.of(Map.of("aliases", Tree.of(aliases.stream().map(Tree::of).toList()))));
+              : Tree.of(Map.of("aliases", Tree.ofStrings(aliases))));
     }
     if (aliased) {
       return Tree.of(attachments);

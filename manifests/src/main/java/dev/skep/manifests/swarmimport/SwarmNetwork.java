@@ -124,7 +124,7 @@ record SwarmNetwork(
     JsonObjectBuilder network = new JsonObjectBuilder();
     writeCommonSettings(network);
     network.putIfNotEmpty("options", Tree.ofSortedStringMap(options));
-    network.putIfNotEmpty("subnets", Tree.of(subnets.stream().map(Tree::of).toList()));
+    network.putIfNotEmpty("subnets", Tree.ofStrings(subnets));
     return network.build().fields();
   }
 

@@ -33,8 +33,7 @@ public final class ComposeVersion {
    * missing or {@code 3}.
    */
   public static String text(Mapping file) {
-    String declared =
-        file.get("version").orElse(null) instanceof Scalar scalar ? scalar.text() : "";
+    String declared = file.text("version");
     return declared.isEmpty() || declared.equals("3") ? "3." + LATEST_MINOR : declared;
   }
 
@@ -43,7 +42,7 @@ public final class ComposeVersion {
     boolean same = text(file).equals(text(first));
     if (!same) {
       problems.error(
-          file.get("version").map(Tree::position).orElse(file.position()),
+          file.positionOf("version"),
           ("this file has version %s, but the first file has version %s; all files of a stack"
                   + " must have the same version")
               .formatted(text(file), text(first)));
@@ -56,18 +55,9 @@ public final class ComposeVersion {
    * than 3.x. The version has no effect in that mode, so it is never an error.
    */
   private static void warnIfIgnored(Mapping file, Problems problems) {
-    Optional<Tree> declared = file.get("version");
-    if (declared.isEmpty()) {
-      return;
-    }
-    boolean supported =
-        declared.get() instanceof Scalar scalar
-            && (scalar.text().isEmpty()
-                || scalar.text().equals("3")
-                || VERSION_PATTERN.matcher(scalar.text()).matches());
-    if (!supported) {
+    if (!(file.at("version") instanceof Scalar) || !VERSION_PATTERN.matcher(text(file)).matches()) {
       problems.warning(
-          declared.get().position(),
+          file.positionOf("version"),
           "'version' is ignored because files are read according to the Compose Specification;"
               + " remove it, or use strict mode to read the file as the Docker CLI does");
     }
@@ -95,10 +85,7 @@ public final class ComposeVersion {
           "version must be a string: quote it, as in version: \"3.8\", or remove it");
       return Optional.empty();
     }
-    String text = scalar.text();
-    if (text.isEmpty() || text.equals("3")) {
-      return Optional.of(LATEST_MINOR);
-    }
+    String text = text(file);
     Matcher matcher = VERSION_PATTERN.matcher(text);
     if (!matcher.matches()) {
       problems.error(

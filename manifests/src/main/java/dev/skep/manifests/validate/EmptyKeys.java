@@ -54,12 +54,7 @@ public final class EmptyKeys {
       case ListSchema listing when tree instanceof Sequence list ->
           list.mapItems(item -> drop(item, listing.item()));
       case Since since -> drop(tree, since.schema());
-      case OneOf oneOf ->
-          oneOf.choices().stream()
-              .filter(choice -> choice.matchesType(tree))
-              .findFirst()
-              .map(choice -> drop(tree, choice))
-              .orElse(tree);
+      case OneOf oneOf -> oneOf.choiceFor(tree).map(choice -> drop(tree, choice)).orElse(tree);
       default -> tree;
     };
   }

@@ -7,8 +7,6 @@ import dev.skep.manifests.validate.ValueSchema.AnySchema;
 import dev.skep.manifests.validate.ValueSchema.ListSchema;
 import dev.skep.manifests.validate.ValueSchema.MapSchema;
 import dev.skep.manifests.validate.ValueSchema.ObjectSchema;
-import dev.skep.manifests.validate.ValueSchema.OneOf;
-import dev.skep.manifests.validate.ValueSchema.Since;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,7 +43,7 @@ public final class PolicyKeys {
 
   /** Adds a warning for each unknown key in a policy's schema. */
   public static void check(Tree schema, Problems problems) {
-    new PolicyKeys(problems).check(schema, alternatives(ServiceSchema.SERVICE).toList());
+    new PolicyKeys(problems).check(schema, ServiceSchema.SERVICE.alternatives().toList());
   }
 
   private void check(Tree schema, List<ValueSchema> candidates) {
@@ -91,19 +89,11 @@ public final class PolicyKeys {
             switch (candidate) {
               case ObjectSchema keyed ->
                   Stream.ofNullable(keyed.keys().get(key))
-                      .flatMap(known -> alternatives(known.value()));
-              case MapSchema named -> alternatives(named.value());
-              case ListSchema list when key.isEmpty() -> alternatives(list.item());
+                      .flatMap(known -> known.value().alternatives());
+              case MapSchema named -> named.value().alternatives();
+              case ListSchema list when key.isEmpty() -> list.item().alternatives();
               case AnySchema any -> Stream.of(any);
               default -> Stream.empty();
             });
-  }
-
-  private static Stream<ValueSchema> alternatives(ValueSchema candidate) {
-    return switch (candidate) {
-      case OneOf choice -> choice.choices().stream().flatMap(PolicyKeys::alternatives);
-      case Since since -> alternatives(since.schema());
-      default -> Stream.of(candidate);
-    };
   }
 }

@@ -21,7 +21,6 @@ import dev.skep.schemas.Schemas;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Validates a Compose file against its schema and reports every violation. */
 public final class Validator {
@@ -66,14 +65,7 @@ public final class Validator {
           check(tree, since.schema(), subject);
         }
       }
-      case OneOf oneOf ->
-          check(
-              tree,
-              oneOf.choices().stream()
-                  .filter(choice -> choice.matchesType(tree))
-                  .findFirst()
-                  .orElseThrow(),
-              subject);
+      case OneOf oneOf -> check(tree, oneOf.choiceFor(tree).orElseThrow(), subject);
     }
   }
 
@@ -130,16 +122,11 @@ public final class Validator {
     return version >= ValueSchema.COMPOSE_SPEC
         && tree instanceof Scalar scalar
         && scalar.type() == Type.STRING
-        && scalarSchemas(schema).anyMatch(single -> Format.canParse(scalar.text(), single.types()));
-  }
-
-  private static Stream<ScalarSchema> scalarSchemas(ValueSchema schema) {
-    return switch (schema) {
-      case ScalarSchema single -> Stream.of(single);
-      case OneOf oneOf -> oneOf.choices().stream().flatMap(Validator::scalarSchemas);
-      case Since since -> scalarSchemas(since.schema());
-      default -> Stream.empty();
-    };
+        && schema
+            .alternatives()
+            .anyMatch(choice ->
+                choice instanceof ScalarSchema single
+                    && Format.canParse(scalar.text(), single.types()));
   }
 
   /**

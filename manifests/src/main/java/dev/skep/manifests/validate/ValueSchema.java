@@ -11,10 +11,12 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Describes the values that are valid at one location in a manifest. Versions are given as the
@@ -35,7 +37,7 @@ sealed interface ValueSchema {
               && choice.choices().contains(scalar.text());
       case ListSchema _ -> tree instanceof Sequence;
       case ObjectSchema _, MapSchema _ -> tree instanceof Mapping;
-      case OneOf oneOf -> oneOf.choices().stream().anyMatch(choice -> choice.matchesType(tree));
+      case OneOf oneOf -> oneOf.choiceFor(tree).isPresent();
       case Since since -> since.schema().matchesType(tree);
     };
   }
@@ -56,6 +58,15 @@ sealed interface ValueSchema {
               .distinct()
               .collect(Collectors.joining(" or "));
       case Since since -> since.schema().description();
+    };
+  }
+
+  /** Returns the schemas that a value can match in any version, with all choices flattened. */
+  default Stream<ValueSchema> alternatives() {
+    return switch (this) {
+      case OneOf oneOf -> oneOf.choices().stream().flatMap(ValueSchema::alternatives);
+      case Since since -> since.schema().alternatives();
+      default -> Stream.of(this);
     };
   }
 
@@ -206,6 +217,10 @@ sealed interface ValueSchema {
   record OneOf(List<ValueSchema> choices) implements ValueSchema {
     public OneOf {
       choices = List.copyOf(choices);
+    }
+
+    Optional<ValueSchema> choiceFor(Tree tree) {
+      return choices.stream().filter(choice -> choice.matchesType(tree)).findFirst();
     }
   }
 

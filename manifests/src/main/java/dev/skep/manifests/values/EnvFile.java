@@ -10,6 +10,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -122,11 +123,8 @@ public record EnvFile(List<Line> lines, Map<SyntaxWarning, Integer> syntaxWarnin
     return new EnvFile(lines, syntaxWarnings);
   }
 
-  private interface WarningCollector {
-    void add(SyntaxWarning warning);
-  }
-
-  private static Line line(String line, int number, boolean lenient, WarningCollector warnings)
+  private static Line line(
+      String line, int number, boolean lenient, Consumer<SyntaxWarning> warnings)
       throws InvalidValueException {
     int equals = line.indexOf('=');
     String name = equals < 0 ? line : line.substring(0, equals);
@@ -143,7 +141,8 @@ public record EnvFile(List<Line> lines, Map<SyntaxWarning, Integer> syntaxWarnin
                 + number
                 + ": a variable name cannot contain whitespace; use the format NAME=value");
       }
-      warnings.add(parts.group(1) == null ? SyntaxWarning.SPACED_SEPARATOR : SyntaxWarning.EXPORT);
+      warnings.accept(
+          parts.group(1) == null ? SyntaxWarning.SPACED_SEPARATOR : SyntaxWarning.EXPORT);
       return checked(new Line(parts.group(2), Optional.ofNullable(parts.group(3))), warnings);
     }
     return checked(
@@ -151,31 +150,31 @@ public record EnvFile(List<Line> lines, Map<SyntaxWarning, Integer> syntaxWarnin
         warnings);
   }
 
-  private static Line checked(Line line, WarningCollector warnings) {
+  private static Line checked(Line line, Consumer<SyntaxWarning> warnings) {
     if (line.value().isPresent()) {
       check(line.value().get(), warnings);
     } else if (!NAME.matcher(line.name()).matches()) {
-      warnings.add(SyntaxWarning.MISSING_SEPARATOR);
+      warnings.accept(SyntaxWarning.MISSING_SEPARATOR);
     }
     return line;
   }
 
-  private static void check(String value, WarningCollector warnings) {
+  private static void check(String value, Consumer<SyntaxWarning> warnings) {
     String stripped = value.strip();
     char quote = stripped.isEmpty() ? ' ' : stripped.charAt(0);
     boolean quoted = quote == '"' || quote == '\'';
     int end = quoted ? stripped.indexOf(quote, 1) : 0;
     if (quoted) {
-      warnings.add(end < 0 ? SyntaxWarning.OPEN_QUOTE : SyntaxWarning.QUOTES);
+      warnings.accept(end < 0 ? SyntaxWarning.OPEN_QUOTE : SyntaxWarning.QUOTES);
     }
     if (REFERENCE.matcher(value).find() && quote != '\'') {
-      warnings.add(SyntaxWarning.REFERENCE);
+      warnings.accept(SyntaxWarning.REFERENCE);
     }
     if (end >= 0 && COMMENT.matcher(stripped.substring(end)).find()) {
-      warnings.add(SyntaxWarning.COMMENT);
+      warnings.accept(SyntaxWarning.COMMENT);
     }
     if (!value.equals(value.stripTrailing())) {
-      warnings.add(SyntaxWarning.TRAILING_WHITESPACE);
+      warnings.accept(SyntaxWarning.TRAILING_WHITESPACE);
     }
   }
 

@@ -4,7 +4,6 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.RoundingMode;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -32,8 +31,6 @@ public final class GoDuration {
    */
   private static final int MAX_LENGTH = 200;
 
-  private static final BigDecimal SECOND = BigDecimal.valueOf(1_000_000_000);
-  private static final BigDecimal SIXTY = BigDecimal.valueOf(60);
   private static final BigInteger MAX = BigInteger.valueOf(Long.MAX_VALUE);
 
   private GoDuration() {}
@@ -75,32 +72,24 @@ public final class GoDuration {
 
   /** Formats a duration as the Docker CLI does, for example {@code 1m30s} or {@code 1.5ms}. */
   public static String format(Duration duration) {
-    BigDecimal nanos = new BigDecimal(BigInteger.valueOf(duration.toNanos()).abs());
-    String sign = duration.isNegative() ? "-" : "";
-    if (nanos.signum() == 0) {
-      return "0s";
+    if (duration.isNegative()) {
+      return "-" + format(duration.negated());
     }
-    if (nanos.compareTo(SECOND) < 0) {
-      for (String unit : List.of("ms", "µs")) {
-        BigDecimal size = BigDecimal.valueOf(NANOS.getOrDefault(unit, 1L));
-        if (nanos.compareTo(size) >= 0) {
-          return sign + plain(nanos.divide(size)) + unit;
-        }
-      }
-      return sign + plain(nanos) + "ns";
+    int nanos = duration.toNanosPart();
+    if (duration.toSeconds() > 0 || nanos == 0) {
+      return (duration.toHours() == 0 ? "" : duration.toHours() + "h")
+          + (duration.toMinutes() == 0 ? "" : duration.toMinutesPart() + "m")
+          + decimal(duration.toSecondsPart() * 1_000_000_000L + nanos, 9)
+          + "s";
     }
-    BigDecimal seconds = nanos.divide(SECOND);
-    BigDecimal minutes = seconds.divideToIntegralValue(SIXTY);
-    BigDecimal hours = minutes.divideToIntegralValue(SIXTY);
-    return sign
-        + (hours.signum() == 0 ? "" : plain(hours) + "h")
-        + (minutes.signum() == 0 ? "" : plain(minutes.remainder(SIXTY)) + "m")
-        + plain(seconds.remainder(SIXTY))
-        + "s";
+    if (nanos >= 1_000_000) {
+      return decimal(nanos, 6) + "ms";
+    }
+    return nanos >= 1_000 ? decimal(nanos, 3) + "µs" : nanos + "ns";
   }
 
-  private static String plain(BigDecimal value) {
-    return value.signum() == 0 ? "0" : value.stripTrailingZeros().toPlainString();
+  private static String decimal(long digits, int decimalPlaces) {
+    return BigDecimal.valueOf(digits, decimalPlaces).stripTrailingZeros().toPlainString();
   }
 
   private static InvalidValueException invalid(String text) {

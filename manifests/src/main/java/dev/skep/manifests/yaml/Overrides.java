@@ -32,20 +32,17 @@ public record Overrides(List<List<String>> reset, List<List<String>> replaced) {
 
   /** Returns a copy of an earlier file without the keys that these overrides reset or replace. */
   public Mapping removeOverridden(Mapping earlier) {
-    Mapping result = earlier;
-    for (List<String> path : reset) {
-      result = without(result, path);
-    }
-    for (List<String> path : replaced) {
-      result = without(result, path);
-    }
-    return result;
+    return withoutAll(removeResetKeys(earlier), replaced);
   }
 
   /** Returns a copy of the overriding file without the keys tagged {@code !reset}. */
   public Mapping removeResetKeys(Mapping file) {
+    return withoutAll(file, reset);
+  }
+
+  private static Mapping withoutAll(Mapping file, List<List<String>> paths) {
     Mapping result = file;
-    for (List<String> path : reset) {
+    for (List<String> path : paths) {
       result = without(result, path);
     }
     return result;

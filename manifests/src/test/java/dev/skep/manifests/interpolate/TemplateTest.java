@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.manifests.tree.Dialect;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,7 @@ class TemplateTest {
 
   private final List<String> unset = new ArrayList<>();
 
-  private String substitute(String text) throws Template.InterpolationException {
+  private String substitute(String text) throws InvalidValueException {
     return Template.substitute(
         text,
         name -> Optional.ofNullable(VARIABLES.get(name)),
@@ -65,7 +66,7 @@ class TemplateTest {
         "${NOPE?must-have} | have",
         "${NOPE:?must be-set} | set",
       })
-  void replacesVariables(String text, String expected) throws Template.InterpolationException {
+  void replacesVariables(String text, String expected) throws InvalidValueException {
     assertThat(substitute(text)).isEqualTo(expected);
   }
 
@@ -81,8 +82,7 @@ class TemplateTest {
         "${V:-${NOPE:?x}} | vee | vee}",
       })
   void expandsVariablesInDefaultsExceptInStrictMode(
-      String text, String expected, String expectedInStrictMode)
-      throws Template.InterpolationException {
+      String text, String expected, String expectedInStrictMode) throws InvalidValueException {
     assertThat(substitute(text)).isEqualTo(expected);
     assertThat(
             Template.substitute(
@@ -106,16 +106,16 @@ class TemplateTest {
         "${NOPE:+x} | ``",
       })
   void usesAlternativeValueWhenVariableIsSet(String text, String expected)
-      throws Template.InterpolationException {
+      throws InvalidValueException {
     assertThat(substitute(text)).isEqualTo(expected);
     assertThatThrownBy(() ->
             Template.substitute(
                 text, name -> Optional.of("v"), Dialect.DOCKER_STACK, 1_000, unset::add))
-        .isInstanceOf(Template.InterpolationException.class);
+        .isInstanceOf(InvalidValueException.class);
   }
 
   @Test
-  void expandsVariablesInAlternativeValue() throws Template.InterpolationException {
+  void expandsVariablesInAlternativeValue() throws InvalidValueException {
     assertThat(substitute("${V:+-${N}-}")).isEqualTo("-5-");
   }
 
@@ -134,7 +134,7 @@ class TemplateTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"a$", "$", "$-", "$1", "a $ b", "$É", "$(date)", "^/(.*)$"})
-  void keepsLoneDollarSignExceptInStrictMode(String text) throws Template.InterpolationException {
+  void keepsLoneDollarSignExceptInStrictMode(String text) throws InvalidValueException {
     assertThat(substitute(text)).isEqualTo(text);
     assertThatThrownBy(() ->
             Template.substitute(
@@ -156,7 +156,7 @@ class TemplateTest {
   }
 
   @Test
-  void reportsUnsetVariablesThatHaveNoDefault() throws Template.InterpolationException {
+  void reportsUnsetVariablesThatHaveNoDefault() throws InvalidValueException {
     assertThat(substitute("[$NOPE][${ALSO}][${WITH:-x}][$V]")).isEqualTo("[][][x][vee]");
     assertThat(unset).containsExactly("NOPE", "ALSO");
   }

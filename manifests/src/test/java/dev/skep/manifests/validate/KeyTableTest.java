@@ -76,7 +76,7 @@ class KeyTableTest {
    */
   private static Optional<String> status(String path) {
     for (KeyHandling handling : KeyHandling.all()) {
-      String handledPath = String.join(".", handling.path());
+      String handledPath = handling.path();
       if (path.equals(handledPath)) {
         return Optional.of(
             handling.kind() == Kind.PLANNED
@@ -115,7 +115,6 @@ class KeyTableTest {
   @Test
   void everyHandlingRuleRefersToExistingKey() {
     assertThat(KeyHandling.all())
-        .allSatisfy(
-            handling -> assertThat(KeyPaths.all()).containsKey(String.join(".", handling.path())));
+        .allSatisfy(handling -> assertThat(KeyPaths.all()).containsKey(handling.path()));
   }
 }
