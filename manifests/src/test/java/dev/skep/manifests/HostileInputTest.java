@@ -192,6 +192,27 @@ class HostileInputTest {
         });
   }
 
+  @Test
+  @Timeout(TIMEOUT_SECONDS)
+  void readsLongDependencyListWithinTimeLimit() {
+    assertReadsSafely("services: {a: {image: x, depends_on: [" + repeatNumbered("s%d, ") + "]}}");
+  }
+
+  @Test
+  void infiniteNumbersDoNotCauseExceptions() {
+    for (String number : List.of("!!float .inf", "!!float .nan", "9".repeat(400))) {
+      String text = "services: {a: {image: x, healthcheck: {retries: %s}}}".formatted(number);
+      assertThat(
+              ManifestReader.normalize(
+                  List.of(new Source("f.yml", text)),
+                  Inputs.none(),
+                  Inputs.none(),
+                  ReadOptions.of("s", "/w")))
+          .as(number)
+          .isInstanceOf(NormalizeResult.Rejected.class);
+    }
+  }
+
   private static List<String> seeds() throws IOException {
     List<String> seeds = new ArrayList<>(List.of(STACK_FILE, COMPOSE_SPEC_FILE, COMPOSE_SPEC_FILE));
     try (Stream<Path> files = Files.walk(EXAMPLES)) {

@@ -43,9 +43,6 @@ public final class ComposeLoader {
    */
   static final int MAX_FILES = 100;
 
-  /** Maximum file size in bytes: the maximum manifest length at four UTF-8 bytes per character. */
-  private static final int MAX_BYTES = 4 * Limits.MAX_CHARACTERS;
-
   private final InlineFiles files;
   private final Dialect dialect;
   private final Problems problems;
@@ -193,7 +190,8 @@ public final class ComposeLoader {
       return Optional.empty();
     }
     try {
-      return Optional.of(Source.decode(path, files.read("the file", path, MAX_BYTES).toArray()));
+      return Optional.of(
+          Source.decode(path, files.read("the file", path, Limits.MAX_BYTES).toArray()));
     } catch (InvalidValueException e) {
       problems.error(at, e.problem());
       return Optional.empty();

@@ -1,6 +1,5 @@
 package dev.skep.manifests.composespec;
 
-import dev.skep.api.Bytes;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
@@ -12,7 +11,6 @@ import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.interpolate.DotEnv;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.Fingerprint;
-import dev.skep.manifests.values.EnvFile;
 import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
 import java.util.HashMap;
@@ -27,12 +25,6 @@ import java.util.Optional;
  * declarations are an error.
  */
 record IncludeResolver(Loader loader, Problems problems) {
-  /**
-   * Maximum size of an env file. Env files are small, so a larger file was probably specified by
-   * mistake.
-   */
-  private static final int MAX_ENV_BYTES = 1_000_000;
-
   private static final String ENV_FILE = "env file ";
 
   /** Loads and merges included files. */
@@ -78,9 +70,8 @@ record IncludeResolver(Loader loader, Problems problems) {
   private Map<String, String> readEnvFile(Tree file, FileContext context, Environment environment) {
     String path = context.absolute(file.text());
     try {
-      Bytes content = context.files().read(path, MAX_ENV_BYTES);
       return DotEnv.parse(
-          EnvFile.text(content),
+          context.readEnvFile(path),
           environment,
           warning -> problems.warningOnce(file.position(), ENV_FILE + path + ", " + warning));
     } catch (IOException e) {

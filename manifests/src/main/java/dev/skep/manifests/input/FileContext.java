@@ -1,5 +1,10 @@
 package dev.skep.manifests.input;
 
+import dev.skep.api.Bytes;
+import dev.skep.manifests.values.EnvFile;
+import dev.skep.manifests.values.InvalidValueException;
+import java.io.IOException;
+
 /**
  * The external context of a manifest: its base directory, variables and referenced files.
  *
@@ -8,6 +13,18 @@ package dev.skep.manifests.input;
  * @param files reads referenced files
  */
 public record FileContext(String directory, Environment variables, ReferencedFiles files) {
+  /**
+   * Returns the text of the env file with the given absolute path.
+   *
+   * @throws InvalidValueException if the file is too large or is not valid UTF-8
+   */
+  public String readEnvFile(String path) throws IOException, InvalidValueException {
+    Bytes content = files.read(path, EnvFile.MAX_BYTES + 1);
+    if (content.length() > EnvFile.MAX_BYTES) {
+      throw new InvalidValueException("the file is larger than " + EnvFile.MAX_BYTES + " bytes");
+    }
+    return EnvFile.text(content);
+  }
 
   /** Returns a copy with the given base directory. */
   public FileContext withDirectory(String newDirectory) {

@@ -9,7 +9,6 @@ import java.util.Optional;
  * tmpfs.size}, {@code limits.pids}).
  */
 final class CastPaths {
-
   /** The node for the top level of a file. */
   static final PathTrie<Cast> ROOT =
       new PathTrie<Cast>()

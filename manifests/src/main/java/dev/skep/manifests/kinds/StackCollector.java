@@ -18,6 +18,7 @@ import dev.skep.manifests.input.Source;
 import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.InvalidValueException;
+import dev.skep.manifests.yaml.Limits;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -35,9 +36,6 @@ import java.util.Set;
  */
 final class StackCollector {
   static final String KIND = "Stack";
-
-  /** Maximum size of a referenced Compose file in bytes. Real files are far smaller. */
-  private static final int MAX_BYTES = 4 * 1024 * 1024;
 
   /** Top-level keys that identify a Compose file. A document must have at least one of them. */
   private static final Set<String> SECTIONS =
@@ -208,7 +206,7 @@ final class StackCollector {
 
   private Optional<Source> load(ReferencedFiles files, String path, String name, Position at) {
     try {
-      Bytes content = files.read("the file", path, MAX_BYTES);
+      Bytes content = files.read("the file", path, Limits.MAX_BYTES);
       return Optional.of(Source.decode(name, content.toArray()));
     } catch (InvalidValueException e) {
       problems.error(at, e.problem());

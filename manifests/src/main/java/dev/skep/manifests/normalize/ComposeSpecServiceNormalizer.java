@@ -2,6 +2,7 @@ package dev.skep.manifests.normalize;
 
 import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Scalar.Type;
@@ -12,6 +13,7 @@ import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.FileMode;
 import dev.skep.manifests.values.InvalidValueException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -110,14 +112,13 @@ final class ComposeSpecServiceNormalizer {
     if (!(tree instanceof Sequence names)) {
       return tree;
     }
-    Mapping result = Mapping.empty(tree.position());
+    LinkedHashMap<String, Entry> dependencies = new LinkedHashMap<>();
     for (Tree name : names.items()) {
       Position at = name.position();
-      result =
-          result.with(
-              name.text(), Mapping.empty(at).with("condition", Scalar.text(at, "service_started")));
+      Mapping settings = Mapping.empty(at).with("condition", Scalar.text(at, "service_started"));
+      dependencies.put(name.text(), new Entry(at, settings));
     }
-    return result;
+    return new Mapping(tree.position(), dependencies);
   }
 
   private static Tree gpus(Tree tree) {

@@ -1,6 +1,5 @@
 package dev.skep.manifests.normalize;
 
-import dev.skep.api.Bytes;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
@@ -27,12 +26,6 @@ import java.util.function.Consumer;
  * from {@code docker compose} produces one warning.
  */
 record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
-  /**
-   * Maximum size of an env file. Env files are small, so a larger file was probably specified by
-   * mistake.
-   */
-  static final int MAX_BYTES = 1_000_000;
-
   private static final String EXTENSION = "x-skep";
   private static final String FORMAT = "env_file_format";
 
@@ -95,11 +88,8 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
     Position at = declaredPath.position();
     String path = context.absolute(declaredPath.text());
     try {
-      Bytes content = context.files().read(path, MAX_BYTES + 1);
-      if (content.length() > MAX_BYTES) {
-        throw new InvalidValueException("the file is larger than " + MAX_BYTES + " bytes");
-      }
-      Map<String, String> read = read(content, raw ? Format.RAW : format, at, path, variables);
+      String text = context.readEnvFile(path);
+      Map<String, String> read = read(text, raw ? Format.RAW : format, at, path, variables);
       read.forEach((name, value) -> variables.put(name, new Entry(at, Scalar.text(at, value))));
     } catch (NoSuchFileException e) {
       Scalar missing = Scalar.text(at, path);
@@ -116,11 +106,10 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
   }
 
   private Map<String, String> read(
-      Bytes content, Format format, Position at, String path, Map<String, Entry> earlier)
+      String text, Format format, Position at, String path, Map<String, Entry> earlier)
       throws InvalidValueException {
     Consumer<String> warnings =
         warning -> problems.warningOnce(at, "env file " + path + ", " + warning);
-    String text = EnvFile.text(content);
     if (format == Format.COMPOSE) {
       Environment defined =
           name -> Optional.ofNullable(earlier.get(name)).map(entry -> entry.value().text());

@@ -67,7 +67,7 @@ record ServiceFiles(FileContext context, Problems problems) {
       Position at = file.position();
       String path = context.absolute(file.text());
       try {
-        Optional<Bytes> content = read(path, EnvFiles.MAX_BYTES, at, "the file");
+        Optional<Bytes> content = read(path, EnvFile.MAX_BYTES, at, "the file");
         Map<String, String> read =
             DotEnv.parse(
                 EnvFile.text(content.orElse(Bytes.EMPTY)),

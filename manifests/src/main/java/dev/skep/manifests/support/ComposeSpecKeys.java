@@ -10,7 +10,6 @@ import dev.skep.manifests.tree.Problems;
 
 /** Reports the ignored and unsupported Compose Specification keys in a normalized file. */
 record ComposeSpecKeys(Problems problems) {
-
   /** Length of the path to a service key: {@code services}, the service name, and the key. */
   private static final int SERVICE_KEY_DEPTH = 3;
 

@@ -24,6 +24,12 @@ import java.util.regex.Pattern;
  *     number of the first line that uses it
  */
 public record EnvFile(List<Line> lines, Map<SyntaxWarning, Integer> syntaxWarnings) {
+  /**
+   * Maximum size of an env file. Env files are small, so a larger file was probably specified by
+   * mistake.
+   */
+  public static final int MAX_BYTES = 1_000_000;
+
   private static final String BYTE_ORDER_MARK = "\uFEFF";
 
   /** Maximum line length in characters. The Docker CLI also rejects longer lines. */

@@ -9,6 +9,9 @@ public final class Limits {
   /** Maximum number of characters in one file. */
   public static final int MAX_CHARACTERS = 8_000_000;
 
+  /** Maximum number of bytes to read from one file. A file of this size has too many characters. */
+  public static final int MAX_BYTES = 4 * MAX_CHARACTERS;
+
   /** Maximum nesting depth of collections. Compose files need about ten levels. */
   static final int MAX_DEPTH = 50;
 

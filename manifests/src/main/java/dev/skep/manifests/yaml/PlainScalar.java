@@ -62,9 +62,7 @@ final class PlainScalar {
         return integer(position, digits, text);
       }
       if (FLOAT.matcher(digits).matches()) {
-        Scalar number = floating(position, digits, text);
-        // The Docker CLI also treats a number that overflows a double as a string.
-        return number.text().endsWith("Inf") ? Scalar.text(position, text) : number;
+        return floating(position, digits, text);
       }
     }
     return Scalar.text(position, text);
@@ -118,14 +116,17 @@ final class PlainScalar {
   }
 
   private static Scalar floating(Position position, String digits, String source) {
-    return new Scalar(position, Type.FLOAT, format(Double.parseDouble(digits)), source);
+    double value = Double.parseDouble(digits);
+    // The Docker CLI also treats a number that overflows a double as a string.
+    return Double.isInfinite(value)
+        ? Scalar.text(position, source)
+        : new Scalar(position, Type.FLOAT, format(value), source);
   }
 
-  /** Formats a float as Go does, because the Docker CLI converts numbers to strings that way. */
+  /**
+   * Formats a finite float as Go does, because the Docker CLI converts numbers to strings that way.
+   */
   static String format(double value) {
-    if (Double.isInfinite(value)) {
-      return value > 0 ? "+Inf" : "-Inf";
-    }
     BigDecimal exact = BigDecimal.valueOf(value).stripTrailingZeros();
     String digits = exact.unscaledValue().abs().toString();
     int exponent = digits.length() - exact.scale() - 1;

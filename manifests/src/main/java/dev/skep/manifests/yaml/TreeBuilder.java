@@ -124,20 +124,21 @@ final class TreeBuilder {
   private Scalar scalar(Position at, ScalarEvent event) {
     Optional<String> tag = event.getTag().filter(name -> !name.equals("!"));
     boolean override = tag.isPresent() && overrides(at, tag.get());
+    Scalar scalar;
     if (tag.isPresent() && !override) {
-      return Tags.apply(at, tag.get(), event.getValue(), overrides.isEmpty());
+      scalar = Tags.apply(at, tag.get(), event.getValue(), overrides.isEmpty());
+    } else if (event.isPlain()) {
+      scalar = PlainScalar.resolve(at, event.getValue());
+    } else {
+      scalar = Scalar.text(at, event.getValue());
     }
-    if (!event.isPlain()) {
-      return Scalar.text(at, event.getValue());
-    }
-    Scalar plain = PlainScalar.resolve(at, event.getValue());
-    if (plain.type() == Scalar.Type.FLOAT && !PlainScalar.isFinite(plain)) {
+    if (scalar.type() == Scalar.Type.FLOAT && !PlainScalar.isFinite(scalar)) {
       throw new YamlParseException(
           at,
           event.getValue()
               + " is not a supported number in a stack file; quote it if you meant a string");
     }
-    return plain;
+    return scalar;
   }
 
   private Tree collection(Position at, CollectionStartEvent start, int depth) {

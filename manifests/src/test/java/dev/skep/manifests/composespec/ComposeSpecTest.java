@@ -629,4 +629,17 @@ class ComposeSpecTest {
         .contains("/w/key")
         .contains("\"x-note\":\"stays\"");
   }
+
+  @Test
+  void rejectsOversizedEnvFileOfIncludeInsteadOfTruncatingIt() {
+    Map<String, String> files =
+        Map.of(
+            "/w/db.yml",
+            "services: {db: {image: x}}",
+            "/w/db.env",
+            "#".repeat(1_000_000) + "\nTAG=2\n");
+    String text = "include: [{path: db.yml, env_file: db.env}]";
+    assertThat(TestManifests.errors(read(Dialect.COMPOSE_SPEC, Set.of(), files, text)))
+        .containsExactly("1:36 env file /w/db.env: the file is larger than 1000000 bytes");
+  }
 }

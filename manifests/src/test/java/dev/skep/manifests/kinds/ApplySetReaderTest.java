@@ -195,6 +195,32 @@ class ApplySetReaderTest {
   }
 
   @Test
+  void readsLargeReferencedComposeFileCompletely() {
+    String padding = ("#" + "x".repeat(98) + "\n").repeat(45_000);
+    ReadResult result =
+        read(
+            Map.of("/git/big.yml", "services:\n  a: {image: x}\n" + padding + "  b: {image: x}\n"),
+            file("stack.yml", HEADER + "Stack\nmetadata: {name: shop}\nfile: big.yml\n"));
+    assertThat(state(result).stacks().getFirst().services()).hasSize(2);
+  }
+
+  @Test
+  void appliesOverrideTagWhenAnEarlierFileHasSeveralDocuments() {
+    String base =
+        "services: {a: {image: x, dns: [1.1.1.1]}}\n---\n"
+            + HEADER
+            + "Network\nmetadata: {name: net}\n";
+    String override = "services: {a: {dns: !override [2.2.2.2]}}\n";
+    ReadResult result =
+        read(
+            Map.of(),
+            new ManifestFile("a.yml", base, "/git/a.yml", true),
+            new ManifestFile("b.yml", override, "/git/b.yml", true));
+    var container = state(result).stacks().getFirst().services().getFirst().task().container();
+    assertThat(container.dns().nameservers()).containsExactly("2.2.2.2");
+  }
+
+  @Test
   void readsStackFromInlineSpecOrReferencedFiles() {
     ReadResult result =
         read(
