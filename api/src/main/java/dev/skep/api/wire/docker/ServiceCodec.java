@@ -135,10 +135,7 @@ public final class ServiceCodec {
             "ReplicatedJob",
             value instanceof Mode.ReplicatedJob typed ? typed : null,
             new Mode.ReplicatedJob(1, 1),
-            (nested, mode) ->
-                Mode.ReplicatedJob.fromRequest(
-                    nested.always().count("MaxConcurrent", mode.maxConcurrent()),
-                    nested.always().count("TotalCompletions", mode.totalCompletions())));
+            ServiceCodec::job);
     Mode.GlobalJob globalJob =
         codec.optional(
             "GlobalJob",
@@ -149,6 +146,14 @@ public final class ServiceCodec {
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(DEFAULTS.mode());
+  }
+
+  /** Maps a replicated job. As in Swarm, the number of completions defaults to the concurrency. */
+  private static Mode.ReplicatedJob job(FieldCodec codec, Mode.ReplicatedJob value) {
+    long concurrent = codec.always().count("MaxConcurrent", value.maxConcurrent());
+    long completions = codec.always().count("TotalCompletions", value.totalCompletions());
+    return Mode.ReplicatedJob.fromRequest(
+        concurrent, codec.has("TotalCompletions", completions) ? completions : concurrent);
   }
 
   private static UpdatePolicy policy(FieldCodec codec, UpdatePolicy value) {

@@ -203,4 +203,12 @@ class ServiceCodecTest {
   void reportsInvalidFieldByName(String text, String problem) {
     assertThatThrownBy(() -> read(text.replace('`', '"'))).hasMessageContaining(problem);
   }
+
+  @Test
+  void totalCompletionsDefaultToMaxConcurrent() {
+    assertThat(read("{\"Mode\":{\"ReplicatedJob\":{\"MaxConcurrent\":3}}}").mode())
+        .isEqualTo(new Mode.ReplicatedJob(3, 3));
+    assertThat(read("{\"Mode\":{\"ReplicatedJob\":{}}}").mode())
+        .isEqualTo(new Mode.ReplicatedJob(1, 1));
+  }
 }
