@@ -21,7 +21,9 @@ public final class ComposeValues {
           "timeout",
           "startPeriod",
           "startInterval",
-          "stopGracePeriod");
+          "stopGracePeriod",
+          "stopAfter",
+          "lease");
   private static final Set<String> ENUM_COMPONENTS =
       Set.of("onFailure", "order", "condition", "type", "mode", "protocol", "pull");
 

@@ -8,6 +8,7 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ContainerSpec.Ulimit;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.EngineOptions.Device;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -21,6 +22,7 @@ import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -168,5 +170,14 @@ class ComposeServiceTest {
         """
         {"constraints": ["node.role == worker"], "preferences": [{"spread": "node.labels.zone"}]}
         """);
+  }
+
+  @Test
+  void writesIsolationDurationsInComposeSyntax() {
+    ServiceSpec spec = Samples.spec("web", 1);
+    IsolationPolicy isolation = new IsolationPolicy(Duration.ofSeconds(10), Duration.ofSeconds(90));
+    assertJson(
+        ComposeService.of(spec.withTask(spec.task().withIsolation(isolation))).at("x-skep"),
+        "{\"disconnect_after\": \"10s\", \"singleton_lease\": \"1m30s\"}");
   }
 }
