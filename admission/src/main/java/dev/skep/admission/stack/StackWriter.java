@@ -10,6 +10,7 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.codec.ApiCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -125,7 +126,7 @@ final class StackWriter {
         parts.configs(),
         tx.request().requester(),
         files,
-        truncate(cause.prefix() + details()),
+        Strings.truncate(cause.prefix() + details(), MAX_SUMMARY_LENGTH),
         "");
   }
 
@@ -205,12 +206,6 @@ final class StackWriter {
 
   private String details() {
     return changes().stream().map(ObjectChange::summary).collect(Collectors.joining("; "));
-  }
-
-  private static String truncate(String summary) {
-    return summary.length() <= MAX_SUMMARY_LENGTH
-        ? summary
-        : summary.substring(0, MAX_SUMMARY_LENGTH - 1) + "…";
   }
 
   /**

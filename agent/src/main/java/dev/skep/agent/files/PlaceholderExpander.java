@@ -7,6 +7,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.validation.engine.Placeholder;
 import dev.skep.api.validation.engine.Placeholder.Expression;
 import dev.skep.api.validation.engine.PlaceholderContext;
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -60,13 +61,7 @@ public final class PlaceholderExpander {
             location + ", line " + line + ", column " + column + ": the placeholder " + reason);
       }
       return new RuntimeFailure.Rejected(
-          location
-              + ": "
-              + (quoted.length() <= MAX_QUOTED_LENGTH
-                  ? quoted
-                  : quoted.substring(0, MAX_QUOTED_LENGTH) + "…")
-              + " "
-              + reason);
+          location + ": " + Strings.truncate(quoted, MAX_QUOTED_LENGTH + 1) + " " + reason);
     }
 
     RuntimeFailure.Rejected error(Placeholder placeholder, String reason) {

@@ -3,6 +3,7 @@ package dev.skep.api.model;
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.Strings;
 import java.time.Instant;
 import java.util.Map;
 
@@ -37,9 +38,7 @@ public record Event(
   public static final int MAX_MESSAGE_LENGTH = 512;
 
   public Event {
-    if (message.length() > MAX_MESSAGE_LENGTH) {
-      message = message.substring(0, MAX_MESSAGE_LENGTH - 1) + "…";
-    }
+    message = Strings.truncate(message, MAX_MESSAGE_LENGTH);
   }
 
   /** Creates an uncommitted event. */

@@ -8,6 +8,7 @@ import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.Strings;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.value.TaskStatusMessages;
 import java.time.Duration;
@@ -212,8 +213,10 @@ public record Task(
     public static final int MAX_MESSAGE_LENGTH = 1024;
 
     public Status {
-      message = TaskStatusMessages.intern(truncate(message));
-      error = truncate(error);
+      message =
+          TaskStatusMessages.intern(
+              Strings.truncate(Immutable.string(message), MAX_MESSAGE_LENGTH));
+      error = Strings.truncate(Immutable.string(error), MAX_MESSAGE_LENGTH);
       // Deserialization creates separate objects for equal instants. Sharing one saves memory in
       // large clusters.
       runningSince = at.equals(runningSince) ? at : runningSince;
@@ -247,13 +250,6 @@ public record Task(
               ? commitTime
               : previous.runningSince;
       return withAt(sameState ? previous.at : commitTime).withRunningSince(since);
-    }
-
-    private static String truncate(@Nullable String text) {
-      String value = Immutable.string(text);
-      return value.length() <= MAX_MESSAGE_LENGTH
-          ? value
-          : value.substring(0, MAX_MESSAGE_LENGTH - 1) + "…";
     }
   }
 

@@ -387,4 +387,18 @@ class StoreCodecTest {
     assertThat(state.nodes()).hasSize(100);
     assertThat(flushes).hasValueLessThan(5);
   }
+
+  @Test
+  void encodesMessagesThatAreTruncatedInsideASurrogatePair() {
+    String text = "🐝".repeat(Task.Status.MAX_MESSAGE_LENGTH);
+    Id task = Samples.id("task");
+    List<Mutation> mutations =
+        List.of(
+            new Mutation.EmitEvent(Event.of("task", Kind.TASK, task, "web.1", "TaskFailed", text)),
+            new Mutation.ReportTask(
+                task, null, Task.Status.of(TaskState.FAILED, "").withError(text)));
+    LogEntry entry = new LogEntry(Transaction.of(task, mutations), Instant.EPOCH);
+
+    assertThat(StoreCodec.decodeEntry(StoreCodec.encode(entry))).isEqualTo(entry);
+  }
 }
