@@ -165,10 +165,7 @@ paths:
       operationId: listStacks
       summary: List stacks
       parameters:
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of stacks.
@@ -182,15 +179,8 @@ paths:
       operationId: inspectStack
       summary: Inspect a stack
       parameters:
-        - name: name
-          in: path
-          required: true
-          description: The name of the stack.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/StackName"
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The stack and its manifest.
@@ -207,22 +197,14 @@ paths:
         in the files are removed unless `noPrune` is set. With `dryRun`, the response lists every change field by field,
         and nothing is applied. The request body is limited to 32 MiB.
       parameters:
-        - name: name
-          in: path
-          required: true
-          description: The name of the stack.
-          schema: { type: string }
+        - $ref: "#/components/parameters/StackName"
       requestBody:
         required: true
         content:
           application/json:
             schema: { $ref: "#/components/schemas/ApplyRequest" }
       responses:
-        "200":
-          description: The changes that were applied, or that would be applied in a dry run.
-          content:
-            application/json:
-              schema: { $ref: "#/components/schemas/ChangeReport" }
+        "200": { $ref: "#/components/responses/Changes" }
         default: { $ref: "#/components/responses/Error" }
     delete:
       tags: [stacks]
@@ -230,11 +212,7 @@ paths:
       summary: Remove a stack
       description: Removes the stack and all objects that belong to it.
       parameters:
-        - name: name
-          in: path
-          required: true
-          description: The name of the stack.
-          schema: { type: string }
+        - $ref: "#/components/parameters/StackName"
       responses:
         "200":
           description: The stack was removed.
@@ -251,15 +229,8 @@ paths:
         Returns the last 10 revisions, or fewer if their manifests are large. An apply that changes nothing does not
         create a revision.
       parameters:
-        - name: name
-          in: path
-          required: true
-          description: The name of the stack.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/StackName"
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of revisions, oldest first.
@@ -277,22 +248,14 @@ paths:
         earlier revision. The rollback creates a new revision. The request is rejected if the target revision is no
         longer in the history.
       parameters:
-        - name: name
-          in: path
-          required: true
-          description: The name of the stack.
-          schema: { type: string }
+        - $ref: "#/components/parameters/StackName"
       requestBody:
         required: true
         content:
           application/json:
             schema: { $ref: "#/components/schemas/StackViewRollbackRequest" }
       responses:
-        "200":
-          description: The changes that were applied, or that would be applied in a dry run.
-          content:
-            application/json:
-              schema: { $ref: "#/components/schemas/ChangeReport" }
+        "200": { $ref: "#/components/responses/Changes" }
         default: { $ref: "#/components/responses/Error" }
   /stacks/{name}/services:
     get:
@@ -300,27 +263,10 @@ paths:
       operationId: listStackServices
       summary: List the services of a stack
       parameters:
-        - name: name
-          in: path
-          required: true
-          description: The name of the stack.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
-        - name: change
-          in: query
-          description: >-
-            The revision of a commit that changed the service. The `outcome` field then reports the result of that
-            change.
-          schema: { type: integer, format: int64 }
-        - name: scaling
-          in: query
-          description: >-
-            Treat the commit in `change` as a scale request, even if the service already had the requested number of
-            replicas.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/StackName"
+        - $ref: "#/components/parameters/Fresh"
+        - $ref: "#/components/parameters/Change"
+        - $ref: "#/components/parameters/Scaling"
       responses:
         "200":
           description: The list of services.
@@ -334,15 +280,8 @@ paths:
       operationId: listStackTasks
       summary: List the tasks of a stack
       parameters:
-        - name: name
-          in: path
-          required: true
-          description: The name of the stack.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/StackName"
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of tasks.
@@ -360,10 +299,7 @@ paths:
           in: query
           description: Return only the services of this stack.
           schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of services.
@@ -394,27 +330,10 @@ paths:
       operationId: inspectService
       summary: Inspect a service
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the service.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
-        - name: change
-          in: query
-          description: >-
-            The revision of a commit that changed the service. The `outcome` field then reports the result of that
-            change.
-          schema: { type: integer, format: int64 }
-        - name: scaling
-          in: query
-          description: >-
-            Treat the commit in `change` as a scale request, even if the service already had the requested number of
-            replicas.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/ServiceRef"
+        - $ref: "#/components/parameters/Fresh"
+        - $ref: "#/components/parameters/Change"
+        - $ref: "#/components/parameters/Scaling"
       responses:
         "200":
           description: The service and its spec.
@@ -428,11 +347,7 @@ paths:
       summary: Update a service
       description: The update is applied to the spec that the service has at commit time.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the service.
-          schema: { type: string }
+        - $ref: "#/components/parameters/ServiceRef"
       requestBody:
         required: true
         content:
@@ -451,11 +366,7 @@ paths:
       summary: Remove a service
       description: The service's tasks are stopped in the background.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the service.
-          schema: { type: string }
+        - $ref: "#/components/parameters/ServiceRef"
       responses:
         "200":
           description: The service was removed.
@@ -469,15 +380,8 @@ paths:
       operationId: listServiceTasks
       summary: List the tasks of a service
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the service.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/ServiceRef"
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of tasks, including terminated tasks.
@@ -491,11 +395,7 @@ paths:
       operationId: scaleService
       summary: Scale a service
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the service.
-          schema: { type: string }
+        - $ref: "#/components/parameters/ServiceRef"
       requestBody:
         required: true
         content:
@@ -514,11 +414,7 @@ paths:
       operationId: rollbackService
       summary: Roll back a service to its previous spec
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the service.
-          schema: { type: string }
+        - $ref: "#/components/parameters/ServiceRef"
       responses:
         "200":
           description: The rollback was committed.
@@ -536,10 +432,7 @@ paths:
           in: query
           description: Return only the tasks on this node. Use `self` for the node that handles the request.
           schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of tasks.
@@ -558,10 +451,7 @@ paths:
           required: true
           description: The ID or unique ID prefix of the task.
           schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The task.
@@ -577,11 +467,7 @@ paths:
       description: >-
         Prepares a command to run in a task's container. The command starts when a client opens its connection.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID of the task.
-          schema: { type: string }
+        - $ref: "#/components/parameters/TaskId"
       requestBody:
         required: true
         content:
@@ -600,16 +486,8 @@ paths:
       operationId: inspectExec
       summary: Inspect an exec instance
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID of the task.
-          schema: { type: string }
-        - name: exec
-          in: path
-          required: true
-          description: The ID of the exec instance.
-          schema: { type: string }
+        - $ref: "#/components/parameters/TaskId"
+        - $ref: "#/components/parameters/ExecId"
       responses:
         "200":
           description: The status of the command, including its exit code if it has exited.
@@ -626,16 +504,8 @@ paths:
         The request, the response, and the resulting stream are the same as for `POST /exec/{id}/start` in the Docker
         Engine API.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID of the task.
-          schema: { type: string }
-        - name: exec
-          in: path
-          required: true
-          description: The ID of the exec instance.
-          schema: { type: string }
+        - $ref: "#/components/parameters/TaskId"
+        - $ref: "#/components/parameters/ExecId"
       responses:
         "101":
           description: The connection was upgraded to a bidirectional stream.
@@ -650,11 +520,7 @@ paths:
         command with a terminal is still running, the command and the terminal's foreground processes receive SIGHUP,
         followed by SIGKILL after 10 seconds.
       parameters:
-        - name: exec
-          in: path
-          required: true
-          description: The ID of the exec instance.
-          schema: { type: string }
+        - $ref: "#/components/parameters/ExecId"
       responses:
         "101":
           description: The connection was upgraded to a bidirectional stream.
@@ -668,26 +534,10 @@ paths:
         Starts a command that has a terminal. The WebSocket messages carry the terminal's input and output. This
         endpoint is intended for browsers.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID of the task.
-          schema: { type: string }
-        - name: exec
-          in: path
-          required: true
-          description: The ID of the exec instance.
-          schema: { type: string }
-        - name: h
-          in: query
-          required: true
-          description: The height of the terminal, in rows.
-          schema: { type: integer }
-        - name: w
-          in: query
-          required: true
-          description: The width of the terminal, in columns.
-          schema: { type: integer }
+        - $ref: "#/components/parameters/TaskId"
+        - $ref: "#/components/parameters/ExecId"
+        - $ref: "#/components/parameters/TerminalHeight"
+        - $ref: "#/components/parameters/TerminalWidth"
       responses:
         "101":
           description: The connection was upgraded to a WebSocket.
@@ -698,26 +548,10 @@ paths:
       operationId: resizeExec
       summary: Resize the terminal of an exec instance
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID of the task.
-          schema: { type: string }
-        - name: exec
-          in: path
-          required: true
-          description: The ID of the exec instance.
-          schema: { type: string }
-        - name: h
-          in: query
-          required: true
-          description: The height of the terminal, in rows.
-          schema: { type: integer }
-        - name: w
-          in: query
-          required: true
-          description: The width of the terminal, in columns.
-          schema: { type: integer }
+        - $ref: "#/components/parameters/TaskId"
+        - $ref: "#/components/parameters/ExecId"
+        - $ref: "#/components/parameters/TerminalHeight"
+        - $ref: "#/components/parameters/TerminalWidth"
       responses:
         "200":
           description: The terminal was resized.
@@ -729,11 +563,7 @@ paths:
       summary: Connect to a port in a task's container
       description: The port does not have to be published.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID of the task.
-          schema: { type: string }
+        - $ref: "#/components/parameters/TaskId"
         - name: port
           in: query
           required: true
@@ -750,16 +580,8 @@ paths:
       summary: Get information about a path in a task's container
       description: The response headers are the same as in the Docker Engine API.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID of the task.
-          schema: { type: string }
-        - name: path
-          in: query
-          required: true
-          description: The path in the container.
-          schema: { type: string }
+        - $ref: "#/components/parameters/TaskId"
+        - $ref: "#/components/parameters/ContainerPath"
       responses:
         "200":
           description: The path exists.
@@ -769,16 +591,8 @@ paths:
       operationId: getArchive
       summary: Download a file or directory from a task's container
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID of the task.
-          schema: { type: string }
-        - name: path
-          in: query
-          required: true
-          description: The path in the container.
-          schema: { type: string }
+        - $ref: "#/components/parameters/TaskId"
+        - $ref: "#/components/parameters/ContainerPath"
       responses:
         "200":
           description: A tar archive of the file or directory.
@@ -789,16 +603,8 @@ paths:
       operationId: putArchive
       summary: Extract a tar archive to a directory in a task's container
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID of the task.
-          schema: { type: string }
-        - name: path
-          in: query
-          required: true
-          description: The path in the container.
-          schema: { type: string }
+        - $ref: "#/components/parameters/TaskId"
+        - $ref: "#/components/parameters/ContainerPath"
       requestBody:
         required: true
         content: { application/x-tar: {} }
@@ -812,10 +618,7 @@ paths:
       operationId: listNodes
       summary: List nodes
       parameters:
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of nodes.
@@ -830,15 +633,8 @@ paths:
       summary: Inspect a node
       description: Use `self` as the reference to inspect the node that handles the request.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or hostname of the node.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/NodeRef"
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The node.
@@ -851,11 +647,7 @@ paths:
       operationId: updateNode
       summary: Update the role, availability, or labels of a node
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or hostname of the node.
-          schema: { type: string }
+        - $ref: "#/components/parameters/NodeRef"
       requestBody:
         required: true
         content:
@@ -873,11 +665,7 @@ paths:
       operationId: removeNode
       summary: Remove a node from the cluster
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or hostname of the node.
-          schema: { type: string }
+        - $ref: "#/components/parameters/NodeRef"
         - name: force
           in: query
           description: Remove the node even if it is not down. Managers cannot be removed.
@@ -895,10 +683,7 @@ paths:
       operationId: listApplySets
       summary: List apply sets
       parameters:
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of apply sets.
@@ -912,15 +697,8 @@ paths:
       operationId: inspectApplySet
       summary: Inspect an apply set
       parameters:
-        - name: name
-          in: path
-          required: true
-          description: The name of the apply set.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/ApplySetName"
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The apply set.
@@ -936,22 +714,14 @@ paths:
         Applies all manifests atomically. Applying the same manifests again changes nothing. The request body is limited
         to 32 MiB.
       parameters:
-        - name: name
-          in: path
-          required: true
-          description: The name of the apply set.
-          schema: { type: string }
+        - $ref: "#/components/parameters/ApplySetName"
       requestBody:
         required: true
         content:
           application/json:
             schema: { $ref: "#/components/schemas/ApplyRequest" }
       responses:
-        "200":
-          description: The changes that were applied, or that would be applied in a dry run.
-          content:
-            application/json:
-              schema: { $ref: "#/components/schemas/ChangeReport" }
+        "200": { $ref: "#/components/responses/Changes" }
         default: { $ref: "#/components/responses/Error" }
   /sets/{name}/removal:
     post:
@@ -959,22 +729,14 @@ paths:
       operationId: deleteApplySetObjects
       summary: Delete objects that an apply set created
       parameters:
-        - name: name
-          in: path
-          required: true
-          description: The name of the apply set.
-          schema: { type: string }
+        - $ref: "#/components/parameters/ApplySetName"
       requestBody:
         required: true
         content:
           application/json:
             schema: { $ref: "#/components/schemas/ApplySetDeleteRequest" }
       responses:
-        "200":
-          description: The changes that were applied, or that would be applied in a dry run.
-          content:
-            application/json:
-              schema: { $ref: "#/components/schemas/ChangeReport" }
+        "200": { $ref: "#/components/responses/Changes" }
         default: { $ref: "#/components/responses/Error" }
   /cluster:
     get:
@@ -982,10 +744,7 @@ paths:
       operationId: inspectCluster
       summary: Inspect the cluster settings
       parameters:
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The cluster settings.
@@ -999,10 +758,7 @@ paths:
       operationId: listNetworks
       summary: List networks
       parameters:
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of networks.
@@ -1033,15 +789,8 @@ paths:
       operationId: inspectNetwork
       summary: Inspect a network
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the network.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/NetworkRef"
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The network.
@@ -1055,11 +804,7 @@ paths:
       summary: Remove a network
       description: The network must not be in use.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the network.
-          schema: { type: string }
+        - $ref: "#/components/parameters/NetworkRef"
       responses:
         "200":
           description: The network was removed.
@@ -1073,10 +818,7 @@ paths:
       operationId: listSecrets
       summary: List secrets
       parameters:
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of secrets.
@@ -1107,15 +849,8 @@ paths:
       operationId: inspectSecret
       summary: Inspect a secret
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the secret.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/SecretRef"
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The secret, without its content.
@@ -1129,11 +864,7 @@ paths:
       summary: Remove a secret
       description: The secret must not be in use.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the secret.
-          schema: { type: string }
+        - $ref: "#/components/parameters/SecretRef"
       responses:
         "200":
           description: The secret was removed.
@@ -1147,10 +878,7 @@ paths:
       operationId: listConfigs
       summary: List configs
       parameters:
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of configs.
@@ -1181,15 +909,8 @@ paths:
       operationId: inspectConfig
       summary: Inspect a config
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the config.
-          schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/ConfigRef"
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The config and its content.
@@ -1203,11 +924,7 @@ paths:
       summary: Remove a config
       description: The config must not be in use.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID, unique ID prefix, or name of the config.
-          schema: { type: string }
+        - $ref: "#/components/parameters/ConfigRef"
       responses:
         "200":
           description: The config was removed.
@@ -1221,10 +938,7 @@ paths:
       operationId: listPolicies
       summary: List policies
       parameters:
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of policies and their violations.
@@ -1243,10 +957,7 @@ paths:
           required: true
           description: The ID, unique ID prefix, or name of the policy.
           schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The policy and its violations.
@@ -1260,10 +971,7 @@ paths:
       operationId: listNotifications
       summary: List notifications
       parameters:
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of notifications and their delivery status.
@@ -1282,10 +990,7 @@ paths:
           required: true
           description: The ID, unique ID prefix, or name of the notification.
           schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The notification and its delivery status.
@@ -1299,10 +1004,7 @@ paths:
       operationId: listRegistryLogins
       summary: List registry logins
       parameters:
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of logins, without passwords.
@@ -1361,10 +1063,7 @@ paths:
           in: query
           description: The ID, unique ID prefix, or name of the object to return events for. Requires `kind`.
           schema: { type: string }
-        - name: fresh
-          in: query
-          description: Synchronize with the leader before reading, so that the response is up to date.
-          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
           description: The list of events, oldest first.
@@ -1502,11 +1201,7 @@ paths:
       summary: Get the resource usage history of a task
       description: The history is stored only on the task's node.
       parameters:
-        - name: ref
-          in: path
-          required: true
-          description: The ID of the task.
-          schema: { type: string }
+        - $ref: "#/components/parameters/TaskId"
       responses:
         "200":
           description: The task's resource usage over the last hour.
@@ -1547,7 +1242,104 @@ paths:
               schema: { $ref: "#/components/schemas/TaskUsageView" }
         default: { $ref: "#/components/responses/Error" }
 components:
+  parameters:
+    Fresh:
+      name: fresh
+      in: query
+      description: Synchronize with the leader before reading, so that the response is up to date.
+      schema: { type: boolean, default: false }
+    TaskId:
+      name: ref
+      in: path
+      required: true
+      description: The ID of the task.
+      schema: { type: string }
+    StackName:
+      name: name
+      in: path
+      required: true
+      description: The name of the stack.
+      schema: { type: string }
+    ServiceRef:
+      name: ref
+      in: path
+      required: true
+      description: The ID, unique ID prefix, or name of the service.
+      schema: { type: string }
+    ExecId:
+      name: exec
+      in: path
+      required: true
+      description: The ID of the exec instance.
+      schema: { type: string }
+    ContainerPath:
+      name: path
+      in: query
+      required: true
+      description: The path in the container.
+      schema: { type: string }
+    NodeRef:
+      name: ref
+      in: path
+      required: true
+      description: The ID, unique ID prefix, or hostname of the node.
+      schema: { type: string }
+    ApplySetName:
+      name: name
+      in: path
+      required: true
+      description: The name of the apply set.
+      schema: { type: string }
+    Change:
+      name: change
+      in: query
+      description: >-
+        The revision of a commit that changed the service. The `outcome` field then reports the result of that
+        change.
+      schema: { type: integer, format: int64 }
+    Scaling:
+      name: scaling
+      in: query
+      description: >-
+        Treat the commit in `change` as a scale request, even if the service already had the requested number of
+        replicas.
+      schema: { type: boolean, default: false }
+    TerminalHeight:
+      name: h
+      in: query
+      required: true
+      description: The height of the terminal, in rows.
+      schema: { type: integer }
+    TerminalWidth:
+      name: w
+      in: query
+      required: true
+      description: The width of the terminal, in columns.
+      schema: { type: integer }
+    NetworkRef:
+      name: ref
+      in: path
+      required: true
+      description: The ID, unique ID prefix, or name of the network.
+      schema: { type: string }
+    SecretRef:
+      name: ref
+      in: path
+      required: true
+      description: The ID, unique ID prefix, or name of the secret.
+      schema: { type: string }
+    ConfigRef:
+      name: ref
+      in: path
+      required: true
+      description: The ID, unique ID prefix, or name of the config.
+      schema: { type: string }
   responses:
+    Changes:
+      description: The changes that were applied, or that would be applied in a dry run.
+      content:
+        application/json:
+          schema: { $ref: "#/components/schemas/ChangeReport" }
     Error:
       description: The request failed.
       content:

@@ -80,16 +80,22 @@ class OpenApiTest {
                 }));
   }
 
-  private static List<String> pathParameters(Map<?, ?> operation) {
+  private List<String> pathParameters(Map<?, ?> operation) {
     if (!operation.containsKey("parameters")) {
       return List.of();
     }
     return ((List<?>) at(operation, "parameters"))
         .stream()
-            .map(OpenApiTest::map)
+            .map(parameter -> resolve(map(parameter)))
             .filter(parameter -> at(parameter, "in").equals("path"))
             .map(parameter -> at(parameter, "name").toString())
             .toList();
+  }
+
+  private Map<?, ?> resolve(Map<?, ?> object) {
+    return object.get("$ref") instanceof String reference
+        ? map(at(document, reference.substring("#/".length()).split("/")))
+        : object;
   }
 
   private static List<String> parametersOf(String path) {
