@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,15 @@ public record Id(long high, long low) implements Comparable<Id> {
       throw new IllegalArgumentException("invalid ID: value exceeds 128 bits: " + text);
     }
     return new Id(value.shiftRight(Long.SIZE).longValue(), value.longValue());
+  }
+
+  /** Parses an ID. Returns empty if the string is invalid. */
+  public static Optional<Id> tryParse(String text) {
+    try {
+      return Optional.of(parse(text));
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
   }
 
   /** Generates a random ID with the given generator. */

@@ -136,7 +136,7 @@ final class FaultyStore implements Store {
           updateView(new Leadership.View(term, Optional.of(leader), leader.equals(host.node())));
         }
       }
-      watches.publish(next);
+      watches.add(next).run();
     }
   }
 

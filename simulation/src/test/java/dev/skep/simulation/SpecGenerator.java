@@ -236,7 +236,7 @@ final class SpecGenerator {
       Duration lease = random.pick(List.of(Duration.ofSeconds(11), Duration.ofSeconds(14)));
       return new IsolationPolicy(roll < 5 ? Duration.ofSeconds(5) : null, lease);
     }
-    return roll < 45 ? IsolationPolicy.stop(Duration.ofSeconds(8)) : IsolationPolicy.keep();
+    return roll < 45 ? new IsolationPolicy(Duration.ofSeconds(8), null) : IsolationPolicy.keep();
   }
 
   private static UpdatePolicy stopFirst(UpdatePolicy policy) {

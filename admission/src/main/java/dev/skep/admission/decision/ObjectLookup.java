@@ -160,11 +160,7 @@ public final class ObjectLookup {
 
   /** Parses a full task ID. An invalid ID is reported as not found. */
   public static Id taskId(String id) {
-    try {
-      return Id.parse(id);
-    } catch (IllegalArgumentException e) {
-      throw taskNotFound(id);
-    }
+    return Id.tryParse(id).orElseThrow(() -> taskNotFound(id));
   }
 
   private static RejectedException taskNotFound(String id) {

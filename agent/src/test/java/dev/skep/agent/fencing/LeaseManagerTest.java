@@ -23,7 +23,7 @@ class LeaseManagerTest {
   private String watchdogProblem = "";
   private boolean diskWritable = true;
   private Content written = Content.empty();
-  private final AssignedTask singleton = task(1, IsolationPolicy.singleton(LEASE));
+  private final AssignedTask singleton = task(1, new IsolationPolicy(null, LEASE));
   private LeaseManager leases = leases();
 
   private LeaseManager leases() {
@@ -186,7 +186,7 @@ class LeaseManagerTest {
 
   @Test
   void fencesTaskWithStopPolicyAfterDisconnectTimeout() {
-    AssignedTask stoppingTask = task(2, IsolationPolicy.stop(Duration.ofSeconds(30)));
+    AssignedTask stoppingTask = task(2, new IsolationPolicy(Duration.ofSeconds(30), null));
     now += 3_600_000;
     leases.track(stoppingTask, true);
     now += 30_000;

@@ -356,9 +356,7 @@ class TaskStateMachineTest {
       steps.add(describe(action));
       switch (action) {
         case TaskAction.Report report -> {
-          assertThat(report.status().state().number())
-              .as("after %s", steps)
-              .isGreaterThanOrEqualTo(before.number());
+          assertThat(report.status().state()).as("after %s", steps).isGreaterThanOrEqualTo(before);
           context.reached = report.status();
         }
         case TaskAction.Create ignored -> {

@@ -40,22 +40,6 @@ public record IsolationPolicy(@Nullable Duration stopAfter, @Nullable Duration l
   }
 
   /**
-   * Returns a policy that stops the task after its node has had no contact with a manager for the
-   * given time.
-   */
-  public static IsolationPolicy stop(Duration after) {
-    return new IsolationPolicy(after, null);
-  }
-
-  /**
-   * Returns a policy that allows at most one running task of the service, enforced by a lease of
-   * the given duration.
-   */
-  public static IsolationPolicy singleton(Duration lease) {
-    return new IsolationPolicy(null, lease);
-  }
-
-  /**
    * Returns whether the node must periodically renew a lease with a manager to keep the task
    * running.
    */

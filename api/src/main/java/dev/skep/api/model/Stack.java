@@ -129,12 +129,6 @@ public record Stack(
       manifest = Immutable.string(manifest);
     }
 
-    /** Creates a revision that contains only services. */
-    public static Revision of(long number, Instant appliedAt, Map<String, Id> services) {
-      return new Revision(
-          number, appliedAt, services, List.of(), List.of(), List.of(), "", List.of(), "", "");
-    }
-
     /** Returns the revision's secrets and configs. */
     public Stream<PayloadEntry> payloads() {
       return Stream.concat(secrets.stream(), configs.stream());

@@ -33,7 +33,7 @@ record Allocations(StateDraft draft) {
 
   @Nullable String apply(Mutation.AllocateNetwork allocate) {
     Optional<Network> found =
-        findNetwork(allocate.network()).filter(network -> network.status() == null);
+        draft.findNetwork(allocate.network()).filter(network -> network.status() == null);
     if (found.isEmpty()) {
       return null;
     }
@@ -82,7 +82,7 @@ record Allocations(StateDraft draft) {
 
   @Nullable String apply(Mutation.AllocateLoadBalancers allocate) {
     Optional<Network> found =
-        findNetwork(allocate.network()).filter(network -> network.status() != null);
+        draft.findNetwork(allocate.network()).filter(network -> network.status() != null);
     if (found.isEmpty()) {
       return null;
     }
@@ -101,7 +101,7 @@ record Allocations(StateDraft draft) {
         }
       }
     }
-    setLoadBalancers(findNetwork(network.id()).orElseThrow(), loadBalancers);
+    setLoadBalancers(draft.findNetwork(network.id()).orElseThrow(), loadBalancers);
     clearWaitReasons(List.of(network.meta().name()));
     return null;
   }
@@ -159,10 +159,7 @@ record Allocations(StateDraft draft) {
         draft
             .all(Kind.NETWORK)
             .map(Network.class::cast)
-            .filter(network ->
-                Optional.ofNullable(network.status())
-                    .flatMap(status -> status.loadBalancerAddress(node.id()))
-                    .isPresent())
+            .filter(network -> network.status() != null)
             .toList();
     for (Network network : networks) {
       List<LoadBalancer> remaining = new ArrayList<>(statusOf(network).loadBalancers());
@@ -174,8 +171,7 @@ record Allocations(StateDraft draft) {
   @Nullable String apply(Mutation.AllocateService allocate) {
     Optional<Service> found =
         draft
-            .find(Kind.SERVICE, allocate.service())
-            .map(Service.class::cast)
+            .findService(allocate.service())
             .filter(service -> !service.isRemoving())
             .filter(service -> service.revision().equals(allocate.revision()));
     if (found.isEmpty() || found.get().allocatedEndpoint().equals(allocate.endpoint())) {
@@ -240,9 +236,7 @@ record Allocations(StateDraft draft) {
               .pendingNodes()
               .anyMatch(id -> draft.findNode(id).isPresent());
       if (!incomplete) {
-        draft
-            .idByName(Kind.NETWORK, name)
-            .flatMap(this::findNetwork)
+        networkByName(name)
             .filter(network -> network.status() != null)
             .ifPresent(network -> draft.setWaitReason(Kind.NETWORK, network.id(), ""));
       }
@@ -252,9 +246,7 @@ record Allocations(StateDraft draft) {
   /** Returns the reason why an address cannot be allocated, or null if it is available. */
   private @Nullable String checkAddress(String name, Ipv4 address) {
     boolean allocatable =
-        draft
-            .idByName(Kind.NETWORK, name)
-            .flatMap(this::findNetwork)
+        networkByName(name)
             .map(Network::status)
             .filter(status -> status.isAllocatable(address))
             .isPresent();
@@ -278,7 +270,7 @@ record Allocations(StateDraft draft) {
         .orElse(null);
   }
 
-  private Optional<Network> findNetwork(Id id) {
-    return draft.find(Kind.NETWORK, id).map(Network.class::cast);
+  private Optional<Network> networkByName(String name) {
+    return draft.idByName(Kind.NETWORK, name).flatMap(draft::findNetwork);
   }
 }

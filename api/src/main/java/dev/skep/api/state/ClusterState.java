@@ -15,6 +15,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.Snapshot.WaitReasonEntry;
 import dev.skep.api.state.index.AddressBlock;
 import dev.skep.api.state.index.Indexes;
 import dev.skep.api.state.index.NetworkUsage;
@@ -244,7 +245,7 @@ public final class ClusterState {
    */
   public Stream<Network> networksNeedingLoadBalancerChanges() {
     return PersistentIterators.stream(indexes.allocations().outOfSync().iterator())
-        .flatMap(name -> idByName(Kind.NETWORK, name).flatMap(this::network).stream())
+        .flatMap(name -> networkByName(name).stream())
         .filter(network -> network.status() != null);
   }
 
@@ -268,7 +269,7 @@ public final class ClusterState {
    * being removed.
    */
   public boolean isHostPortPublished(Protocol protocol, int port) {
-    return indexes.ports().host().containsKey(new NodeReservations.HostPortKey(protocol, port));
+    return indexes.ports().host().containsKey(new Node.Port(protocol, port));
   }
 
   /** Returns the resources and host ports that a node's tasks have reserved. */
@@ -369,7 +370,7 @@ public final class ClusterState {
    */
   public Optional<String> waitReason(Id object) {
     return Optional.ofNullable(tables.waitReasons().getOrElse(object, null))
-        .map(StateTables.WaitReasonEntry::reason);
+        .map(WaitReasonEntry::reason);
   }
 
   /** Returns the retained events, oldest first. */

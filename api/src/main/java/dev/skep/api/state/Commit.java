@@ -3,7 +3,6 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
-import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Transaction.Precondition;
@@ -110,7 +109,7 @@ final class Commit {
 
   private @Nullable String put(Resource resource) {
     Optional<Resource> existing = draft.find(resource.kind(), resource.id());
-    @Nullable String rejection = PutRules.check(draft::find, resource, existing);
+    @Nullable String rejection = PutRules.check(draft, resource, existing);
     if (rejection == null) {
       rejection = new UniquenessRules(draft).check(resource);
     }
@@ -250,8 +249,7 @@ final class Commit {
   private @Nullable String report(Mutation.ReportUpdate report) {
     UpdateStatus update = report.update().clampStartTime(draft.time());
     draft
-        .find(Kind.SERVICE, report.service())
-        .map(Service.class::cast)
+        .findService(report.service())
         .filter(service -> service.revision().equals(update.revision()))
         .filter(service -> !update.equals(service.update()))
         .ifPresent(service -> draft.replace(service, service.withUpdate(update)));

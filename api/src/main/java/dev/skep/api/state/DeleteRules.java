@@ -57,8 +57,7 @@ record DeleteRules(StateDraft draft) {
   private boolean isReferenced(ServiceRevision revision) {
     boolean byService =
         draft
-            .find(Kind.SERVICE, revision.service())
-            .map(Service.class::cast)
+            .findService(revision.service())
             .filter(s ->
                 s.revision().equals(revision.id()) || revision.id().equals(s.previousRevision()))
             .isPresent();
@@ -78,7 +77,7 @@ record DeleteRules(StateDraft draft) {
   private ResourceReferences references() {
     return new ResourceReferences(
         () -> draft.all(Kind.SERVICE_REVISION).map(ServiceRevision.class::cast),
-        id -> draft.find(Kind.SERVICE, id).map(Service.class::cast),
+        draft::findService,
         draft::tasksOfService);
   }
 }

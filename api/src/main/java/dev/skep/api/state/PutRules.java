@@ -1,6 +1,5 @@
 package dev.skep.api.state;
 
-import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
@@ -21,12 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class PutRules {
   private PutRules() {}
 
-  /** Looks up a resource in the state that is being built. */
-  interface Lookup {
-    Optional<Resource> find(Kind kind, Id id);
-  }
-
-  static @Nullable String check(Lookup state, Resource resource, Optional<Resource> existing) {
+  static @Nullable String check(StateDraft state, Resource resource, Optional<Resource> existing) {
     return switch (resource) {
       case Task task -> checkTask(state, task, existing.isPresent());
       case Service service -> checkService(state, service);
@@ -39,11 +33,11 @@ final class PutRules {
     };
   }
 
-  private static @Nullable String checkTask(Lookup state, Task task, boolean exists) {
+  private static @Nullable String checkTask(StateDraft state, Task task, boolean exists) {
     if (exists) {
       return "task " + task.id() + " already exists; a task can be created only once";
     }
-    Optional<Service> service = state.find(Kind.SERVICE, task.service()).map(Service.class::cast);
+    Optional<Service> service = state.findService(task.service());
     if (service.isEmpty() || service.get().isRemoving()) {
       return "service " + task.service() + " of task " + task.id() + " no longer exists";
     }
@@ -56,7 +50,7 @@ final class PutRules {
    * Checks that resolved secret and config references point to existing versions. Unresolved
    * references are handled by admission.
    */
-  private static @Nullable String checkFileReferences(Lookup state, ServiceSpec spec) {
+  private static @Nullable String checkFileReferences(StateDraft state, ServiceSpec spec) {
     ContainerSpec container = spec.task().container();
     for (FileReference reference : container.secrets()) {
       if (isDangling(state, Kind.SECRET, reference)) {
@@ -71,7 +65,7 @@ final class PutRules {
     return null;
   }
 
-  private static boolean isDangling(Lookup state, Kind kind, FileReference reference) {
+  private static boolean isDangling(StateDraft state, Kind kind, FileReference reference) {
     if (reference.object() == null) {
       return false;
     }
@@ -81,13 +75,13 @@ final class PutRules {
         .isEmpty();
   }
 
-  private static @Nullable String checkService(Lookup state, Service service) {
+  private static @Nullable String checkService(StateDraft state, Service service) {
     return state.find(Kind.SERVICE_REVISION, service.revision()).isEmpty()
         ? "service " + service.meta().name() + " refers to a revision that does not exist"
         : checkContents(state, service);
   }
 
-  private static @Nullable String checkContents(Lookup state, Resource holder) {
+  private static @Nullable String checkContents(StateDraft state, Resource holder) {
     return holder.contents().stream().allMatch(v -> state.find(Kind.BLOB, v.blob()).isPresent())
         ? null
         : "%s %s refers to content that was never staged or has been garbage-collected"

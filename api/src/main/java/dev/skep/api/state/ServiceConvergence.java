@@ -20,50 +20,27 @@ import org.jspecify.annotations.Nullable;
  * service has none, and an update can complete while newly added replicas are still unscheduled.
  */
 final class ServiceConvergence {
-  private final ServiceSpec spec;
-  private final Instant now;
-  private final Set<SlotKey> convergedSlots = new HashSet<>();
-  private final Set<SlotKey> desiredSlots = new HashSet<>();
-
-  private ServiceConvergence(ServiceSpec spec, Instant now) {
-    this.spec = spec;
-    this.now = now;
-  }
+  private ServiceConvergence() {}
 
   static boolean hasConverged(ClusterState state, Service service, Instant now) {
     ServiceSpec spec = state.spec(service.id()).orElseThrow();
-    ServiceConvergence convergence = new ServiceConvergence(spec, now);
     Set<Id> matchingRevisions =
         state
             .revisionsOf(service.id())
             .filter(revision -> revision.spec().hasSameTaskConfig(spec))
             .map(ServiceRevision::id)
             .collect(Collectors.toSet());
-    state
-        .tasksOfService(service.id())
-        .forEach(task -> convergence.count(task, matchingRevisions.contains(task.revision())));
-    return convergence.isConverged();
-  }
-
-  private void count(Task task, boolean upToDate) {
-    if (task.shouldRun()) {
-      desiredSlots.add(task.slotKey());
+    Set<SlotKey> desiredSlots = new HashSet<>();
+    Set<SlotKey> convergedSlots = new HashSet<>();
+    for (Task task : state.tasksOfService(service.id()).toList()) {
+      if (task.shouldRun()) {
+        desiredSlots.add(task.slotKey());
+      }
+      if (matchingRevisions.contains(task.revision())
+          && (task.state() == TaskState.COMPLETE || isStable(task, spec, now))) {
+        convergedSlots.add(task.slotKey());
+      }
     }
-    if (upToDate && (task.state() == TaskState.COMPLETE || isStable(task))) {
-      convergedSlots.add(task.slotKey());
-    }
-  }
-
-  private boolean isStable(Task task) {
-    @Nullable Instant since = task.status().runningSince();
-    return !spec.isJob()
-        && task.shouldRun()
-        && task.state() == TaskState.RUNNING
-        && since != null
-        && !since.plus(spec.update().monitor()).isAfter(now);
-  }
-
-  private boolean isConverged() {
     return switch (spec.mode()) {
       case Mode.Replicated replicated -> convergedSlots.size() >= replicated.replicas();
       case Mode.ReplicatedJob job -> convergedSlots.size() >= job.totalCompletions();
@@ -71,5 +48,14 @@ final class ServiceConvergence {
       case Mode.Global _, Mode.GlobalJob _ ->
           !convergedSlots.isEmpty() && convergedSlots.containsAll(desiredSlots);
     };
+  }
+
+  private static boolean isStable(Task task, ServiceSpec spec, Instant now) {
+    @Nullable Instant since = task.status().runningSince();
+    return !spec.isJob()
+        && task.shouldRun()
+        && task.state() == TaskState.RUNNING
+        && since != null
+        && !since.plus(spec.update().monitor()).isAfter(now);
   }
 }

@@ -3,6 +3,7 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Resource;
+import dev.skep.api.state.index.PersistentIterators;
 import dev.skep.api.value.Kind;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.Queue;
@@ -52,10 +53,7 @@ public final class Snapshot {
   public static Header header(ClusterState state) {
     StateTables tables = state.tables();
     List<WaitReasonEntry> waitReasons =
-        tables
-            .waitReasons()
-            .toJavaStream()
-            .map(entry -> new WaitReasonEntry(entry._2.kind(), entry._1, entry._2.reason()))
+        PersistentIterators.stream(tables.waitReasons().valuesIterator())
             .sorted(Comparator.comparing(WaitReasonEntry::object))
             .toList();
     List<RecordedOutcome> window =
@@ -92,17 +90,13 @@ public final class Snapshot {
             header.featureLevel(),
             header.time(),
             StateTables.EMPTY.resources(),
-            HashMap.ofAll(
-                header.waitReasons().stream(),
-                w -> w.object(),
-                w -> new StateTables.WaitReasonEntry(w.kind(), w.reason())),
+            HashMap.ofAll(header.waitReasons().stream(), WaitReasonEntry::object, entry -> entry),
             Queue.ofAll(header.events()),
             new DeduplicationWindow(
                 HashMap.ofAll(
-                    header.window().stream()
-                        .collect(
-                            java.util.stream.Collectors.toMap(
-                                RecordedOutcome::transaction, RecordedOutcome::outcome))),
+                    header.window().stream(),
+                    RecordedOutcome::transaction,
+                    RecordedOutcome::outcome),
                 Queue.ofAll(header.window().stream().map(RecordedOutcome::transaction))));
     return StateDraft.restore(tables, resources);
   }

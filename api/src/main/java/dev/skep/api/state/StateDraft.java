@@ -2,11 +2,14 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.Snapshot.WaitReasonEntry;
 import dev.skep.api.state.index.Indexes;
 import dev.skep.api.state.index.NetworkAllocations;
 import dev.skep.api.state.index.NetworkIndex;
@@ -32,7 +35,7 @@ final class StateDraft {
   private final ClusterState before;
   private final List<Change> changes = new ArrayList<>();
   private ResourceMaps resources;
-  private Map<Id, StateTables.WaitReasonEntry> waitReasons;
+  private Map<Id, WaitReasonEntry> waitReasons;
   private Queue<Event> events;
   private Indexes indexes;
   private long term;
@@ -96,6 +99,14 @@ final class StateDraft {
     return find(Kind.TASK, id).map(Task.class::cast);
   }
 
+  Optional<Service> findService(Id id) {
+    return find(Kind.SERVICE, id).map(Service.class::cast);
+  }
+
+  Optional<Network> findNetwork(Id id) {
+    return find(Kind.NETWORK, id).map(Network.class::cast);
+  }
+
   Optional<Node> findNode(Id id) {
     return find(Kind.NODE, id).map(Node.class::cast);
   }
@@ -121,8 +132,8 @@ final class StateDraft {
   /**
    * Returns the ID of the service that publishes the given port through the routing mesh, if any.
    */
-  Optional<Id> ingressPortOwner(NodeReservations.HostPortKey port) {
-    return indexes.ports().ingress(port.protocol(), port.port());
+  Optional<Id> ingressPortOwner(Node.Port port) {
+    return indexes.ports().ingress(port.protocol(), port.number());
   }
 
   Stream<Task> tasksOfService(Id service) {
@@ -196,7 +207,7 @@ final class StateDraft {
   }
 
   void setWaitReason(Kind kind, Id object, String reason) {
-    String current = waitReasons.get(object).map(StateTables.WaitReasonEntry::reason).getOrElse("");
+    String current = waitReasons.get(object).map(WaitReasonEntry::reason).getOrElse("");
     if (current.equals(reason)) {
       return;
     }
@@ -204,7 +215,7 @@ final class StateDraft {
     if (reason.isEmpty()) {
       waitReasons = waitReasons.remove(object);
     } else if (exists) {
-      waitReasons = waitReasons.put(object, new StateTables.WaitReasonEntry(kind, reason));
+      waitReasons = waitReasons.put(object, new WaitReasonEntry(kind, object, reason));
     } else {
       return;
     }

@@ -3,7 +3,7 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.model.Event;
-import dev.skep.api.value.Kind;
+import dev.skep.api.state.Snapshot.WaitReasonEntry;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.Map;
 import io.vavr.collection.Queue;
@@ -48,7 +48,4 @@ public record StateTables(
           HashMap.empty(),
           Queue.empty(),
           DeduplicationWindow.EMPTY);
-
-  /** The reason why an object is not progressing. */
-  record WaitReasonEntry(Kind kind, String reason) {}
 }

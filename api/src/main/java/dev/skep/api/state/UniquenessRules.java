@@ -2,12 +2,12 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.index.AddressBlock;
 import dev.skep.api.state.index.Indexes;
-import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.state.index.PortIndex;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Kind;
@@ -49,7 +49,7 @@ record UniquenessRules(StateDraft draft) {
     return PortIndex.ingress(service, spec)
         .filter(port -> isOwnedByOther(draft.ingressPortOwner(port), service.id()))
         .findFirst()
-        .map(port -> "port '" + port.port() + "' is already in use by " + describeOwner(port))
+        .map(port -> "port '" + port.number() + "' is already in use by " + describeOwner(port))
         .orElse(null);
   }
 
@@ -66,7 +66,7 @@ record UniquenessRules(StateDraft draft) {
         .orElse(null);
   }
 
-  private String describeOwner(NodeReservations.HostPortKey port) {
+  private String describeOwner(Node.Port port) {
     Id owner = draft.ingressPortOwner(port).orElseThrow();
     String name = draft.find(Kind.SERVICE, owner).map(r -> r.meta().name()).orElse("");
     return "service '" + name + "' (" + owner + ") as an ingress port";

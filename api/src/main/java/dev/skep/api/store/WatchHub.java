@@ -1,6 +1,7 @@
 package dev.skep.api.store;
 
 import dev.skep.api.state.Revision;
+import dev.skep.api.util.CoalescingTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -68,7 +69,7 @@ public final class WatchHub {
    *
    * @param start the revision at which the history starts
    * @param executor the executor that calls consumers; a direct executor delivers commits within
-   *     {@link #publish}
+   *     the action that {@link #add} returns
    */
   public WatchHub(Revision start, Executor executor) {
     this(start, executor, MAX_HISTORY);
@@ -80,11 +81,6 @@ public final class WatchHub {
     this.newest = start;
     this.executor = executor;
     this.ring = new CommitResult[capacity];
-  }
-
-  /** Appends the next commit and notifies the watchers. */
-  public void publish(CommitResult committed) {
-    add(committed).run();
   }
 
   /**
@@ -185,9 +181,8 @@ public final class WatchHub {
   private final class Watch implements Subscription {
     private final Consumer<CommitResult> consumer;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final CoalescingTask delivery = new CoalescingTask(executor, this::deliver);
     private Revision position;
-    private boolean running;
-    private boolean signaled;
 
     Watch(Revision after, Consumer<CommitResult> consumer) {
       this.position = after;
@@ -195,35 +190,20 @@ public final class WatchHub {
     }
 
     void wake() {
-      synchronized (this) {
-        signaled = true;
-        if (running) {
-          return;
-        }
-        running = true;
-      }
-      executor.execute(this::run);
+      delivery.request();
     }
 
-    private void run() {
-      while (shouldContinue()) {
-        try {
-          @Nullable CommitResult committed = next(position);
-          while (committed != null && !ended.isDone()) {
-            consumer.accept(committed);
-            position = committed.revision();
-            committed = next(position);
-          }
-        } catch (RuntimeException e) {
-          fail(e);
+    private void deliver() {
+      try {
+        @Nullable CommitResult committed = next(position);
+        while (committed != null && !ended.isDone()) {
+          consumer.accept(committed);
+          position = committed.revision();
+          committed = next(position);
         }
+      } catch (RuntimeException e) {
+        fail(e);
       }
-    }
-
-    private synchronized boolean shouldContinue() {
-      running = signaled && !ended.isDone();
-      signaled = false;
-      return running;
     }
 
     void fail(RuntimeException cause) {

@@ -35,11 +35,8 @@ public record Cidr(Ipv4 first, int prefix) {
   @JsonCreator
   public static Cidr parse(String text) {
     int slash = text.indexOf('/');
-    if (slash < 0) {
-      throw new IllegalArgumentException("invalid IPv4 CIDR block: " + text);
-    }
     String bits = text.substring(slash + 1);
-    if (!bits.matches("\\d{1,2}") || Integer.parseInt(bits) > Integer.SIZE) {
+    if (slash < 0 || !bits.matches("\\d{1,2}") || Integer.parseInt(bits) > Integer.SIZE) {
       throw new IllegalArgumentException("invalid IPv4 CIDR block: " + text);
     }
     return containing(Ipv4.parse(text.substring(0, slash)), Integer.parseInt(bits));

@@ -3,34 +3,19 @@ package dev.skep.api.value;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.HexFormat;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A container ID assigned by an engine. Nearly all engines use 64 hexadecimal digits, but any
  * string is supported. Every running task has a container ID, so hexadecimal IDs are stored as four
  * longs, which takes less than half the memory of a string.
+ *
+ * @param raw the ID if it is not 64 lowercase hexadecimal digits, or null otherwise
  */
-public final class ContainerId {
+public record ContainerId(long a, long b, long c, long d, @Nullable String raw) {
   private static final int DIGITS_PER_WORD = Long.BYTES * 2;
   private static final int WORDS = 4;
   private static final HexFormat HEX = HexFormat.of();
-
-  private final long a;
-  private final long b;
-  private final long c;
-  private final long d;
-
-  /** The raw ID if it is not 64 lowercase hexadecimal digits, or null otherwise. */
-  private final @Nullable String raw;
-
-  private ContainerId(long a, long b, long c, long d, @Nullable String raw) {
-    this.a = a;
-    this.b = b;
-    this.c = c;
-    this.d = d;
-    this.raw = raw;
-  }
 
   /** Creates an ID from the engine's string representation. */
   @JsonCreator
@@ -49,21 +34,6 @@ public final class ContainerId {
   private static long parseWord(String text, int index) {
     return HexFormat.fromHexDigitsToLong(
         text, index * DIGITS_PER_WORD, (index + 1) * DIGITS_PER_WORD);
-  }
-
-  @Override
-  public boolean equals(@Nullable Object object) {
-    return object instanceof ContainerId id
-        && a == id.a
-        && b == id.b
-        && c == id.c
-        && d == id.d
-        && Objects.equals(raw, id.raw);
-  }
-
-  @Override
-  public int hashCode() {
-    return raw == null ? Long.hashCode(a ^ b ^ c ^ d) : raw.hashCode();
   }
 
   /** Returns the ID in the engine's string representation. */

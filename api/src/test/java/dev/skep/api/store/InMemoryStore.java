@@ -130,7 +130,7 @@ public final class InMemoryStore implements Store {
         new CommitResult(
             accepted.revision(), transaction.id(), state.time(), applied.changes(), state);
     if (!duplicate) {
-      watches.publish(committed);
+      watches.add(committed).run();
     }
     return committed;
   }

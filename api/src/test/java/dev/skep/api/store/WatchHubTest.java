@@ -24,13 +24,15 @@ class WatchHubTest {
 
   private void publish(long revision, int changes) {
     Change change = new Change.TermStarted(1, Samples.id("leader"));
-    watches.publish(
-        new CommitResult(
-            new Revision(revision),
-            Samples.id("t" + revision),
-            Instant.EPOCH,
-            Collections.nCopies(changes, change),
-            ClusterState.EMPTY));
+    watches
+        .add(
+            new CommitResult(
+                new Revision(revision),
+                Samples.id("t" + revision),
+                Instant.EPOCH,
+                Collections.nCopies(changes, change),
+                ClusterState.EMPTY))
+        .run();
   }
 
   private void runQueued() {
@@ -113,10 +115,10 @@ class WatchHubTest {
     WatchHub hub = new WatchHub(Revision.ZERO, Runnable::run);
     int burst = WatchHub.MAX_OLD_COMMITS + 5;
     for (int revision = 1; revision <= burst; revision++) {
-      hub.publish(commitAt(revision, Instant.EPOCH));
+      hub.add(commitAt(revision, Instant.EPOCH)).run();
     }
     assertThat(hub.watch(Revision.ZERO, _ -> {}).completion()).isNotDone();
-    hub.publish(commitAt(burst + 1, Instant.EPOCH.plus(WatchHub.OLD_COMMIT_AGE).plusSeconds(1)));
+    hub.add(commitAt(burst + 1, Instant.EPOCH.plus(WatchHub.OLD_COMMIT_AGE).plusSeconds(1))).run();
     assertThat(hub.watch(new Revision(5), _ -> {}).completion()).isCompletedExceptionally();
     assertThat(hub.watch(new Revision(6), _ -> {}).completion()).isNotDone();
   }
@@ -124,7 +126,7 @@ class WatchHubTest {
   @Test
   void evictsOldLargeCommitEvenIfFewCommitsFollow() {
     publish(1, WatchHub.MAX_OLD_CHANGES + 1);
-    watches.publish(commitAt(2, Instant.EPOCH.plus(WatchHub.OLD_COMMIT_AGE).plusSeconds(1)));
+    watches.add(commitAt(2, Instant.EPOCH.plus(WatchHub.OLD_COMMIT_AGE).plusSeconds(1))).run();
     Subscription before = watches.watch(Revision.ZERO, _ -> {});
     Subscription after = watches.watch(new Revision(1), _ -> {});
     runQueued();

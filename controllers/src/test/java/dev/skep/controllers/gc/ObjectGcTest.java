@@ -13,6 +13,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.StackRevisionBuilder;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -43,7 +44,12 @@ class ObjectGcTest {
   }
 
   private static Stack shop(Map<String, Id> services) {
-    Stack.Revision revision = Stack.Revision.of(1, ClusterFixture.START, services);
+    Stack.Revision revision =
+        StackRevisionBuilder.builder()
+            .number(1)
+            .appliedAt(ClusterFixture.START)
+            .services(services)
+            .build();
     return Stack.of(Metadata.of(SHOP, "shop", Map.of()), "services: {}", List.of(revision));
   }
 

@@ -30,7 +30,7 @@ class SingletonFenceTest {
   private static final Duration FENCE_DURATION = Duration.ofSeconds(20 + 2 + 4);
 
   private static final SpecModifier SINGLETON =
-      spec -> spec.withTask(spec.task().withIsolation(IsolationPolicy.singleton(LEASE)));
+      spec -> spec.withTask(spec.task().withIsolation(new IsolationPolicy(null, LEASE)));
 
   private final RestartController restart = new RestartController();
   private final TaskGcController taskGc = new TaskGcController();

@@ -35,16 +35,16 @@ class IsolationTest {
 
   @Test
   void stopPolicyUsesDefaultOrConfiguredDisconnectTimeout() {
-    assertThat(isolation("{disconnect: stop}")).isEqualTo(IsolationPolicy.stop(seconds(30)));
+    assertThat(isolation("{disconnect: stop}")).isEqualTo(new IsolationPolicy(seconds(30), null));
     assertThat(isolation("{disconnect: stop, disconnect_after: 1m}"))
-        .isEqualTo(IsolationPolicy.stop(seconds(60)));
+        .isEqualTo(new IsolationPolicy(seconds(60), null));
   }
 
   @Test
   void usesDefaultOrConfiguredSingletonLease() {
-    assertThat(isolation("{singleton: true}")).isEqualTo(IsolationPolicy.singleton(seconds(15)));
+    assertThat(isolation("{singleton: true}")).isEqualTo(new IsolationPolicy(null, seconds(15)));
     assertThat(isolation("{singleton: true, singleton_lease: 20s}"))
-        .isEqualTo(IsolationPolicy.singleton(seconds(20)));
+        .isEqualTo(new IsolationPolicy(null, seconds(20)));
     assertThat(isolation("{singleton: true, disconnect: stop, disconnect_after: 8s}"))
         .isEqualTo(new IsolationPolicy(seconds(8), seconds(15)));
   }

@@ -15,6 +15,7 @@ import io.vavr.collection.HashSet;
 import io.vavr.collection.Map;
 import io.vavr.collection.Set;
 import java.util.List;
+import java.util.function.BiFunction;
 
 /**
  * Tracks the allocated IP addresses of each network, and which networks need load balancer changes.
@@ -23,27 +24,19 @@ import java.util.List;
  *
  * @param networks the allocated addresses, by network name
  * @param outOfSync the networks for which a per-node load balancer must be allocated or released
- * @param globalMembership the membership of networks that span all nodes
+ * @param nodes the IDs of all nodes, which are members of the ingress and attachable networks
+ * @param attachable the names of the attachable networks, which span all nodes because a standalone
+ *     container can attach on any node at any time
  */
 @Withers
 public record NetworkAllocations(
-    Map<String, NetworkUsage> networks, Set<String> outOfSync, GlobalMembership globalMembership)
+    Map<String, NetworkUsage> networks,
+    Set<String> outOfSync,
+    Set<Id> nodes,
+    Set<String> attachable)
     implements NetworkAllocationsBuilder.With {
-
-  /**
-   * Tracks the membership of networks that span all nodes: the ingress network and the attachable
-   * networks. Attachable networks span all nodes because a standalone container can attach on any
-   * node at any time.
-   *
-   * @param nodes the IDs of all nodes
-   * @param attachable the names of the attachable networks
-   */
-  record GlobalMembership(Set<Id> nodes, Set<String> attachable) {
-    static final GlobalMembership NONE = new GlobalMembership(HashSet.empty(), HashSet.empty());
-  }
-
   static final NetworkAllocations EMPTY =
-      new NetworkAllocations(HashMap.empty(), HashSet.empty(), GlobalMembership.NONE);
+      new NetworkAllocations(HashMap.empty(), HashSet.empty(), HashSet.empty(), HashSet.empty());
 
   public NetworkUsage usage(String network) {
     return networks.getOrElse(network, NetworkUsage.NONE);
@@ -61,13 +54,10 @@ public record NetworkAllocations(
       return this;
     }
     NetworkUsage usage = usage(name);
-    for (Id node : globalMembership.nodes) {
+    for (Id node : nodes) {
       usage = join ? usage.withTaskOn(node) : usage.withoutTaskOn(node);
     }
-    Set<String> attachable =
-        join ? globalMembership.attachable.add(name) : globalMembership.attachable.remove(name);
-    return with(name, usage)
-        .withGlobalMembership(new GlobalMembership(globalMembership.nodes, attachable));
+    return with(name, usage).withAttachable(join ? attachable.add(name) : attachable.remove(name));
   }
 
   NetworkAllocations withoutNetwork(Network network) {
@@ -100,28 +90,23 @@ public record NetworkAllocations(
       usage = usage.withoutLoadBalancer(loadBalancer);
     }
     for (LoadBalancer loadBalancer : added) {
-      usage = usage.withLoadBalancer(loadBalancer, globalMembership.attachable.contains(name));
+      usage = usage.withLoadBalancer(loadBalancer, attachable.contains(name));
     }
     return removed.isEmpty() && added.isEmpty() ? this : with(name, usage);
   }
 
   NetworkAllocations withNode(Node node) {
-    return withNode(node, NetworkUsage::withTaskOn)
-        .withGlobalMembership(
-            new GlobalMembership(
-                globalMembership.nodes.add(node.id()), globalMembership.attachable));
+    return withNode(node, NetworkUsage::withTaskOn).withNodes(nodes.add(node.id()));
   }
 
   NetworkAllocations withoutNode(Node node) {
-    return withNode(node, NetworkUsage::withoutTaskOn)
-        .withGlobalMembership(
-            new GlobalMembership(
-                globalMembership.nodes.remove(node.id()), globalMembership.attachable));
+    return withNode(node, NetworkUsage::withoutTaskOn).withNodes(nodes.remove(node.id()));
   }
 
-  private NetworkAllocations withNode(Node node, NodeUpdate nodeUpdate) {
+  private NetworkAllocations withNode(
+      Node node, BiFunction<NetworkUsage, Id, NetworkUsage> nodeUpdate) {
     NetworkAllocations changed = this;
-    for (String network : globalMembership.attachable.add(Network.INGRESS)) {
+    for (String network : attachable.add(Network.INGRESS)) {
       changed = changed.with(network, nodeUpdate.apply(changed.usage(network), node.id()));
     }
     return changed;
@@ -138,12 +123,8 @@ public record NetworkAllocations(
     return withVirtualAddresses(service.allocatedEndpoint(), NetworkUsage::without);
   }
 
-  private interface AddressUpdate {
-    NetworkUsage apply(NetworkUsage usage, Ipv4 address);
-  }
-
   private NetworkAllocations withVirtualAddresses(
-      ServiceEndpoint endpoint, AddressUpdate addressUpdate) {
+      ServiceEndpoint endpoint, BiFunction<NetworkUsage, Ipv4, NetworkUsage> addressUpdate) {
     NetworkAllocations changed = this;
     for (ServiceEndpoint.VirtualAddress vip : endpoint.addresses()) {
       NetworkUsage usage = changed.usage(vip.network());
@@ -160,16 +141,15 @@ public record NetworkAllocations(
     return withTaskOn(task, spec, NetworkUsage::without, NetworkUsage::withoutTaskOn);
   }
 
-  private interface NodeUpdate {
-    NetworkUsage apply(NetworkUsage usage, Id node);
-  }
-
   /**
    * Applies an address and node membership update for a task. Tasks without addresses are skipped
    * early, because most tasks in large clusters are not on an overlay network.
    */
   private NetworkAllocations withTaskOn(
-      Task task, ServiceSpec spec, AddressUpdate addressUpdate, NodeUpdate nodeUpdate) {
+      Task task,
+      ServiceSpec spec,
+      BiFunction<NetworkUsage, Ipv4, NetworkUsage> addressUpdate,
+      BiFunction<NetworkUsage, Id, NetworkUsage> nodeUpdate) {
     if (!task.holdsAddresses()) {
       return this;
     }

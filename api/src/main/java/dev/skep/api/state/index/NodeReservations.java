@@ -2,7 +2,6 @@ package dev.skep.api.state.index;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.value.Protocol;
 import io.vavr.collection.HashMap;
@@ -23,7 +22,7 @@ public record NodeReservations(
     long nanoCpus,
     long memoryBytes,
     Map<String, Long> generic,
-    Map<HostPortKey, Integer> hostPorts) {
+    Map<Node.Port, Integer> hostPorts) {
   /** The reservations of a node that has no tasks. */
   static final NodeReservations NONE =
       new NodeReservations(0, 0, 0, HashMap.empty(), HashMap.empty());
@@ -33,46 +32,28 @@ public record NodeReservations(
     return NONE;
   }
 
-  /** A protocol and port number on a host. */
-  public record HostPortKey(Protocol protocol, int port) {}
-
   /** Returns a copy that includes one more task of the given spec. */
   public NodeReservations plus(ServiceSpec spec) {
-    return with(spec, true, true);
+    return adjust(spec, true, 1);
   }
 
-  NodeReservations with(ServiceSpec spec, boolean occupies, boolean shouldRun) {
-    return adjust(spec, occupies, shouldRun, 1);
-  }
-
-  NodeReservations without(ServiceSpec spec, boolean occupies, boolean shouldRun) {
-    return adjust(spec, occupies, shouldRun, -1);
-  }
-
-  private NodeReservations adjust(ServiceSpec spec, boolean occupies, boolean shouldRun, int sign) {
-    int active = activeTasks + (occupies && shouldRun ? sign : 0);
-    if (!occupies) {
-      return this;
-    }
+  /**
+   * Returns a copy that includes or excludes a task that occupies the node.
+   *
+   * @param sign 1 to include the task, or -1 to exclude it
+   */
+  NodeReservations adjust(ServiceSpec spec, boolean shouldRun, int sign) {
     TaskSpec.Amount reserved = spec.task().resources().reservations();
     Map<String, Long> newGeneric = generic;
     for (var entry : reserved.generic().entrySet()) {
       newGeneric = newGeneric.put(entry.getKey(), entry.getValue() * sign, Long::sum);
     }
-    Map<HostPortKey, Integer> ports = hostPorts;
-    for (ServiceSpec.PublishedPort port : spec.endpoint().ports()) {
-      if (port.mode() == PublishMode.HOST && port.published() != 0) {
-        HostPortKey key = new HostPortKey(port.protocol(), port.published());
-        int holders = ports.getOrElse(key, 0) + sign;
-        ports = holders == 0 ? ports.remove(key) : ports.put(key, holders);
-      }
-    }
     return new NodeReservations(
-        active,
+        activeTasks + (shouldRun ? sign : 0),
         nanoCpus + sign * reserved.nanoCpus(),
         memoryBytes + sign * reserved.memoryBytes(),
         newGeneric,
-        ports);
+        PortIndex.countHostPorts(hostPorts, spec, sign));
   }
 
   /** Returns the reserved quantity of a user-defined resource. */
@@ -89,6 +70,6 @@ public record NodeReservations(
 
   /** Returns whether a host port is in use. */
   public boolean hasPort(Protocol protocol, int port) {
-    return hostPorts.containsKey(new HostPortKey(protocol, port));
+    return hostPorts.containsKey(new Node.Port(protocol, port));
   }
 }

@@ -1,11 +1,11 @@
 package dev.skep.api.state.index;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
-import dev.skep.api.state.index.NodeReservations.HostPortKey;
 import dev.skep.api.value.Protocol;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.HashSet;
@@ -23,26 +23,20 @@ import java.util.stream.Stream;
  *     spec
  */
 public record PortIndex(
-    Map<HostPortKey, Id> ingress, Map<HostPortKey, Integer> host, Set<Id> needingAllocation) {
+    Map<Node.Port, Id> ingress, Map<Node.Port, Integer> host, Set<Id> needingAllocation) {
   static final PortIndex EMPTY = new PortIndex(HashMap.empty(), HashMap.empty(), HashSet.empty());
 
   /** Returns a service's routing mesh ports, both user-specified and automatically allocated. */
-  public static Stream<HostPortKey> ingress(Service service, ServiceSpec spec) {
-    return ports(
-        Stream.concat(
-            spec.endpoint().ports().stream(), service.allocatedEndpoint().ports().stream()),
-        PublishMode.INGRESS);
-  }
-
-  private static Stream<HostPortKey> ports(Stream<PublishedPort> ports, PublishMode mode) {
-    return ports
-        .filter(port -> port.mode() == mode && port.published() != 0)
-        .map(port -> new HostPortKey(port.protocol(), port.published()));
+  public static Stream<Node.Port> ingress(Service service, ServiceSpec spec) {
+    return Stream.concat(
+            spec.endpoint().ports().stream(), service.allocatedEndpoint().ports().stream())
+        .filter(port -> port.mode() == PublishMode.INGRESS && port.published() != 0)
+        .map(port -> new Node.Port(port.protocol(), port.published()));
   }
 
   /** Returns the ID of the service that publishes the given routing mesh port, if any. */
   public Optional<Id> ingress(Protocol protocol, int port) {
-    return ingress.get(new HostPortKey(protocol, port)).toJavaOptional();
+    return ingress.get(new Node.Port(protocol, port)).toJavaOptional();
   }
 
   PortIndex added(Service service, ServiceSpec spec) {
@@ -51,7 +45,7 @@ public record PortIndex(
         : new PortIndex(
             ingress(service, spec)
                 .reduce(ingress, (map, port) -> map.put(port, service.id()), (a, b) -> b),
-            adjustHostPorts(spec, 1),
+            countHostPorts(host, spec, 1),
             service.allocatedEndpoint().satisfies(spec)
                 ? needingAllocation
                 : needingAllocation.add(service.id()));
@@ -62,18 +56,21 @@ public record PortIndex(
         ? this
         : new PortIndex(
             ingress(service, spec).reduce(ingress, Map::remove, (a, b) -> b),
-            adjustHostPorts(spec, -1),
+            countHostPorts(host, spec, -1),
             needingAllocation.remove(service.id()));
   }
 
-  private Map<HostPortKey, Integer> adjustHostPorts(ServiceSpec spec, int delta) {
-    return ports(spec.endpoint().ports().stream(), PublishMode.HOST)
-        .reduce(
-            host,
-            (map, port) -> {
-              int holders = map.getOrElse(port, 0) + delta;
-              return holders == 0 ? map.remove(port) : map.put(port, holders);
-            },
-            (a, b) -> b);
+  /** Adds the delta to the count of each fixed host-mode port of a spec, dropping zero counts. */
+  static Map<Node.Port, Integer> countHostPorts(
+      Map<Node.Port, Integer> counts, ServiceSpec spec, int delta) {
+    Map<Node.Port, Integer> updated = counts;
+    for (PublishedPort port : spec.endpoint().ports()) {
+      if (port.mode() == PublishMode.HOST && port.published() != 0) {
+        Node.Port key = new Node.Port(port.protocol(), port.published());
+        int holders = updated.getOrElse(key, 0) + delta;
+        updated = holders == 0 ? updated.remove(key) : updated.put(key, holders);
+      }
+    }
+    return updated;
   }
 }

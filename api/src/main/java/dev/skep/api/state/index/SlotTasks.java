@@ -69,19 +69,19 @@ final class SlotTasks {
    */
   private void forEach(Consumer<? super Id> action) {
     if (root != null) {
-      visit(root, shift, action);
+      visit(root, action);
     }
     nodeSlots.valuesIterator().forEachRemaining(tasks -> tasks.iterator().forEachRemaining(action));
   }
 
   @SuppressWarnings("unchecked")
-  private static void visit(Object[] node, int shift, Consumer<? super Id> action) {
+  private static void visit(Object[] node, Consumer<? super Id> action) {
     for (Object child : node) {
       switch (child) {
         case null -> {}
         case Id id -> action.accept(id);
         case Id[] ids -> List.of(ids).forEach(action);
-        case Object[] children -> visit(children, shift - BITS, action);
+        case Object[] children -> visit(children, action);
         default -> ((HashSet<Id>) child).iterator().forEachRemaining(action);
       }
     }

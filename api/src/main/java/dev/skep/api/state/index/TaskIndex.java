@@ -86,8 +86,7 @@ public record TaskIndex(
     return new TaskIndex(
         slots,
         byNode.move(nodeOf(before), nodeOf(after), id),
-        updateReservations(
-            updateReservations(reservations, before, spec, false), after, spec, true),
+        updateReservations(updateReservations(reservations, before, spec, -1), after, spec, 1),
         unassigned.move(
             serviceOf(before, TaskIndex::isUnassigned),
             serviceOf(after, TaskIndex::isUnassigned),
@@ -105,16 +104,13 @@ public record TaskIndex(
   }
 
   private static Map<Id, NodeReservations> updateReservations(
-      Map<Id, NodeReservations> current, @Nullable Task task, ServiceSpec spec, boolean add) {
+      Map<Id, NodeReservations> current, @Nullable Task task, ServiceSpec spec, int sign) {
     @Nullable Id node = nodeOf(task);
-    if (task == null || node == null) {
+    if (task == null || node == null || !task.occupiesNode()) {
       return current;
     }
     NodeReservations before = current.getOrElse(node, NodeReservations.NONE);
-    NodeReservations after =
-        add
-            ? before.with(spec, task.occupiesNode(), task.shouldRun())
-            : before.without(spec, task.occupiesNode(), task.shouldRun());
+    NodeReservations after = before.adjust(spec, task.shouldRun(), sign);
     return after.equals(NodeReservations.NONE) ? current.remove(node) : current.put(node, after);
   }
 

@@ -2,6 +2,7 @@ package dev.skep.api.validation.engine;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -148,6 +149,10 @@ public record Placeholder(int start, int end, String expression) {
    * can be validated.
    */
   public static String replaceAll(String text, String replacement) {
+    return replaceAll(text, _ -> replacement);
+  }
+
+  static String replaceAll(String text, Function<Placeholder, String> replacement) {
     StringBuilder replaced = new StringBuilder();
     int position = 0;
     for (int open = text.indexOf(OPEN); open >= 0; open = text.indexOf(OPEN, position)) {
@@ -155,7 +160,7 @@ public record Placeholder(int start, int end, String expression) {
       if (placeholder.isEmpty()) {
         break;
       }
-      replaced.append(text, position, open).append(replacement);
+      replaced.append(text, position, open).append(replacement.apply(placeholder.get()));
       position = placeholder.get().end();
     }
     return replaced.append(text, position, text.length()).toString();

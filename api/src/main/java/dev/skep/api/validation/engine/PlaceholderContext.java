@@ -62,19 +62,8 @@ public record PlaceholderContext(
 
   /** Expands all placeholders in a string. Returns empty if any placeholder cannot be expanded. */
   public Optional<String> expand(String text) {
-    StringBuilder expanded = new StringBuilder();
-    int position = 0;
-    for (int open = text.indexOf(Placeholder.OPEN);
-        open >= 0;
-        open = text.indexOf(Placeholder.OPEN, position)) {
-      Optional<Placeholder> placeholder = Placeholder.parseAt(text, open);
-      Optional<String> value = placeholder.flatMap(this::value);
-      if (value.isEmpty()) {
-        return Optional.empty();
-      }
-      expanded.append(text, position, open).append(value.get());
-      position = placeholder.get().end();
-    }
-    return Optional.of(expanded.append(text, position, text.length()).toString());
+    return Placeholder.validate(text, serviceLabels::containsKey).isPresent()
+        ? Optional.empty()
+        : Optional.of(Placeholder.replaceAll(text, found -> value(found).orElseThrow()));
   }
 }

@@ -43,12 +43,9 @@ public final class VolumeOptions {
    * Returns an error message with an example, or empty if nothing is missing.
    */
   public static Optional<String> checkRequiredOptions(String driver, Map<String, String> options) {
-    return isLocal(driver) && SUPPORTED_OPTIONS.containsAll(options.keySet())
-        ? checkRequiredOptions(options)
-        : Optional.empty();
-  }
-
-  private static Optional<String> checkRequiredOptions(Map<String, String> options) {
+    if (!isLocal(driver) || !SUPPORTED_OPTIONS.containsAll(options.keySet())) {
+      return Optional.empty();
+    }
     boolean hasMountOptions =
         has(options, TYPE) || has(options, DEVICE) || has(options, MOUNT_OPTIONS);
     for (String required : List.of(TYPE, DEVICE)) {

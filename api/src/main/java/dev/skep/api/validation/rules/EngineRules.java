@@ -257,8 +257,6 @@ final class EngineRules {
   }
 
   private void checkPlaceholder(String path, String text) {
-    if (text.contains(Placeholder.OPEN)) {
-      report(path, Placeholder.validate(text, service.labels()::containsKey));
-    }
+    report(path, Placeholder.validate(text, service.labels()::containsKey));
   }
 }

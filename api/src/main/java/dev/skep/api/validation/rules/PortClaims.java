@@ -6,7 +6,6 @@ import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -61,7 +60,7 @@ public final class PortClaims<K> {
   }
 
   static String format(PublishedPort port) {
-    return port.published() + "/" + port.protocol().name().toLowerCase(Locale.ROOT);
+    return port.published() + "/" + port.protocol().wireName();
   }
 
   /** Returns a lookup key for the port that ignores its target port. */

@@ -3,6 +3,7 @@ package dev.skep.api.wire.agent;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -83,25 +84,17 @@ public record NetworkEdit(int keep, int drop, List<NetworkStateLine> add) {
       int maxLength = Math.min(a.size(), b.size());
       int suffixLength = 0;
       while (suffixLength < maxLength
-          && isSame(a.get(a.size() - 1 - suffixLength), b.get(b.size() - 1 - suffixLength))) {
+          && Objects.equals(
+              a.get(a.size() - 1 - suffixLength), b.get(b.size() - 1 - suffixLength))) {
         suffixLength++;
       }
       return suffixLength;
     }
 
-    /**
-     * Returns whether two lines are equal. Reference equality is checked first because lists built
-     * from consecutive states share most of their line instances.
-     */
-    @SuppressWarnings("ReferenceEquality") // Identity is a fast path.
-    private static boolean isSame(NetworkStateLine a, NetworkStateLine b) {
-      return a == b || a.equals(b);
-    }
-
     private boolean isSame(int beforeIndex, int afterIndex) {
       return beforeIndex < before.size()
           && afterIndex < after.size()
-          && isSame(before.get(beforeIndex), after.get(afterIndex));
+          && Objects.equals(before.get(beforeIndex), after.get(afterIndex));
     }
 
     List<NetworkEdit> edits() {

@@ -7,9 +7,10 @@ import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Queue;
 
 /**
  * One line in the flattened representation of a node's networks, which allows changes to be sent as
@@ -44,67 +45,31 @@ public sealed interface NetworkStateLine permits Overlay, Endpoint, Service, Bac
    * @throws IllegalArgumentException if the lines are not in a valid order
    */
   static List<Overlay> overlays(List<NetworkStateLine> lines) {
-    Assembler reader = new Assembler();
-    lines.forEach(reader::read);
-    reader.endOverlay();
-    return List.copyOf(reader.overlays);
+    Queue<NetworkStateLine> remaining = new ArrayDeque<>(lines);
+    List<Overlay> overlays = new ArrayList<>();
+    while (remaining.peek() instanceof Overlay overlay) {
+      remaining.remove();
+      List<Endpoint> endpoints = takeAll(remaining, Endpoint.class);
+      List<Service> services = new ArrayList<>();
+      while (remaining.peek() instanceof Service service) {
+        remaining.remove();
+        services.add(service.withTasks(takeAll(remaining, Backend.class)));
+      }
+      overlays.add(overlay.withEndpoints(endpoints).withServices(services));
+    }
+    if (!remaining.isEmpty()) {
+      throw new IllegalArgumentException("unexpected line in network state: " + remaining.peek());
+    }
+    return List.copyOf(overlays);
   }
 
-  /** Reassembles networks from their lines. */
-  final class Assembler {
-    private final List<Overlay> overlays = new ArrayList<>();
-    private final List<Endpoint> endpoints = new ArrayList<>();
-    private final List<Service> services = new ArrayList<>();
-    private final List<Backend> tasks = new ArrayList<>();
-    private @Nullable Overlay overlay;
-    private @Nullable Service service;
-
-    private Assembler() {}
-
-    private void read(NetworkStateLine line) {
-      switch (line) {
-        case Overlay next -> {
-          endOverlay();
-          overlay = next;
-        }
-        case Endpoint endpoint -> {
-          check(overlay != null && service == null, line);
-          endpoints.add(endpoint);
-        }
-        case Service next -> {
-          check(overlay != null, line);
-          endService();
-          service = next;
-        }
-        case Backend task -> {
-          check(service != null, line);
-          tasks.add(task);
-        }
-      }
+  /** Removes the leading lines of the given type and returns them. */
+  private static <T extends NetworkStateLine> List<T> takeAll(
+      Queue<NetworkStateLine> lines, Class<T> type) {
+    List<T> taken = new ArrayList<>();
+    while (type.isInstance(lines.peek())) {
+      taken.add(type.cast(lines.remove()));
     }
-
-    private static void check(boolean validPosition, NetworkStateLine line) {
-      if (!validPosition) {
-        throw new IllegalArgumentException("unexpected line in network state: " + line);
-      }
-    }
-
-    private void endService() {
-      if (service != null) {
-        services.add(service.withTasks(tasks));
-      }
-      service = null;
-      tasks.clear();
-    }
-
-    private void endOverlay() {
-      endService();
-      if (overlay != null) {
-        overlays.add(overlay.withEndpoints(endpoints).withServices(services));
-      }
-      overlay = null;
-      endpoints.clear();
-      services.clear();
-    }
+    return taken;
   }
 }

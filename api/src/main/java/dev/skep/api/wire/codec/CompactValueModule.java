@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
@@ -28,85 +29,51 @@ import tools.jackson.databind.ser.std.StdScalarSerializer;
 final class CompactValueModule extends SimpleModule {
   @Serial private static final long serialVersionUID = 1;
 
-  private static final long NANOS_PER_SECOND = 1_000_000_000;
-
-  /**
-   * The compact encoding of one type. Writing throws {@link ArithmeticException} if the value is
-   * out of range for the encoding.
-   */
-  private interface Encoding<T> {
-    void write(T value, JsonGenerator out);
-
-    T read(JsonParser in);
-  }
-
   CompactValueModule() {
-    add(
-        Instant.class,
-        Instant::parse,
-        new Encoding<>() {
-          @Override
-          public void write(Instant time, JsonGenerator out) {
-            out.writeNumber(Duration.between(Instant.EPOCH, time).toNanos());
-          }
-
-          @Override
-          public Instant read(JsonParser in) {
-            long nanos = in.getLongValue();
-            return Instant.ofEpochSecond(
-                Math.floorDiv(nanos, NANOS_PER_SECOND), Math.floorMod(nanos, NANOS_PER_SECOND));
-          }
-        });
-    add(
-        Duration.class,
-        Duration::parse,
-        new Encoding<>() {
-          @Override
-          public void write(Duration duration, JsonGenerator out) {
-            out.writeNumber(duration.toNanos());
-          }
-
-          @Override
-          public Duration read(JsonParser in) {
-            return Duration.ofNanos(in.getLongValue());
-          }
-        });
-    add(
-        Id.class,
-        Id::parse,
-        new Encoding<>() {
-          @Override
-          public void write(Id id, JsonGenerator out) {
-            byte[] bytes = new byte[2 * Long.BYTES];
-            ByteBuffer.wrap(bytes).putLong(id.high()).putLong(id.low());
-            out.writeBinary(bytes);
-          }
-
-          @Override
-          public Id read(JsonParser in) {
-            ByteBuffer bytes = ByteBuffer.wrap(in.getBinaryValue());
-            return new Id(bytes.getLong(), bytes.getLong());
-          }
-        });
+    addSerializer(new CompactSerializer<>(Instant.class, CompactValueModule::writeInstant));
+    addSerializer(new CompactSerializer<>(Duration.class, CompactValueModule::writeDuration));
+    addSerializer(new CompactSerializer<>(Id.class, CompactValueModule::writeId));
+    addReader(Instant.class, Instant::parse, in -> Instant.EPOCH.plusNanos(in.getLongValue()));
+    addReader(Duration.class, Duration::parse, in -> Duration.ofNanos(in.getLongValue()));
+    addReader(Id.class, Id::parse, CompactValueModule::readId);
   }
 
-  private <T> void add(Class<T> type, Function<String, T> parse, Encoding<T> encoding) {
-    addSerializer(new CompactSerializer<>(type, encoding));
-    addDeserializer(type, new CompactDeserializer<>(type, parse, encoding));
+  private <T> void addReader(
+      Class<T> type, Function<String, T> parse, Function<JsonParser, T> read) {
+    addDeserializer(type, new CompactDeserializer<>(type, parse, read));
   }
 
+  private static void writeInstant(Instant time, JsonGenerator out) {
+    writeDuration(Duration.between(Instant.EPOCH, time), out);
+  }
+
+  private static void writeDuration(Duration duration, JsonGenerator out) {
+    out.writeNumber(duration.toNanos());
+  }
+
+  private static void writeId(Id id, JsonGenerator out) {
+    out.writeBinary(
+        ByteBuffer.allocate(2 * Long.BYTES).putLong(id.high()).putLong(id.low()).array());
+  }
+
+  private static Id readId(JsonParser in) {
+    ByteBuffer bytes = ByteBuffer.wrap(in.getBinaryValue());
+    return new Id(bytes.getLong(), bytes.getLong());
+  }
+
+  /** Writes the compact encoding, or the string form if the value overflows that encoding. */
   private static final class CompactSerializer<T> extends StdScalarSerializer<T> {
-    private final Encoding<T> encoding;
+    private final BiConsumer<T, JsonGenerator> write;
 
-    CompactSerializer(Class<T> type, Encoding<T> encoding) {
+    CompactSerializer(Class<T> type, BiConsumer<T, JsonGenerator> write) {
       super(type);
-      this.encoding = encoding;
+      this.write = write;
     }
 
     @Override
     public void serialize(T value, JsonGenerator out, SerializationContext context) {
       try {
-        encoding.write(value, out);
+        write.accept(value, out);
       } catch (ArithmeticException e) {
         out.writeString(value.toString());
       }
@@ -115,12 +82,12 @@ final class CompactValueModule extends SimpleModule {
 
   private static final class CompactDeserializer<T> extends StdScalarDeserializer<T> {
     private final Function<String, T> parse;
-    private final Encoding<T> encoding;
+    private final Function<JsonParser, T> read;
 
-    CompactDeserializer(Class<T> type, Function<String, T> parse, Encoding<T> encoding) {
+    CompactDeserializer(Class<T> type, Function<String, T> parse, Function<JsonParser, T> read) {
       super(type);
       this.parse = parse;
-      this.encoding = encoding;
+      this.read = read;
     }
 
     @Override
@@ -128,7 +95,7 @@ final class CompactValueModule extends SimpleModule {
       try {
         return in.currentToken() == JsonToken.VALUE_STRING
             ? parse.apply(in.getString())
-            : encoding.read(in);
+            : read.apply(in);
       } catch (IllegalArgumentException | DateTimeException | BufferUnderflowException e) {
         return context.reportInputMismatch(this, "invalid %s: %s", handledType(), e);
       }

@@ -5,6 +5,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.validation.rules.ComposePaths;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -87,7 +88,7 @@ public final class ComposeService {
     service.getOrCreateMapping("deploy.resources.limits");
     service.getOrCreateMapping("deploy.resources.reservations");
     service.addRecord("", "", (Map<?, ?>) ApiCodec.toTree(spec));
-    return toTree(service.section);
+    return RecordMapper.toTree(service.section);
   }
 
   private void addRecord(String path, String modelPath, Map<?, ?> components) {
@@ -252,20 +253,5 @@ public final class ComposeService {
               current.computeIfAbsent(key, _ -> new LinkedHashMap<String, Object>());
     }
     return current;
-  }
-
-  private static Tree toTree(Object value) {
-    return switch (value) {
-      case Map<?, ?> map -> {
-        Map<String, Tree> fields = new LinkedHashMap<>();
-        map.forEach((name, field) -> fields.put(name.toString(), toTree(field)));
-        yield Tree.of(fields);
-      }
-      case List<?> items -> Tree.of(items.stream().map(ComposeService::toTree).toList());
-      case Boolean flag -> Tree.of(flag);
-      case BigDecimal number -> Tree.number(number.toPlainString());
-      case Number number -> Tree.number(number.toString());
-      default -> Tree.of(value.toString());
-    };
   }
 }

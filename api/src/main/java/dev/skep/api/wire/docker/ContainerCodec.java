@@ -13,7 +13,6 @@ import dev.skep.api.wire.json.Tree;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Maps a container spec to and from Swarm's {@code ContainerSpec} JSON object. */
 final class ContainerCodec {
@@ -173,23 +172,13 @@ final class ContainerCodec {
     String id = codec.always().text(kind + "ID", object == null ? "" : object.toString());
     return new FileReference(
         codec.always().text(kind + "Name", value.name()),
-        parseIdOrNull(id),
+        // If the ID is invalid, the object is looked up by name.
+        Id.tryParse(id).orElse(null),
         codec.text("Digest", value.digest()),
         target,
         uid,
         gid,
         mode,
         codec.text("TemplateDriver", value.templateDriver()));
-  }
-
-  /**
-   * Parses an ID. Returns null for an invalid ID, in which case the object is looked up by name.
-   */
-  private static @Nullable Id parseIdOrNull(String text) {
-    try {
-      return Id.parse(text);
-    } catch (IllegalArgumentException e) {
-      return null;
-    }
   }
 }

@@ -1,9 +1,7 @@
 package dev.skep.api.wire.docker;
 
-import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Scalar;
-import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -67,7 +65,7 @@ abstract class FieldCodec {
   }
 
   final List<String> strings(String key, List<String> value) {
-    return value(key, value, all -> Sequence.ofStrings(Position.NONE, all), Tree::strings);
+    return value(key, value, Tree::ofStrings, Tree::strings);
   }
 
   final Map<String, String> stringMap(String key, Map<String, String> value) {

@@ -1,8 +1,8 @@
 package dev.skep.api.wire.docker;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
-import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
@@ -43,23 +43,17 @@ public final class ReferenceResolver {
   public static ServiceSpec toModel(
       ClusterState state, ServiceSpec spec, Optional<ServiceSpec> current) {
     TaskSpec resolved = mapNetworks(spec.task(), target -> networkName(state, target));
-    List<NetworkAttachment> existing =
-        current.map(item -> item.task().networks()).orElse(List.of());
-    TaskSpec task =
-        resolved.withNetworks(
-            resolved.networks().stream().map(item -> preserveAddress(item, existing)).toList());
-    return spec.withTask(
-        task.withContainer(
-            task.container().toBuilder()
-                .secrets(
-                    preserveVersions(
-                        task.container().secrets(),
-                        current.map(item -> item.task().container().secrets()).orElse(List.of())))
-                .configs(
-                    preserveVersions(
-                        task.container().configs(),
-                        current.map(item -> item.task().container().configs()).orElse(List.of())))
-                .build()));
+    TaskSpec existing = current.orElse(ServiceCodec.DEFAULTS).task();
+    List<NetworkAttachment> networks =
+        resolved.networks().stream()
+            .map(item -> preserveAddress(item, existing.networks()))
+            .toList();
+    ContainerSpec requested = resolved.container();
+    ContainerSpec container =
+        requested
+            .withSecrets(preserveVersions(requested.secrets(), existing.container().secrets()))
+            .withConfigs(preserveVersions(requested.configs(), existing.container().configs()));
+    return spec.withTask(resolved.withNetworks(networks).withContainer(container));
   }
 
   /** Preserves an attachment's static address, which Swarm clients do not send. */
@@ -93,19 +87,10 @@ public final class ReferenceResolver {
 
   /** Resolves a network reference, which clients can specify by ID or by name. */
   private static String networkName(ClusterState state, String target) {
-    return tryParseId(target)
+    return Id.tryParse(target)
         .flatMap(state::network)
-        .map(Network::meta)
-        .map(item -> item.name())
+        .map(found -> found.meta().name())
         .orElse(target);
-  }
-
-  private static Optional<Id> tryParseId(String text) {
-    try {
-      return Optional.of(Id.parse(text));
-    } catch (IllegalArgumentException e) {
-      return Optional.empty();
-    }
   }
 
   private static TaskSpec mapNetworks(TaskSpec task, UnaryOperator<String> name) {

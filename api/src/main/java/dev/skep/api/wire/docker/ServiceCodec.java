@@ -85,13 +85,11 @@ public final class ServiceCodec {
    */
   public static ServiceSpec withDefaults(ServiceSpec spec) {
     ContainerSpec container = spec.task().container();
-    return spec.withTask(
-        spec.task()
-            .withContainer(
-                container.toBuilder()
-                    .init(Boolean.TRUE.equals(container.init()))
-                    .stopGracePeriod(container.effectiveStopGracePeriod())
-                    .build()));
+    ContainerSpec explicit =
+        container
+            .withInit(Boolean.TRUE.equals(container.init()))
+            .withStopGracePeriod(container.effectiveStopGracePeriod());
+    return spec.withTask(spec.task().withContainer(explicit));
   }
 
   static ServiceSpec spec(FieldCodec codec, ServiceSpec value) {

@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -173,6 +174,11 @@ public final class RecordMapper {
     return Tree.of(fields.build().fields());
   }
 
+  /** Converts a value of any supported type, such as nested maps and lists, to a tree. */
+  public static Tree toTree(Object value) {
+    return tree(value, true);
+  }
+
   private static Tree tree(Object value, boolean includeEmpty) {
     return switch (value) {
       case Tree tree -> tree;
@@ -184,6 +190,7 @@ public final class RecordMapper {
         yield Tree.of(fields);
       }
       case Boolean flag -> Tree.of(flag);
+      case BigDecimal number -> Tree.number(number.toPlainString());
       case Number number -> Tree.number(number.toString());
       default -> Tree.of(value.toString());
     };

@@ -21,6 +21,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.StackRevisionBuilder;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.UpdateStatus;
@@ -100,7 +101,12 @@ class StoreCodecTest {
             Stack.of(
                 Metadata.of(Samples.id("st"), "st", Map.of()),
                 "services: {}",
-                List.of(Stack.Revision.of(1, Instant.EPOCH, Map.of("web", Samples.id("web@1")))))));
+                List.of(
+                    StackRevisionBuilder.builder()
+                        .number(1)
+                        .appliedAt(Instant.EPOCH)
+                        .services(Map.of("web", Samples.id("web@1")))
+                        .build()))));
     all.add(new Mutation.AssignTask(Samples.id("t"), Samples.id("n"), "because"));
     all.add(new Mutation.SetDesiredState(Samples.id("t"), TaskState.SHUTDOWN));
     all.add(
