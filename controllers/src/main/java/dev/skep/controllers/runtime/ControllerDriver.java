@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,9 +132,8 @@ public final class ControllerDriver {
     for (Change change : commit.changes()) {
       // Skip recorded events. They never trigger a plan and account for half of all changes.
       if (!(change instanceof Change.EventRecorded)) {
-        for (ErasedController<?, ?> controller : controllers) {
-          controller.forEachAffected(change, commit.state(), queue::add);
-        }
+        forEachController(
+            controller -> controller.forEachAffected(change, commit.state(), queue::add));
       }
     }
   }
@@ -171,7 +171,21 @@ public final class ControllerDriver {
   }
 
   private void onNodeChange(Observations.NodeChange change) {
-    controllers.forEach(controller -> controller.forEachAffected(change, queue::add));
+    forEachController(controller -> controller.forEachAffected(change, queue::add));
+  }
+
+  /**
+   * Applies an action to each controller. An exception from one controller is reported and does not
+   * affect the others. The next resync queues the keys that the controller missed.
+   */
+  private void forEachController(Consumer<ErasedController<?, ?>> action) {
+    for (ErasedController<?, ?> controller : controllers) {
+      try {
+        action.accept(controller);
+      } catch (RuntimeException e) {
+        reportFault(controller.controller().name(), e);
+      }
+    }
   }
 
   /**
@@ -243,8 +257,7 @@ public final class ControllerDriver {
     }
     if (!nextResync.isAfter(now)) {
       nextResync = now.plus(settings.resyncInterval(state.count(Kind.TASK)));
-      controllers.forEach(
-          controller -> controller.allWork(state, observations).forEach(queue::add));
+      forEachController(controller -> controller.allWork(state, observations).forEach(queue::add));
     }
   }
 

@@ -2,12 +2,16 @@ package dev.skep.controllers.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.value.Kind;
+import dev.skep.controllers.Controller;
+import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.runtime.ScriptedStore.Response;
 import java.time.Duration;
@@ -15,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -41,6 +46,29 @@ class DriverFailuresTest {
         keyNames);
   }
 
+  /** A controller that throws an exception whenever it is asked for keys. */
+  private static final class BrokenController implements Controller<String, String> {
+    @Override
+    public Stream<String> allKeys(ClusterState state, Observations observations) {
+      throw new IllegalStateException("allKeys failed");
+    }
+
+    @Override
+    public Set<String> affectedKeys(Change change, ClusterState state) {
+      throw new IllegalStateException("affectedKeys failed");
+    }
+
+    @Override
+    public Optional<String> observe(ClusterState state, Observations observations, String key) {
+      return Optional.empty();
+    }
+
+    @Override
+    public Plan plan(String observed, Instant now) {
+      return Plan.empty();
+    }
+  }
+
   private static List<Duration> gaps(List<Instant> times) {
     return Stream.iterate(1, i -> i < times.size(), i -> i + 1)
         .map(i -> Duration.between(times.get(i - 1), times.get(i)))
@@ -52,6 +80,20 @@ class DriverFailuresTest {
         .map(gap -> gap.compareTo(MAX_BACKOFF) < 0 ? gap : MAX_BACKOFF)
         .limit(times)
         .toList();
+  }
+
+  @Test
+  void controllerThatFailsToListKeysDoesNotBlockOtherControllers() {
+    FakeController healthy = FakeController.emittingOneEventPerKey("a");
+    DriverFixture fixture = DriverFixture.of(new BrokenController(), healthy);
+    fixture.settle();
+    assertThat(fixture.eventNames()).containsExactly("a");
+    fixture.store.commitExternally(new Mutation.Put(Samples.node("b")));
+    fixture.settle();
+    assertThat(fixture.eventNames()).containsExactly("a", "b");
+    assertThat(fixture.errors)
+        .containsExactly(
+            "BrokenController: allKeys failed", "BrokenController: affectedKeys failed");
   }
 
   @Test

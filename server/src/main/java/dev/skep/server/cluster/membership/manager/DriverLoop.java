@@ -11,9 +11,9 @@ import dev.skep.server.metrics.ControllerMetrics;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -121,7 +121,7 @@ final class DriverLoop implements AutoCloseable {
 
   private void run() {
     Duration sleep = Duration.ZERO;
-    List<Runnable> batch = new ArrayList<>();
+    Queue<Runnable> batch = new ArrayDeque<>();
     while (!closed) {
       try {
         @Nullable Runnable first = events.poll(sleep.toNanos(), TimeUnit.NANOSECONDS);
@@ -129,8 +129,10 @@ final class DriverLoop implements AutoCloseable {
           batch.add(first);
           events.drainTo(batch);
         }
-        batch.forEach(Runnable::run);
-        batch.clear();
+        // If an event throws an exception, the remaining events stay in the batch for the next run.
+        while (!batch.isEmpty()) {
+          batch.remove().run();
+        }
         @Nullable Observations observations = latestObservations.getAndSet(null);
         if (observations != null) {
           driver.onObservations(observations);
@@ -144,7 +146,6 @@ final class DriverLoop implements AutoCloseable {
         // The driver catches exceptions from controllers, so this is a bug in the driver itself.
         // Keep it running, because all reconciliation would otherwise stop.
         LOG.error("the controller driver failed", e);
-        batch.clear();
         sleep = Duration.ofSeconds(1);
       }
     }
