@@ -192,7 +192,9 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
                   return clusterJoiner;
                 })
             .thenApplyAsync(this::finishJoin, executor);
+    // Only the response times out. A timeout on the original stage would prevent it from running.
     return joined
+        .copy()
         .orTimeout(JOIN_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
         .exceptionallyCompose(failure ->
             CompletableFuture.failedStage(
