@@ -11,7 +11,6 @@ import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
-import dev.skep.api.model.Network;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -223,15 +222,13 @@ public final class ServiceAdmission {
 
   private static void checkNetworks(
       ClusterState state, TransactionBuilder tx, ServiceSpec previous) {
+    StackNetworks networks = new StackNetworks(state, tx);
     for (NetworkAttachment attachment : previous.task().networks()) {
-      Network network =
-          state
-              .networkByName(attachment.network())
-              .orElseThrow(() ->
-                  Rejection.failedPrecondition(
-                      "the previous spec of service %s uses network %s, which no longer exists"
-                          .formatted(previous.name(), attachment.network())));
-      tx.requireUnchanged(network);
+      if (!networks.exists(attachment.network())) {
+        throw Rejection.failedPrecondition(
+            "the previous spec of service %s uses network %s, which no longer exists"
+                .formatted(previous.name(), attachment.network()));
+      }
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.controllers.rollback;
 
+import dev.skep.api.model.Network;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Resource;
@@ -49,7 +50,9 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
   private static Optional<List<Resource>> dependencies(ClusterState state, ServiceSpec spec) {
     List<Optional<? extends Resource>> found = new ArrayList<>();
     for (NetworkAttachment attachment : spec.task().networks()) {
-      found.add(state.networkByName(attachment.network()));
+      if (!Network.PREDEFINED.contains(attachment.network())) {
+found.add(state.networkByName(attachment.network()));
+}
     }
     for (FileReference file : spec.task().container().secrets()) {
       found.add(payload(state, Kind.SECRET, file));
