@@ -1,5 +1,7 @@
 package dev.skep.controllers;
 
+import dev.skep.controllers.slots.SlotChanges;
+import java.util.Arrays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -124,4 +126,18 @@ class PlanSizeTest {
     assertThat(plan.mutations()).hasSizeGreaterThan(100);
     assertThat(encodedSize(plan)).isLessThan(MAX_BYTES);
   }
+
+@Test
+void removesSlotWhoseHistoryDoesNotFitInOnePlan() {
+String[] tasks = new String[SlotChanges.MAX_TASKS_PER_PLAN + 1];
+Arrays.fill(tasks, "1 failed@a -> shutdown");
+ClusterFixture fixture = ClusterFixture.nodes("a").service("web", 1).tasks("web", tasks).removeService("web");
+ReplicatedServiceController replicated = new ReplicatedServiceController();
+Id web = fixture.state().services().findFirst().orElseThrow().id();
+
+assertThat(fixture.plan(replicated, web).mutations()).hasSize(SlotChanges.MAX_TASKS_PER_PLAN);
+fixture.reconcile(replicated, web).reconcile(replicated, web);
+assertThat(fixture.state().tasks()).allMatch(task -> task.desired() == TaskState.REMOVE);
+}
+
 }

@@ -73,17 +73,22 @@ public final class SlotChanges {
         message);
   }
 
-  /**
+/**
    * Sets the desired state of all the given tasks, or of none of them, so that an event about a
-   * slot always applies to the whole slot.
+   * slot always applies to the whole slot. Only a history that can never fit in one plan is split
+   * across several plans.
+   *
+   * @return whether all the tasks now have the desired state
    */
   private boolean setDesiredState(List<PlacedTask> tasks, TaskState desired) {
-    if (tasks.isEmpty() || remainingCapacity < tasks.size()) {
+    boolean fits = tasks.size() <= remainingCapacity;
+    if (tasks.isEmpty() || (!fits && tasks.size() <= MAX_TASKS_PER_PLAN)) {
       return false;
     }
-    tasks.forEach(placed -> add(new Mutation.SetDesiredState(placed.task().id(), desired)));
-    remainingCapacity -= tasks.size();
-    return true;
+    List<PlacedTask> batch = fits ? tasks : tasks.subList(0, remainingCapacity);
+    batch.forEach(placed -> add(new Mutation.SetDesiredState(placed.task().id(), desired)));
+    remainingCapacity -= batch.size();
+    return fits;
   }
 
   /**
