@@ -123,7 +123,7 @@ final class ComposeFields {
   }
 
   private void labels(Map<String, String> labels) {
-    labels.forEach((name, value) -> put("labels." + name, value));
+    labels.forEach((name, value) -> put("labels." + name, quoteIfEmpty(value)));
   }
 
   private void value(String path, String model, @Nullable Object value) {
@@ -145,7 +145,7 @@ final class ComposeFields {
         if (!userDefinedKeys) {
           value(ComposePaths.of(path, modelPath), modelPath, component);
         } else if (component != null) {
-          put(ComposePaths.join(path, name), component.toString());
+          put(ComposePaths.join(path, name), quoteIfEmpty(component.toString()));
         }
       });
     }
@@ -170,8 +170,14 @@ final class ComposeFields {
     int equals = item.indexOf('=');
     String name = equals < 0 ? item : item.substring(0, equals);
     String value = equals < 0 ? "unset" : item.substring(equals + 1);
-    put(path + "." + name, value.isEmpty() ? "\"\"" : value);
+    put(path + "." + name, quoteIfEmpty(value));
   }
+
+/** Quotes an empty value, which would otherwise be displayed as "not set". */
+  private static String quoteIfEmpty(String value) {
+    return value.isEmpty() ? "\"\"" : value;
+  }
+
 
   private void port(String path, Map<?, ?> port) {
     String protocol = ComposeValues.of("protocol", Objects.requireNonNull(port.get("protocol")));

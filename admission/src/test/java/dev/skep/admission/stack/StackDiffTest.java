@@ -4,6 +4,7 @@ import static dev.skep.admission.AdmissionFixture.inStack;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.HashMap;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
@@ -85,6 +86,15 @@ class StackDiffTest {
             task.forceUpdate() + 1,
             IsolationPolicy.keep()));
   }
+
+@Test
+void reportsLabelWithEmptyValue() {
+Map<String, String> labels = new HashMap<>(WEB.labels());
+labels.put("public", "");
+AdmittedRequest admitted = applied(WEB).apply(services(WEB.withLabels(labels)));
+assertThat(change(admitted, "shop_web").fields()).containsExactly(new FieldChange("deploy.labels.public", "", "\"\"", ""));
+}
+
 
   static Stream<Arguments> changes() {
     UpdatePolicy defaults = UpdatePolicy.defaults();
