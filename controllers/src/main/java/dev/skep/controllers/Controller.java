@@ -1,7 +1,11 @@
 package dev.skep.controllers;
 
+import dev.skep.api.Id;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Resource;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
@@ -27,6 +31,11 @@ public interface Controller<K, S> {
     return packageName.substring(packageName.lastIndexOf('.') + 1);
   }
 
+  /** Returns a mutation that records an event from this controller. */
+  default Mutation event(Resource subject, String reason, String message) {
+    return new Mutation.EmitEvent(Event.of(eventSource(), subject, reason, message));
+  }
+
   /**
    * Returns all keys that might need reconciliation. The driver calls this when it becomes the
    * leader and periodically afterward, to recover from missed changes. Unnecessary keys are
@@ -47,7 +56,7 @@ public interface Controller<K, S> {
    * Returns the keys to reconcile after the observation of a node changed. The result is only a
    * scheduling hint and does not affect the plans.
    */
-  default Set<K> affectedKeys(Observations.NodeChange change) {
+  default Set<K> affectedByObservation(Id node) {
     return Set.of();
   }
 

@@ -71,8 +71,4 @@ public record Observations(Instant since, Instant until, Map<Id, NodeObservation
       Node.Description description,
       long networkRevision)
       implements ObservationsNodeObservationBuilder.With {}
-
-  /** A change to the observation of a node. */
-  public record NodeChange(
-      Id node, Optional<NodeObservation> before, Optional<NodeObservation> after) {}
 }

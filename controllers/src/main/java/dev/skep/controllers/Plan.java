@@ -43,6 +43,11 @@ public record Plan(
         : new Plan(List.of(), mutations, Optional.empty(), List.of());
   }
 
+  /** Returns a plan with the given preconditions and mutations, and no requeue time. */
+  public static Plan of(List<Precondition> preconditions, List<Mutation> mutations) {
+    return new Plan(preconditions, mutations, Optional.empty(), List.of());
+  }
+
   /** Returns a plan that changes nothing and requeues the key at the given time. */
   public static Plan requeueAt(Instant time) {
     return new Plan(List.of(), List.of(), Optional.of(time), List.of());

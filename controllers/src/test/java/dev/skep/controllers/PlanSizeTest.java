@@ -1,7 +1,5 @@
 package dev.skep.controllers;
 
-import dev.skep.controllers.slots.SlotChanges;
-import java.util.Arrays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -25,9 +23,11 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.controllers.runtime.DriverSettings;
 import dev.skep.controllers.service.ReplicatedServiceController;
+import dev.skep.controllers.slots.SlotChanges;
 import dev.skep.controllers.task.SchedulerController;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -127,17 +127,17 @@ class PlanSizeTest {
     assertThat(encodedSize(plan)).isLessThan(MAX_BYTES);
   }
 
-@Test
-void removesSlotWhoseHistoryDoesNotFitInOnePlan() {
-String[] tasks = new String[SlotChanges.MAX_TASKS_PER_PLAN + 1];
-Arrays.fill(tasks, "1 failed@a -> shutdown");
-ClusterFixture fixture = ClusterFixture.nodes("a").service("web", 1).tasks("web", tasks).removeService("web");
-ReplicatedServiceController replicated = new ReplicatedServiceController();
-Id web = fixture.state().services().findFirst().orElseThrow().id();
+  @Test
+  void removesSlotWhoseHistoryDoesNotFitInOnePlan() {
+    String[] tasks = new String[SlotChanges.MAX_TASKS_PER_PLAN + 1];
+    Arrays.fill(tasks, "1 failed@a -> shutdown");
+    ClusterFixture fixture =
+        ClusterFixture.nodes("a").service("web", 1).tasks("web", tasks).removeService("web");
+    ReplicatedServiceController replicated = new ReplicatedServiceController();
+    Id web = fixture.state().services().findFirst().orElseThrow().id();
 
-assertThat(fixture.plan(replicated, web).mutations()).hasSize(SlotChanges.MAX_TASKS_PER_PLAN);
-fixture.reconcile(replicated, web).reconcile(replicated, web);
-assertThat(fixture.state().tasks()).allMatch(task -> task.desired() == TaskState.REMOVE);
-}
-
+    assertThat(fixture.plan(replicated, web).mutations()).hasSize(SlotChanges.MAX_TASKS_PER_PLAN);
+    fixture.reconcile(replicated, web).reconcile(replicated, web);
+    assertThat(fixture.state().tasks()).allMatch(task -> task.desired() == TaskState.REMOVE);
+  }
 }

@@ -107,9 +107,7 @@ public final class ApplySetAdmission {
   }
 
   private void claimStack(String name) {
-    tx.written(Kind.STACK, name)
-        .or(() -> find(new ObjectName(Kind.STACK, name)))
-        .ifPresent(members::claim);
+    tx.find(state, Kind.STACK, name).ifPresent(members::claim);
   }
 
   /**
@@ -120,10 +118,7 @@ public final class ApplySetAdmission {
     return switch (object.kind()) {
       case NODE -> ObjectLookup.findNodeForManifest(state, object.name()).map(Resource.class::cast);
       case CLUSTER -> state.cluster().map(Resource.class::cast);
-      default ->
-          state
-              .idByName(object.kind(), object.name())
-              .flatMap(id -> state.resource(object.kind(), id));
+      default -> ObjectLookup.findByName(state, object.kind(), object.name());
     };
   }
 

@@ -5,7 +5,6 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
-import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -210,8 +209,7 @@ final class ApplySetMembers {
       if (members.isEmpty()) {
         return Optional.empty();
       }
-      ApplySet created =
-          new ApplySet(Metadata.of(tx.newId(Kind.SET, name), name, Map.of()), members);
+      ApplySet created = new ApplySet(tx.newMetadata(Kind.SET, name, Map.of()), members);
       tx.mutate(new Mutation.Put(created));
       return Optional.of(created);
     }

@@ -1,11 +1,11 @@
 package dev.skep.admission.applyset;
 
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
-import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredNotification;
 import dev.skep.api.intent.DesiredPayload;
@@ -44,17 +44,11 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
 
   /** Creates or updates a policy. */
   void apply(DesiredPolicy desired) {
-    Optional<Policy> existing =
-        state
-            .idByName(Kind.POLICY, desired.name())
-            .flatMap(id -> state.resource(Kind.POLICY, id))
-            .map(Policy.class::cast);
+    Optional<Resource> existing = ObjectLookup.findByName(state, Kind.POLICY, desired.name());
     Metadata meta =
         existing
             .map(policy -> policy.meta().withLabels(desired.labels()))
-            .orElseGet(() ->
-                Metadata.of(
-                    tx.newId(Kind.POLICY, desired.name()), desired.name(), desired.labels()));
+            .orElseGet(() -> tx.newMetadata(Kind.POLICY, desired.name(), desired.labels()));
     Policy policy =
         new Policy(
             meta,
@@ -65,10 +59,8 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
     members.claim(policy);
     if (existing.isEmpty()) {
       tx.create(policy, FieldDiff.created(policy));
-    } else if (existing.get().equals(policy)) {
-      tx.keepUnchanged(policy);
     } else {
-      tx.update(existing.get(), policy, false, FieldDiff.changed(existing.get(), policy));
+      tx.updateIfChanged(existing.get(), policy);
     }
   }
 
@@ -78,16 +70,12 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
    */
   void apply(DesiredNotification desired) {
     Optional<Notification> existing =
-        state
-            .idByName(Kind.NOTIFICATION, desired.name())
-            .flatMap(id -> state.resource(Kind.NOTIFICATION, id))
+        ObjectLookup.findByName(state, Kind.NOTIFICATION, desired.name())
             .map(Notification.class::cast);
     if (existing.isEmpty()) {
-      Id id = tx.newId(Kind.NOTIFICATION, desired.name());
+      Metadata meta = tx.newMetadata(Kind.NOTIFICATION, desired.name(), desired.labels());
       long lastEvent = state.events().mapToLong(Event::number).max().orElse(0);
-      Notification created =
-          new Notification(
-              Metadata.of(id, desired.name(), desired.labels()), desired.spec(), lastEvent, "");
+      Notification created = new Notification(meta, desired.spec(), lastEvent, "");
       members.claim(created);
       tx.create(created, FieldDiff.created(created));
       return;
@@ -96,16 +84,7 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
     Notification after =
         before.withMeta(before.meta().withLabels(desired.labels())).withSpec(desired.spec());
     members.claim(after);
-    if (before.equals(after)) {
-      tx.keepUnchanged(after);
-    } else {
-      boolean sameSpec = before.spec().equals(after.spec());
-      tx.update(
-          before,
-          sameSpec ? after : after.withProblem(""),
-          false,
-          FieldDiff.changed(before, after));
-    }
+    tx.updateIfChanged(before, before.spec().equals(after.spec()) ? after : after.withProblem(""));
   }
 
   /** Rejects an object that belongs to a stack. */

@@ -1,5 +1,7 @@
 package dev.skep.admission.applyset;
 
+import static java.util.Objects.requireNonNullElse;
+
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.intent.DesiredCluster;
@@ -32,7 +34,18 @@ final class ClusterSettings {
     // As in Swarm, the address pool is immutable, because network subnets are allocated from it.
     checkImmutable("addressPool", cluster.spec().addressPool(), desired.addressPool());
     checkImmutable("subnetSize", cluster.spec().subnetSize(), desired.subnetSize());
-    apply(cluster, desired);
+    Cluster.Spec current = cluster.spec();
+    Cluster.Spec spec =
+        current
+            .withHeartbeatPeriod(
+                requireNonNullElse(desired.heartbeatPeriod(), current.heartbeatPeriod()))
+            .withMissedHeartbeats(
+                requireNonNullElse(desired.missedHeartbeats(), current.missedHeartbeats()))
+            .withTaskHistoryLimit(
+                requireNonNullElse(desired.taskHistoryLimit(), current.taskHistoryLimit()))
+            .withCertificateExpiry(
+                requireNonNullElse(desired.certificateExpiry(), current.certificateExpiry()));
+    change(cluster, desired.labels(), specifiedFields(desired), spec);
   }
 
   private static <T> void checkImmutable(String field, T current, @Nullable T desired) {
@@ -44,44 +57,24 @@ final class ClusterSettings {
     }
   }
 
-  private void apply(Cluster cluster, DesiredCluster desired) {
-    Cluster.Spec current = cluster.spec();
-    Cluster.Spec spec =
-        current
-            .withHeartbeatPeriod(orDefault(desired.heartbeatPeriod(), current.heartbeatPeriod()))
-            .withMissedHeartbeats(orDefault(desired.missedHeartbeats(), current.missedHeartbeats()))
-            .withTaskHistoryLimit(orDefault(desired.taskHistoryLimit(), current.taskHistoryLimit()))
-            .withCertificateExpiry(
-                orDefault(desired.certificateExpiry(), current.certificateExpiry()));
-    change(cluster, desired.labels(), specifiedFields(desired), spec);
-  }
-
-  private static <T> T orDefault(@Nullable T desired, T fallback) {
-    return desired == null ? fallback : desired;
-  }
-
   private static Map<String, String> specifiedFields(DesiredCluster desired) {
     Map<String, String> fields = new LinkedHashMap<>();
-    put(fields, "heartbeatPeriod", formatNullable(desired.heartbeatPeriod()));
+    put(fields, "heartbeatPeriod", desired.heartbeatPeriod());
     put(fields, "missedHeartbeats", desired.missedHeartbeats());
     put(fields, "taskHistoryLimit", desired.taskHistoryLimit());
     put(fields, "addressPool", desired.addressPool());
     put(fields, "subnetSize", desired.subnetSize());
-    put(fields, "certificateExpiry", formatNullable(desired.certificateExpiry()));
+    put(fields, "certificateExpiry", desired.certificateExpiry());
     return fields;
   }
 
   private static void put(Map<String, String> fields, String field, @Nullable Object value) {
     if (value != null) {
-      fields.put(field, value.toString());
+      fields.put(field, value instanceof Duration duration ? format(duration) : value.toString());
     }
   }
 
   /** Formats a duration in manifest syntax, for example {@code 1m30s}. */
-  private static @Nullable String formatNullable(@Nullable Duration duration) {
-    return duration == null ? null : format(duration);
-  }
-
   private static String format(Duration duration) {
     return duration.toString().substring("PT".length()).toLowerCase(Locale.ROOT);
   }

@@ -103,6 +103,11 @@ public final class ObjectLookup {
     return require(state.resources(kind).map(type::cast).toList(), kind, reference);
   }
 
+  /** Finds an object by its exact name. Names must be unique within the kind. */
+  public static Optional<Resource> findByName(ClusterState state, Kind kind, String name) {
+    return state.idByName(kind, name).flatMap(id -> state.resource(kind, id));
+  }
+
   /** Returns the rejection for an unknown stack, with the same message as the Docker CLI. */
   public static RejectedException stackNotFound(String name) {
     return Rejection.notFound("Nothing found in stack: " + name);
@@ -132,12 +137,8 @@ public final class ObjectLookup {
       List<T> matches = candidates.stream().filter(rule).toList();
       if (matches.size() > 1) {
         throw Rejection.ambiguous(
-            kind.displayName()
-                + " "
-                + reference
-                + " is ambiguous ("
-                + matches.size()
-                + " matches found)",
+            "%s %s is ambiguous (%s matches found)"
+                .formatted(kind.displayName(), reference, matches.size()),
             kind == Kind.NODE
                 ? "Use the node's ID instead. To find it, run 'skep node ls'."
                 : "Use the full ID instead.");
@@ -155,15 +156,11 @@ public final class ObjectLookup {
 
   /** Finds a task by its full ID. */
   public static Task task(ClusterState state, String id) {
-    return state.task(taskId(id)).orElseThrow(() -> taskNotFound(id));
+    return state.task(taskId(id)).orElseThrow(() -> notFound(Kind.TASK, id));
   }
 
   /** Parses a full task ID. An invalid ID is reported as not found. */
   public static Id taskId(String id) {
-    return Id.tryParse(id).orElseThrow(() -> taskNotFound(id));
-  }
-
-  private static RejectedException taskNotFound(String id) {
-    return new RejectedException(new Rejection.NotFound("task " + id + " not found"));
+    return Id.tryParse(id).orElseThrow(() -> notFound(Kind.TASK, id));
   }
 }

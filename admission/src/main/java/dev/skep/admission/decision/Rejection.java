@@ -27,11 +27,7 @@ public sealed interface Rejection {
   record NotFound(String message) implements Rejection {}
 
   /** More than one object matches the given name or ID prefix (HTTP 400). */
-  record Ambiguous(String message, String hint) implements Rejection {
-    public Ambiguous(String message) {
-      this(message, "");
-    }
-  }
+  record Ambiguous(String message, String hint) implements Rejection {}
 
   /** The name or ID is already in use by another object (HTTP 409). */
   record AlreadyExists(String message) implements Rejection {}
@@ -51,11 +47,7 @@ public sealed interface Rejection {
    * A placement constraint has no valid operator (HTTP 400). This is separate from {@link Invalid}
    * because the Docker API reports it with a different status.
    */
-  record MalformedConstraint(String message, String hint) implements Rejection {
-    public MalformedConstraint(String message) {
-      this(message, "");
-    }
-  }
+  record MalformedConstraint(String message, String hint) implements Rejection {}
 
   /** The request is invalid, regardless of the cluster state (HTTP 400). */
   record Invalid(String message, String hint) implements Rejection {

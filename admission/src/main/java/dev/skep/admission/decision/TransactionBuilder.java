@@ -1,8 +1,10 @@
 package dev.skep.admission.decision;
 
 import dev.skep.admission.diff.FieldChange;
+import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -52,6 +54,11 @@ public final class TransactionBuilder {
   /** Derives the ID of a new object from the transaction ID. */
   public Id newId(Kind kind, String name) {
     return Id.derive(request.transaction(), kind.displayName() + "/" + name);
+  }
+
+  /** Returns the metadata of a new object. */
+  public Metadata newMetadata(Kind kind, String name, Map<String, String> labels) {
+    return Metadata.of(newId(kind, name), name, labels);
   }
 
   /** Returns the cause to record in the service revisions that this request creates. */
@@ -105,6 +112,18 @@ public final class TransactionBuilder {
     requireUnchanged(before);
     mutate(new Mutation.Put(after));
     reportChange(after, ObjectChange.Action.UPDATED, rolls, fields);
+  }
+
+  /**
+   * Replaces a network, secret, config, policy or notification and reports the changed fields. If
+   * nothing differs, this is equivalent to {@link #keepUnchanged}.
+   */
+  public void updateIfChanged(Resource before, Resource after) {
+    if (before.equals(after)) {
+      keepUnchanged(before);
+    } else {
+      update(before, after, false, FieldDiff.changed(before, after));
+    }
   }
 
   /** Marks an object for removal by replacing it with {@code removing}. */
@@ -177,6 +196,18 @@ public final class TransactionBuilder {
   }
 
   /**
+   * Returns the new versions of the objects of one type that this transaction creates or updates.
+   */
+  public <T extends Resource> Stream<T> written(Class<T> type) {
+    return written().filter(type::isInstance).map(type::cast);
+  }
+
+  /** Returns the named object as it will be after this transaction, ignoring deletions. */
+  public Optional<Resource> find(ClusterState state, Kind kind, String name) {
+    return written(kind, name).or(() -> ObjectLookup.findByName(state, kind, name));
+  }
+
+  /**
    * Returns the specs of all services as they will be after this transaction, by service ID.
    * Automatically assigned port numbers are filled in.
    */
@@ -205,7 +236,7 @@ public final class TransactionBuilder {
    * Returns a copy of the spec that includes the automatically assigned port numbers that the
    * service keeps.
    */
-  public static ServiceSpec withAssignedPorts(ClusterState state, Id service, ServiceSpec spec) {
+  private static ServiceSpec withAssignedPorts(ClusterState state, Id service, ServiceSpec spec) {
     return state
         .service(service)
         .map(Service::endpoint)

@@ -2,7 +2,9 @@ package dev.skep.admission.diff;
 
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.Payload;
 import dev.skep.api.model.Policy;
+import dev.skep.api.model.Resource;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.validation.rules.ComposePaths;
 import dev.skep.api.value.Kind;
@@ -70,48 +72,40 @@ final class ComposeFields {
     return Collections.unmodifiableSortedMap(fields);
   }
 
-  /** Returns the flattened fields of a network. */
-  static SortedMap<String, String> of(Map<String, String> labels, Network.Spec spec) {
-    ComposeFields network = new ComposeFields();
-    network.addRecord("", "", ApiCodec.toTree(spec));
-    network.labels(labels);
-    return network.fields;
+  /** Returns the flattened fields of a network, secret, config, policy or notification. */
+  static SortedMap<String, String> of(Resource resource) {
+    ComposeFields object = new ComposeFields();
+    switch (resource) {
+      case Network network -> object.addRecord("", "", ApiCodec.toTree(network.spec()));
+      case Payload payload ->
+          object.put("content", ComposeValues.digest(payload.versions().getLast().digest()));
+      case Policy policy -> object.addPolicy(policy);
+      case Notification notification -> object.addNotification(notification.spec());
+      default -> throw new IllegalArgumentException("cannot compare a " + resource.kind());
+    }
+    resource
+        .meta()
+        .labels()
+        .forEach((name, value) -> object.put("labels." + name, quoteIfEmpty(value)));
+    return object.fields;
   }
 
-  /** Returns the flattened fields of a secret or config. */
-  static SortedMap<String, String> of(Map<String, String> labels, String digest) {
-    ComposeFields payload = new ComposeFields();
-    payload.fields.put("content", ComposeValues.digest(digest));
-    payload.labels(labels);
-    return payload.fields;
+  private void addPolicy(Policy policy) {
+    put("message", policy.message());
+    put("enforce", policy.enforce().wireName());
+    policy.appliesTo().forEach((name, value) -> put("appliesTo." + name, value));
+    addSchema("schema", JsonReader.read(policy.schema()));
   }
 
-  /** Returns the flattened fields of a policy, including those of its schema. */
-  static SortedMap<String, String> of(Policy policy) {
-    ComposeFields fields = new ComposeFields();
-    fields.put("message", policy.message());
-    fields.put("enforce", policy.enforce().wireName());
-    policy.appliesTo().forEach((name, value) -> fields.put("appliesTo." + name, value));
-    fields.labels(policy.meta().labels());
-    fields.addSchema("schema", JsonReader.read(policy.schema()));
-    return fields.fields;
-  }
-
-  /** Returns the flattened fields of a notification. */
-  static SortedMap<String, String> of(Notification notification) {
-    ComposeFields fields = new ComposeFields();
-    Notification.Spec spec = notification.spec();
-    fields.put("url", spec.url());
-    fields.put(
-        "kinds", spec.kinds().stream().map(Kind::displayName).collect(Collectors.joining(", ")));
-    fields.put("names", String.join(", ", spec.names()));
-    fields.put("reasons", String.join(", ", spec.reasons()));
-    spec.headers().forEach((name, value) -> fields.put("headers." + name, value));
-    fields.put("signingKey", spec.signingKey());
-    fields.put("ca", spec.ca());
-    fields.labels(notification.meta().labels());
-    fields.addSchema("body", JsonReader.read(spec.body()));
-    return fields.fields;
+  private void addNotification(Notification.Spec spec) {
+    put("url", spec.url());
+    put("kinds", spec.kinds().stream().map(Kind::displayName).collect(Collectors.joining(", ")));
+    put("names", String.join(", ", spec.names()));
+    put("reasons", String.join(", ", spec.reasons()));
+    spec.headers().forEach((name, value) -> put("headers." + name, value));
+    put("signingKey", spec.signingKey());
+    put("ca", spec.ca());
+    addSchema("body", JsonReader.read(spec.body()));
   }
 
   private void addSchema(String path, Tree part) {
@@ -120,10 +114,6 @@ final class ComposeFields {
     } else {
       put(path, part instanceof Scalar value ? value.text() : JsonWriter.compact(part));
     }
-  }
-
-  private void labels(Map<String, String> labels) {
-    labels.forEach((name, value) -> put("labels." + name, quoteIfEmpty(value)));
   }
 
   private void value(String path, String model, @Nullable Object value) {
@@ -173,11 +163,10 @@ final class ComposeFields {
     put(path + "." + name, quoteIfEmpty(value));
   }
 
-/** Quotes an empty value, which would otherwise be displayed as "not set". */
+  /** Quotes an empty value, which would otherwise be displayed as "not set". */
   private static String quoteIfEmpty(String value) {
     return value.isEmpty() ? "\"\"" : value;
   }
-
 
   private void port(String path, Map<?, ?> port) {
     String protocol = ComposeValues.of("protocol", Objects.requireNonNull(port.get("protocol")));
@@ -192,23 +181,22 @@ final class ComposeFields {
   private void element(String path, String model, Map<?, ?> element) {
     String key = IDENTIFYING_KEYS.stream().filter(element::containsKey).findFirst().orElse("");
     String elementPath = path + "[" + element.get(key) + "]";
-    boolean[] empty = {true};
+    int sizeBefore = fields.size();
     element.forEach((name, component) -> {
       // The ID of the referenced object is skipped below, because its name is more informative.
       boolean explicit = !element.containsKey("digest") || !isFileDefault(name, component);
       if (!name.equals(key) && !name.equals("object") && explicit) {
         String modelPath = ComposePaths.join(model, name.toString());
-        int before = fields.size();
+
         value(
             name.equals("digest")
                 ? elementPath + ".content"
                 : ComposePaths.of(elementPath, modelPath),
             modelPath,
             component);
-        empty[0] &= fields.size() == before;
       }
     });
-    if (empty[0]) {
+    if (fields.size() == sizeBefore) {
       put(elementPath, "yes");
     }
   }
@@ -225,9 +213,7 @@ final class ComposeFields {
 
   /** Returns the fields that differ between two flattened objects, ordered by path. */
   static List<FieldChange> between(
-      SortedMap<String, String> before,
-      SortedMap<String, String> after,
-      UnaryOperator<String> setBy) {
+      Map<String, String> before, Map<String, String> after, UnaryOperator<String> setBy) {
     TreeMap<String, String> paths = new TreeMap<>(before);
     paths.putAll(after);
     return paths.keySet().stream()
@@ -240,10 +226,5 @@ final class ComposeFields {
                 setBy.apply(path)))
         .map(change -> change.path().equals(IMAGE) ? ImageChangeFormatter.of(change) : change)
         .toList();
-  }
-
-  /** Returns an empty, unmodifiable field map. */
-  static SortedMap<String, String> empty() {
-    return Collections.emptySortedMap();
   }
 }

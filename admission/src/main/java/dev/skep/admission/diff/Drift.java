@@ -5,7 +5,6 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.state.ClusterState;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -70,7 +69,7 @@ record Drift(ClusterState state, Service service, List<FlattenedRevision> versio
     if (versions.size() < 2) {
       return "";
     }
-    List<FlattenedRevision> newestFirst = new ArrayList<>(versions).reversed();
+    List<FlattenedRevision> newestFirst = versions.reversed();
     String live = newestFirst.getFirst().fields().getOrDefault(path, "");
     FlattenedRevision setter = newestFirst.getFirst();
     for (FlattenedRevision version : newestFirst) {

@@ -1,14 +1,10 @@
 package dev.skep.admission.diff;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Network;
-import dev.skep.api.model.Notification;
-import dev.skep.api.model.Policy;
+import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.value.PayloadVersion;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -26,35 +22,13 @@ public final class FieldDiff {
         ComposeFields.defaults(), ComposeFields.of(desired), NO_ATTRIBUTION);
   }
 
-  /** Returns the fields of a new network. */
-  public static List<FieldChange> created(Map<String, String> labels, Network.Spec desired) {
-    return ComposeFields.between(
-        ComposeFields.empty(), ComposeFields.of(labels, desired), NO_ATTRIBUTION);
+  /** Returns the fields of a new network, secret, config, policy or notification. */
+  public static List<FieldChange> created(Resource desired) {
+    return ComposeFields.between(Map.of(), ComposeFields.of(desired), NO_ATTRIBUTION);
   }
 
-  /** Returns the fields of a new secret or config. */
-  public static List<FieldChange> created(Map<String, String> labels, PayloadVersion desired) {
-    return ComposeFields.between(
-        ComposeFields.empty(), ComposeFields.of(labels, desired.digest()), NO_ATTRIBUTION);
-  }
-
-  /** Returns the fields of a new policy. */
-  public static List<FieldChange> created(Policy desired) {
-    return ComposeFields.between(ComposeFields.empty(), ComposeFields.of(desired), NO_ATTRIBUTION);
-  }
-
-  /** Returns the fields of a new notification. */
-  public static List<FieldChange> created(Notification desired) {
-    return ComposeFields.between(ComposeFields.empty(), ComposeFields.of(desired), NO_ATTRIBUTION);
-  }
-
-  /** Returns the changed fields of a notification. */
-  public static List<FieldChange> changed(Notification before, Notification after) {
-    return ComposeFields.between(ComposeFields.of(before), ComposeFields.of(after), NO_ATTRIBUTION);
-  }
-
-  /** Returns the changed fields of a policy. */
-  public static List<FieldChange> changed(Policy before, Policy after) {
+  /** Returns the changed fields of a network, secret, config, policy or notification. */
+  public static List<FieldChange> changed(Resource before, Resource after) {
     return ComposeFields.between(ComposeFields.of(before), ComposeFields.of(after), NO_ATTRIBUTION);
   }
 
@@ -80,22 +54,5 @@ public final class FieldDiff {
     return changes.isEmpty()
         ? List.of(new FieldChange("order", "current order of entries", "order in the file", ""))
         : changes;
-  }
-
-  /** Returns the changed fields of a network. */
-  public static List<FieldChange> changed(Network before, Network after) {
-    return ComposeFields.between(
-        ComposeFields.of(before.meta().labels(), before.spec()),
-        ComposeFields.of(after.meta().labels(), after.spec()),
-        NO_ATTRIBUTION);
-  }
-
-  /** Returns the changed fields of a secret or config. */
-  public static List<FieldChange> changed(
-      Stack.PayloadEntry before, Map<String, String> labels, String digest) {
-    return ComposeFields.between(
-        ComposeFields.of(before.labels(), before.digest()),
-        ComposeFields.of(labels, digest),
-        NO_ATTRIBUTION);
   }
 }

@@ -69,10 +69,8 @@ public final class IpCapacityCheck {
   public static void check(ClusterState state, TransactionBuilder tx) {
     IpCapacityCheck checker = new IpCapacityCheck(state, tx);
     Set<String> affectedNetworks = new TreeSet<>();
-    tx.written()
-        .filter(ServiceRevision.class::isInstance)
-        .map(resource -> ((ServiceRevision) resource).spec())
-        .forEach(spec -> affectedNetworks.addAll(spec.addressedNetworks()));
+    tx.written(ServiceRevision.class)
+        .forEach(revision -> affectedNetworks.addAll(revision.spec().addressedNetworks()));
     if (!affectedNetworks.isEmpty()) {
       StaticVipCheck.check(state, tx);
       Collection<ServiceSpec> after = tx.servicesAfter(state).values();
@@ -132,9 +130,7 @@ public final class IpCapacityCheck {
   }
 
   private Optional<Network> find(String name) {
-    return tx.written(Kind.NETWORK, name)
-        .map(Network.class::cast)
-        .or(() -> state.networkByName(name));
+    return tx.find(state, Kind.NETWORK, name).map(Network.class::cast);
   }
 
   private long capacity(String name) {

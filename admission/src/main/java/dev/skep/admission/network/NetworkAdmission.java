@@ -18,10 +18,10 @@ import dev.skep.api.state.ResourceReferences;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Admission rules for networks that are created or removed individually instead of through a stack
@@ -38,9 +38,8 @@ public final class NetworkAdmission {
     checkIngress(desired);
     TransactionBuilder tx = new TransactionBuilder(request, "network create");
     SubnetRules.check(state, tx, desired.name(), desired.spec());
-    Id id = tx.newId(Kind.NETWORK, desired.name());
-    Network network =
-        new Network(Metadata.of(id, desired.name(), desired.labels()), desired.spec());
+    Metadata meta = tx.newMetadata(Kind.NETWORK, desired.name(), desired.labels());
+    Network network = new Network(meta, desired.spec());
     tx.create(network);
     return tx.event(network, "NetworkCreated", "created").build();
   }
@@ -83,10 +82,7 @@ public final class NetworkAdmission {
   /** Removes a network. The request is rejected if the network is in use. */
   public static AdmittedRequest remove(ClusterState state, Request request, String reference) {
     Network network = ObjectLookup.network(state, reference);
-    findServiceUsage(state, network)
-        .ifPresent(message -> {
-          throw Rejection.failedPrecondition(message, usageHint(state, network));
-        });
+    checkNoServiceAttached(state, network);
     findTaskUsage(state, network)
         .or(() -> ResourceReferences.in(state).checkDeletion(network))
         .ifPresent(message -> {
@@ -101,33 +97,28 @@ public final class NetworkAdmission {
   }
 
   /**
-   * Returns Swarm's error message if the network is used by a service, ignoring services that are
-   * being removed.
+   * Rejects the removal with Swarm's message if a service that is not being removed uses the
+   * network.
    */
-  private static Optional<String> findServiceUsage(ClusterState state, Network network) {
+  private static void checkNoServiceAttached(ClusterState state, Network network) {
     String name = network.meta().name();
-    return attachedServices(state, name)
-        .map(Service::id)
-        .min(Comparator.naturalOrder())
-        .map(id ->
-            name.equals(Network.INGRESS)
-                ? "ingress network cannot be removed because service " + id + " depends on it"
-                : "network " + network.id() + " is in use by service " + id);
-  }
-
-  private static Stream<Service> attachedServices(ClusterState state, String network) {
-    return state
-        .activeServices()
-        .filter(service ->
-            state.spec(service.id()).filter(spec -> isAttachedTo(spec, network)).isPresent());
-  }
-
-  private static String usageHint(ClusterState state, Network network) {
-    String name = network.meta().name();
-    List<String> services =
-        attachedServices(state, name).map(service -> service.meta().name()).sorted().toList();
-    return "To remove network %s, first remove or update the services that use it: %s."
-        .formatted(name, String.join(", ", services));
+    List<Service> attached =
+        state
+            .activeServices()
+            .filter(service ->
+                state.spec(service.id()).filter(spec -> isAttachedTo(spec, name)).isPresent())
+            .toList();
+    if (attached.isEmpty()) {
+      return;
+    }
+    Id first = Collections.min(attached.stream().map(Service::id).toList());
+    List<String> names = attached.stream().map(service -> service.meta().name()).sorted().toList();
+    throw Rejection.failedPrecondition(
+        name.equals(Network.INGRESS)
+            ? "ingress network cannot be removed because service " + first + " depends on it"
+            : "network " + network.id() + " is in use by service " + first,
+        "To remove network %s, first remove or update the services that use it: %s."
+            .formatted(name, String.join(", ", names)));
   }
 
   /** Returns Swarm's error message if the network is used by a non-terminated task. */

@@ -102,22 +102,16 @@ public final class StackNetworks {
 
   /** Updates the labels of a network, which are its only mutable field. */
   public static void relabel(TransactionBuilder tx, Network network, Map<String, String> labels) {
-    Network updated = network.withMeta(network.meta().withLabels(labels));
-    if (updated.equals(network)) {
-      tx.keepUnchanged(network);
-    } else {
-      tx.update(network, updated, false, FieldDiff.changed(network, updated));
-    }
+    tx.updateIfChanged(network, network.withMeta(network.meta().withLabels(labels)));
   }
 
   /** Creates a network from its definition in a file. */
   public static Network create(ClusterState state, TransactionBuilder tx, DesiredNetwork desired) {
     Rejection.check(NameRules.validateObjectName(desired.name()).map("network "::concat));
     SubnetRules.check(state, tx, desired.name(), desired.spec());
-    Metadata meta =
-        Metadata.of(tx.newId(Kind.NETWORK, desired.name()), desired.name(), desired.labels());
+    Metadata meta = tx.newMetadata(Kind.NETWORK, desired.name(), desired.labels());
     Network network = new Network(meta, desired.spec());
-    tx.create(network, FieldDiff.created(desired.labels(), desired.spec()));
+    tx.create(network, FieldDiff.created(network));
     return network;
   }
 

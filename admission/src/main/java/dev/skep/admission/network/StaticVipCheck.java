@@ -34,9 +34,7 @@ final class StaticVipCheck {
    */
   static void check(ClusterState state, TransactionBuilder tx) {
     List<ServiceRevision> withStaticVip =
-        tx.written()
-            .filter(ServiceRevision.class::isInstance)
-            .map(ServiceRevision.class::cast)
+        tx.written(ServiceRevision.class)
             .filter(revision ->
                 revision.spec().task().networks().stream()
                     .anyMatch(candidate -> candidate.address() != null))
@@ -64,10 +62,7 @@ final class StaticVipCheck {
       return "this option sets the service's virtual IP, but a service with endpoint_mode dnsrr has"
           + " none; remove one of the two options";
     }
-    Optional<Network> found =
-        tx.written(Kind.NETWORK, network)
-            .map(Network.class::cast)
-            .or(() -> state.networkByName(network));
+    Optional<Network> found = tx.find(state, Kind.NETWORK, network).map(Network.class::cast);
     List<Cidr> blocks =
         found
             .filter(candidate -> !candidate.spec().subnets().isEmpty())

@@ -96,9 +96,7 @@ final class SubnetRules {
             ? Stream.of()
             : Stream.of(new AddressBlock(state.settings().ingressSubnet(), Network.INGRESS));
     Stream<AddressBlock> written =
-        tx.written()
-            .filter(Network.class::isInstance)
-            .map(Network.class::cast)
+        tx.written(Network.class)
             .flatMap(other ->
                 other.cidrs().stream().map(block -> new AddressBlock(block, other.meta().name())));
     return Stream.of(state.addressBlocks(), written, reserved)

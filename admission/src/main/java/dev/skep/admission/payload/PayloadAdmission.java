@@ -48,7 +48,7 @@ public final class PayloadAdmission {
     check(state, desired);
     Kind kind = desired.kind();
     TransactionBuilder tx = new TransactionBuilder(request, kind.displayName() + " create");
-    Metadata meta = Metadata.of(tx.newId(kind, desired.name()), desired.name(), desired.labels());
+    Metadata meta = tx.newMetadata(kind, desired.name(), desired.labels());
     Payload payload = Payload.of(kind, meta, desired.version(), desired.templateDriver());
     tx.create(payload);
     return tx.event(payload, reasonPrefix(kind) + "Created", "created").build();

@@ -145,9 +145,8 @@ public final class StackPayloads {
       Map<String, String> labels,
       PayloadVersion version) {
     checkContent(kind, name, version);
-    Metadata meta = Metadata.of(tx.newId(kind, name), name, labels);
-    Payload payload = Payload.of(kind, meta, version, "");
-    tx.create(payload, FieldDiff.created(labels, version));
+    Payload payload = Payload.of(kind, tx.newMetadata(kind, name, labels), version, "");
+    tx.create(payload, FieldDiff.created(payload));
     return payload;
   }
 
@@ -157,21 +156,9 @@ public final class StackPayloads {
     if (existing.version(version.digest()).isEmpty()) {
       checkContent(existing.kind(), existing.meta().name(), version);
     }
-    PayloadVersion before = existing.versions().getLast();
-    List<PayloadVersion> versions =
-        before.digest().equals(version.digest())
-            ? existing.versions()
-            : withCurrent(existing, version);
     Metadata meta = existing.meta().withLabels(labels);
-    Resource updated = existing.replaceVersions(versions).with(meta);
-    if (updated.equals(existing)) {
-      tx.keepUnchanged(existing);
-    } else {
-      Stack.PayloadEntry part =
-          new Stack.PayloadEntry(
-              meta.name(), existing.meta().labels(), existing.id(), before.digest());
-      tx.update(existing, updated, false, FieldDiff.changed(part, labels, version.digest()));
-    }
+    tx.updateIfChanged(
+        existing, existing.replaceVersions(withCurrent(existing, version)).with(meta));
   }
 
   private void recordCurrent(DesiredPayload payload, Id object, PayloadVersion version) {
@@ -184,25 +171,10 @@ public final class StackPayloads {
    * versions are kept until they are unused and garbage-collected.
    */
   private static List<PayloadVersion> withCurrent(Payload existing, PayloadVersion version) {
-    List<PayloadVersion> versions = new ArrayList<>();
-    PayloadVersion newest = version;
-    for (PayloadVersion known : existing.versions()) {
-      if (known.digest().equals(version.digest())) {
-        newest = known;
-      } else {
-        versions.add(known);
-      }
-    }
-    versions.add(newest);
+    List<PayloadVersion> versions = new ArrayList<>(existing.versions());
+    versions.removeIf(known -> known.digest().equals(version.digest()));
+    versions.add(existing.version(version.digest()).orElse(version));
     return versions;
-  }
-
-  /**
-   * Returns the secret or config version referenced by an earlier stack revision, or empty if it no
-   * longer exists.
-   */
-  public Optional<PayloadVersion> versionOf(Stack.PayloadEntry part) {
-    return state.payload(kind, part.object()).flatMap(found -> found.version(part.digest()));
   }
 
   /**
@@ -248,11 +220,9 @@ public final class StackPayloads {
   }
 
   private @Nullable FileVersion resolveByName(String name) {
-    @Nullable FileVersion owned = current.get(name);
-    return owned == null ? resolveExternal(name) : owned;
-  }
-
-  private @Nullable FileVersion resolveExternal(String name) {
+    if (current.containsKey(name)) {
+      return current.get(name);
+    }
     Optional<Payload> found = find(name);
     if (found.isEmpty()) {
       return null;
@@ -274,8 +244,6 @@ public final class StackPayloads {
   }
 
   private Optional<Payload> find(String name) {
-    return tx.written(kind, name)
-        .map(Payload.class::cast)
-        .or(() -> state.idByName(kind, name).flatMap(id -> state.payload(kind, id)));
+    return tx.find(state, kind, name).map(Payload.class::cast);
   }
 }

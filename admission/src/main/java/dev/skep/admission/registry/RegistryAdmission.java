@@ -11,6 +11,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.RegistryName;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -63,7 +64,7 @@ public final class RegistryAdmission {
     state
         .services()
         .filter(service -> !service.logins().stream().allMatch(isRetained))
-        .sorted(java.util.Comparator.comparing(Service::id))
+        .sorted(Comparator.comparing(Service::id))
         .forEach(service -> {
           tx.requireUnchanged(service);
           tx.mutate(

@@ -37,7 +37,9 @@ public final class ForcedUpdates {
             .collect(Collectors.toSet());
     return preserved.stream()
         .map(spec ->
-            needsRestart(spec, replaced) && exists(state, spec) ? incrementCounter(spec, 1) : spec)
+            needsRestart(spec, replaced) && live(state, spec).isPresent()
+                ? incrementCounter(spec, 1)
+                : spec)
         .toList();
   }
 
@@ -79,10 +81,6 @@ public final class ForcedUpdates {
         && spec.dependencies().stream()
             .filter(Dependency::restart)
             .anyMatch(dependency -> replaced.contains(dependency.service()));
-  }
-
-  private static boolean exists(ClusterState state, ServiceSpec spec) {
-    return live(state, spec).isPresent();
   }
 
   private static Optional<ServiceSpec> live(ClusterState state, ServiceSpec spec) {

@@ -2,11 +2,9 @@ package dev.skep.admission.service;
 
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
-import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -20,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Orders the mutations of a transaction that moves published ports between services, possibly
@@ -32,7 +29,7 @@ public final class PortTransfers {
   private final ClusterState state;
   private final Map<Id, ServiceSpec> specs = new HashMap<>();
   private final List<Mutation> removals = new ArrayList<>();
-  private final Map<Id, Mutation> services = new LinkedHashMap<>();
+  private final Map<Id, Service> services = new LinkedHashMap<>();
 
   private PortTransfers(ClusterState state, List<Mutation> mutations) {
     this.state = state;
@@ -40,7 +37,7 @@ public final class PortTransfers {
       switch (mutation) {
         case Mutation.Put(ServiceRevision revision) -> specs.put(revision.id(), revision.spec());
         case Mutation.Put(Service service) when service.isRemoving() -> removals.add(mutation);
-        case Mutation.Put(Service service) -> services.put(service.id(), mutation);
+        case Mutation.Put(Service service) -> services.put(service.id(), service);
         default -> {}
       }
     }
@@ -52,16 +49,15 @@ public final class PortTransfers {
    */
   public static void checkAndReorder(ClusterState state, TransactionBuilder tx) {
     // No conflict is possible if the transaction publishes no ports, so skip scanning the services.
-    if (tx.written().anyMatch(PortTransfers::publishes)) {
+    if (tx.written(ServiceRevision.class).anyMatch(PortTransfers::publishes)) {
       PortRules ports = new PortRules(tx.servicesAfter(state));
-      tx.written().filter(Service.class::isInstance).map(Resource::id).forEach(ports::check);
+      tx.written(Service.class).map(Service::id).forEach(ports::check);
     }
     tx.reorder(ordered(state, tx.mutations()));
   }
 
-  private static boolean publishes(Resource written) {
-    return written instanceof ServiceRevision revision
-        && !revision.spec().endpoint().ports().isEmpty();
+  private static boolean publishes(ServiceRevision revision) {
+    return !revision.spec().endpoint().ports().isEmpty();
   }
 
   private static List<Mutation> ordered(ClusterState state, List<Mutation> mutations) {
@@ -74,17 +70,17 @@ public final class PortTransfers {
       } else if (!service.isRemoving() && --remaining == 0) {
         // At this point all revisions have been written, and no object that a service stops using
         // has been deleted yet.
-        ordered.addAll(transfers.sortByPortOwnership());
+        transfers.sortByPortOwnership().forEach(next -> ordered.add(new Mutation.Put(next)));
       }
     }
     return ordered;
   }
 
-  private List<Mutation> sortByPortOwnership() {
+  private List<Service> sortByPortOwnership() {
     Map<Id, Set<Id>> predecessors = new LinkedHashMap<>();
     Map<Id, List<Id>> successors = new HashMap<>();
-    services.forEach((id, put) -> {
-      Set<Id> currentOwners = currentOwners(id, put);
+    services.forEach((id, service) -> {
+      Set<Id> currentOwners = currentOwners(service);
       predecessors.put(id, currentOwners);
       currentOwners.forEach(h -> successors.computeIfAbsent(h, _ -> new ArrayList<>()).add(id));
     });
@@ -94,7 +90,7 @@ public final class PortTransfers {
         ready.add(id);
       }
     });
-    List<Mutation> ordered = new ArrayList<>();
+    List<Service> ordered = new ArrayList<>();
     while (!ready.isEmpty()) {
       Id next = ready.remove();
       ordered.add(services.get(next));
@@ -114,20 +110,14 @@ public final class PortTransfers {
    * Returns the services in this transaction whose ingress ports are being taken over by the given
    * service.
    */
-  private Set<Id> currentOwners(Id id, Mutation put) {
-    return ingressPorts(put)
+  private Set<Id> currentOwners(Service service) {
+    return Optional.ofNullable(specs.get(service.revision()))
+        .or(() -> state.spec(service.id()))
+        .stream()
+        .flatMap(spec -> spec.endpoint().ports().stream())
+        .filter(port -> port.mode() == PublishMode.INGRESS && port.published() != 0)
         .flatMap(port -> state.ingressPortOwner(port.protocol(), port.published()).stream())
-        .filter(holder -> !holder.equals(id) && services.containsKey(holder))
+        .filter(holder -> !holder.equals(service.id()) && services.containsKey(holder))
         .collect(Collectors.toSet());
-  }
-
-  private Stream<PublishedPort> ingressPorts(Mutation put) {
-    return put instanceof Mutation.Put(Service service)
-        ? Optional.ofNullable(specs.get(service.revision()))
-            .or(() -> state.spec(service.id()))
-            .stream()
-            .flatMap(spec -> spec.endpoint().ports().stream())
-            .filter(port -> port.mode() == PublishMode.INGRESS && port.published() != 0)
-        : Stream.empty();
   }
 }

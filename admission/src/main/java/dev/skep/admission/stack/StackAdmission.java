@@ -8,7 +8,6 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.service.PortTransfers;
-import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
@@ -34,7 +33,7 @@ public final class StackAdmission {
       ClusterState state, Request request, String name, OptionalLong targetRevision) {
     Stack stack = ObjectLookup.stack(state, name);
     TransactionBuilder tx = new TransactionBuilder(request, "stack rollback");
-    StackRollback.rollBack(state, tx, stack, RollbackTarget.of(stack, targetRevision));
+    new StackRollback(state, tx, stack, RollbackTarget.of(stack, targetRevision)).apply();
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
     return RestoredLogins.of(state, name).applyTo(state, tx.build()).withRestoresPriorState(true);
@@ -98,7 +97,7 @@ public final class StackAdmission {
     services.forEach(service -> tx.remove(service, service.markRemoving()));
     Stack stack =
         existing.orElseGet(
-            () -> Stack.of(Metadata.of(tx.newId(Kind.STACK, name), name, Map.of()), "", List.of()));
+            () -> Stack.of(tx.newMetadata(Kind.STACK, name, Map.of()), "", List.of()));
     if (existing.isPresent()) {
       tx.remove(stack, stack.markRemoving());
     } else {

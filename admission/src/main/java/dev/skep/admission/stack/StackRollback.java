@@ -3,7 +3,6 @@ package dev.skep.admission.stack;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
-import dev.skep.admission.payload.StackPayloads;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
@@ -30,12 +29,7 @@ record StackRollback(
    * Adds the changes of the rollback to the transaction. The request is rejected if part of the
    * revision no longer exists.
    */
-  static void rollBack(
-      ClusterState state, TransactionBuilder tx, Stack stack, Stack.Revision target) {
-    new StackRollback(state, tx, stack, target).apply();
-  }
-
-  private void apply() {
+  void apply() {
     List<ServiceSpec> services = new ArrayList<>();
     target
         .services()
@@ -62,14 +56,15 @@ record StackRollback(
   }
 
   private Map<String, PayloadVersion> versions(Kind kind, List<Stack.PayloadEntry> parts) {
-    StackPayloads payloads = new StackPayloads(state, kind, tx);
+
     return parts.stream()
         .collect(
             Collectors.toMap(
                 Stack.PayloadEntry::name,
                 part ->
-                    payloads
-                        .versionOf(part)
+                    state
+                        .payload(kind, part.object())
+                        .flatMap(found -> found.version(part.digest()))
                         .orElseThrow(() -> missingPart(kind.displayName() + " " + part.name()))));
   }
 

@@ -4,7 +4,6 @@ import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
-import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
@@ -98,8 +97,7 @@ final class StackWriter {
         new Stack(
             existing
                 .map(Stack::meta)
-                .orElseGet(() ->
-                    Metadata.of(tx.newId(Kind.STACK, desired.name()), desired.name(), Map.of())),
+                .orElseGet(() -> tx.newMetadata(Kind.STACK, desired.name(), Map.of())),
             desired.manifest(),
             history(next),
             null,

@@ -8,7 +8,9 @@ import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.LogDriver;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Payload;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -16,6 +18,8 @@ import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.Samples;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.Protocol;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +30,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that service fields are reported under their Compose file names. */
 class ComposeFieldsTest {
+  private static final Metadata LABELED = Metadata.of(Samples.id("a"), "a", Map.of("a", "b"));
+
   private static final ServiceSpec FULL_SPEC =
       new ServiceSpec(
           "shop_web",
@@ -116,7 +122,13 @@ class ComposeFieldsTest {
     assertThat(nonDefaultFields())
         .containsEntry("secrets[shop_key].content", "digest 0123456789ab");
     assertThat(nonDefaultFields().toString()).doesNotContain("0123456789abc");
-    assertThat(ComposeFields.of(Map.of("a", "b"), "0123456789abcdef"))
+    assertThat(
+            ComposeFields.of(
+                Payload.of(
+                    Kind.SECRET,
+                    LABELED,
+                    new PayloadVersion("0123456789abcdef", Samples.id("blob"), 1),
+                    "")))
         .containsExactly(Map.entry("content", "digest 0123456789ab"), Map.entry("labels.a", "b"));
   }
 
@@ -141,7 +153,7 @@ class ComposeFieldsTest {
   void includesNetworkSettingsAndLabels() {
     Network.Spec spec =
         new Network.Spec("overlay", true, false, false, Map.of("mtu", "1400"), List.of());
-    assertThat(ComposeFields.of(Map.of("a", "b"), spec))
+    assertThat(ComposeFields.of(new Network(LABELED, spec)))
         .containsEntry("driver", "overlay")
         .containsEntry("attachable", "true")
         .containsEntry("options.mtu", "1400")

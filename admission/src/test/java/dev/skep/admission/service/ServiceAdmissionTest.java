@@ -180,16 +180,15 @@ class ServiceAdmissionTest {
                     + " 'skep service update' or 'skep apply'."));
   }
 
-@Test
-void rollsBackServiceOnPredefinedNetwork() {
-ServiceSpec spec = SpecModifier.networks("host").apply(Samples.spec("web", 1));
-AdmissionFixture fixture = AdmissionFixture.empty();
-fixture.request((state, request) -> ServiceAdmission.create(state, request, spec));
-fixture.request(scale("web", 2));
-fixture.request(ROLL_BACK);
-assertThat(fixture.spec("web")).isEqualTo(spec);
-}
-
+  @Test
+  void rollsBackServiceOnPredefinedNetwork() {
+    ServiceSpec spec = SpecModifier.networks("host").apply(Samples.spec("web", 1));
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.request((state, request) -> ServiceAdmission.create(state, request, spec));
+    fixture.request(scale("web", 2));
+    fixture.request(ROLL_BACK);
+    assertThat(fixture.spec("web")).isEqualTo(spec);
+  }
 
   @Test
   void rejectsRollbackToPortNowUsedByAnotherService() {

@@ -4,7 +4,6 @@ import static dev.skep.admission.AdmissionFixture.inStack;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.HashMap;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
@@ -28,6 +27,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -87,14 +87,14 @@ class StackDiffTest {
             IsolationPolicy.keep()));
   }
 
-@Test
-void reportsLabelWithEmptyValue() {
-Map<String, String> labels = new HashMap<>(WEB.labels());
-labels.put("public", "");
-AdmittedRequest admitted = applied(WEB).apply(services(WEB.withLabels(labels)));
-assertThat(change(admitted, "shop_web").fields()).containsExactly(new FieldChange("deploy.labels.public", "", "\"\"", ""));
-}
-
+  @Test
+  void reportsLabelWithEmptyValue() {
+    Map<String, String> labels = new HashMap<>(WEB.labels());
+    labels.put("public", "");
+    AdmittedRequest admitted = applied(WEB).apply(services(WEB.withLabels(labels)));
+    assertThat(change(admitted, "shop_web").fields())
+        .containsExactly(new FieldChange("deploy.labels.public", "", "\"\"", ""));
+  }
 
   static Stream<Arguments> changes() {
     UpdatePolicy defaults = UpdatePolicy.defaults();

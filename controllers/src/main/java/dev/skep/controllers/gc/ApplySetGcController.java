@@ -3,7 +3,6 @@ package dev.skep.controllers.gc;
 import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -135,13 +134,10 @@ public final class ApplySetGcController implements Controller<Id, ApplySetGcCont
     }
     if (remaining.isEmpty()) {
       mutations.add(new Mutation.Delete(Kind.SET, set.id()));
-      mutations.add(
-          new Mutation.EmitEvent(
-              Event.of(
-                  eventSource(), set, "SetDeleted", "deleted after its last member was removed")));
+      mutations.add(event(set, "SetDeleted", "deleted after its last member was removed"));
     } else {
       mutations.add(new Mutation.Put(set.withMembers(remaining)));
     }
-    return new Plan(preconditions, mutations, Optional.empty(), List.of());
+    return Plan.of(preconditions, mutations);
   }
 }

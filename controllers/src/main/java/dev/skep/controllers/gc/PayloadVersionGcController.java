@@ -89,10 +89,8 @@ public final class PayloadVersionGcController
 
   @Override
   public Plan plan(View view, Instant now) {
-    return new Plan(
+    return Plan.of(
         List.of(Precondition.unchanged(view.payload())),
-        List.of(new Mutation.Put(view.payload().replaceVersions(view.retained()))),
-        Optional.empty(),
-        List.of());
+        List.of(new Mutation.Put(view.payload().replaceVersions(view.retained()))));
   }
 }

@@ -1,7 +1,6 @@
 package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -140,10 +139,8 @@ public final class PruneController implements Controller<Id, PruneController.Vie
         view.unused().stream()
             .map(resource -> resource.kind().displayName() + " " + resource.meta().name())
             .collect(Collectors.joining(", "));
-    mutations.add(
-        new Mutation.EmitEvent(
-            Event.of(eventSource(), stack, "StackPruned", "deleted unused objects: " + names)));
+    mutations.add(event(stack, "StackPruned", "deleted unused objects: " + names));
     // A concurrent apply might add the objects back to the stack.
-    return new Plan(List.of(Precondition.unchanged(stack)), mutations, Optional.empty(), List.of());
+    return Plan.of(List.of(Precondition.unchanged(stack)), mutations);
   }
 }

@@ -1,7 +1,6 @@
 package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Stack;
@@ -122,13 +121,7 @@ public final class ServiceGcController implements Controller<Id, ServiceGcContro
     if (view.isDeletable()) {
       Service service = view.service().orElseThrow();
       mutations.add(new Mutation.Delete(Kind.SERVICE, service.id()));
-      mutations.add(
-          new Mutation.EmitEvent(
-              Event.of(
-                  eventSource(),
-                  service,
-                  "ServiceDeleted",
-                  "deleted after its last task was removed")));
+      mutations.add(event(service, "ServiceDeleted", "deleted after its last task was removed"));
     } else {
       view.service().map(Service::revision).ifPresent(inUse::add);
       view.service().map(Service::previousRevision).ifPresent(inUse::add);

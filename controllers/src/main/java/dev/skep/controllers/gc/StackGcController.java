@@ -1,7 +1,6 @@
 package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
@@ -85,15 +84,13 @@ public final class StackGcController implements Controller<Id, StackGcController
     }
     mutations.add(new Mutation.Delete(Kind.STACK, stack.id()));
     mutations.add(
-        new Mutation.EmitEvent(
-            Event.of(
-                eventSource(),
-                stack,
-                "StackDeleted",
-                ("deleted after its last service was removed; networks, secrets and configs"
-                        + " deleted: %s")
-                    .formatted(view.unused().size()))));
+        event(
+            stack,
+            "StackDeleted",
+            ("deleted after its last service was removed; networks, secrets and configs"
+                    + " deleted: %s")
+                .formatted(view.unused().size())));
     // Keep the stack if it was applied again in the meantime.
-    return new Plan(List.of(Precondition.unchanged(stack)), mutations, Optional.empty(), List.of());
+    return Plan.of(List.of(Precondition.unchanged(stack)), mutations);
   }
 }

@@ -55,49 +55,31 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
 
   @Override
   public Set<SlotId> affectedKeys(Change change, ClusterState state) {
-    if (change instanceof Change.Updated(Node before, Node after)) {
-      boolean wentDown =
-          before.status().state() != after.status().state()
-              && after.status().state() == Node.State.DOWN;
-      return wentDown
-          ? state.tasksOnNode(after.id()).map(SlotId::of).collect(Collectors.toSet())
-          : Set.of();
-    }
-    if (change instanceof Change.Updated(Service before, Service after)) {
+    return switch (change) {
+      case Change.Updated(Node before, Node after)
+          when before.status().state() != after.status().state()
+              && after.status().state() == Node.State.DOWN ->
+          slotsOf(state.tasksOnNode(after.id()));
+      case Change.Deleted(Node removed) -> slotsOf(state.tasksOnNode(removed.id()));
       // The new spec might have a lower history limit.
-      return before.revision().equals(after.revision())
-          ? Set.of()
-          : state
-              .tasksOfService(after.id())
-              .filter(task -> !task.shouldRun())
-              .map(SlotId::of)
-              .collect(Collectors.toSet());
-    }
-    if (change instanceof Change.Updated(Cluster before, Cluster after)) {
+      case Change.Updated(Service before, Service after)
+          when !before.revision().equals(after.revision()) ->
+          slotsOf(state.tasksOfService(after.id()).filter(task -> !task.shouldRun()));
       // A new limit applies to all existing slots immediately, not only when their tasks change.
-      return before.spec().taskHistoryLimit() == after.spec().taskHistoryLimit()
-          ? Set.of()
-          : slotsWithHistory(state).collect(Collectors.toSet());
-    }
-    if (change instanceof Change.Deleted(Node removed)) {
-      return state.tasksOnNode(removed.id()).map(SlotId::of).collect(Collectors.toSet());
-    }
-    return change instanceof Change.Updated || change instanceof Change.Created
-        ? affectedSlots(change)
-        : Set.of();
+      case Change.Updated(Cluster before, Cluster after)
+          when before.spec().taskHistoryLimit() != after.spec().taskHistoryLimit() ->
+          slotsWithHistory(state).collect(Collectors.toSet());
+      // A task counts toward the history as soon as it is assigned to a node.
+      case Change.Updated(Task before, Task after)
+          when before.node() == null && after.node() != null ->
+          Set.of(SlotId.of(after));
+      case Change.Deleted _ -> Set.of();
+      default -> SlotId.affectedBy(change).map(Set::of).orElse(Set.of());
+    };
   }
 
-  /**
-   * Returns the slot that a task change affects. A task counts toward the history as soon as it is
-   * assigned to a node.
-   */
-  private static Set<SlotId> affectedSlots(Change change) {
-    if (change instanceof Change.Updated(Task before, Task after)
-        && before.node() == null
-        && after.node() != null) {
-      return Set.of(SlotId.of(after));
-    }
-    return SlotId.affectedBy(change).map(Set::of).orElse(Set.of());
+  private static Set<SlotId> slotsOf(Stream<Task> tasks) {
+    return tasks.map(SlotId::of).collect(Collectors.toSet());
   }
 
   @Override

@@ -48,12 +48,10 @@ final class SubnetAllocator {
    * pending task.
    */
   SubnetPool subnetPool() {
-    SubnetPool cached = subnetPool;
-    if (cached == null) {
-      cached = new SubnetPool(state);
-      subnetPool = cached;
+    if (subnetPool == null) {
+      subnetPool = new SubnetPool(state);
     }
-    return cached;
+    return subnetPool;
   }
 
   /** Allocates a VNI, or returns empty if none is available. */
@@ -86,13 +84,11 @@ final class SubnetAllocator {
   }
 
   private AddressPool addresses(String name, Network.Status status) {
-    Map<String, Set<Ipv4>> cached = reserved;
-    if (cached == null) {
-      cached = reserved();
-      reserved = cached;
+    if (reserved == null) {
+      reserved = reserved();
     }
     return new AddressPool(
-        name, status, state.networkUsage(name), cached.getOrDefault(name, Set.of()));
+        name, status, state.networkUsage(name), reserved.getOrDefault(name, Set.of()));
   }
 
   /** Returns the static virtual IPs of all services that are not being removed, by network name. */

@@ -1,5 +1,6 @@
 package dev.skep.controllers.nodeavailability;
 
+import dev.skep.api.util.Backoff;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -23,13 +24,11 @@ record FlapDamping(int outages, Duration holdDown) {
   static final int TOLERATED_OUTAGES = 2;
 
   /**
-   * Hold-down period after the first outage beyond the tolerated number. It doubles with each
-   * further outage.
+   * Hold-down period for each outage beyond the tolerated number. The maximum ensures that a
+   * recovered node does not stay idle for long.
    */
-  static final Duration INITIAL_HOLD_DOWN = Duration.ofSeconds(10);
-
-  /** Maximum hold-down period, so that a recovered node does not stay idle for long. */
-  static final Duration MAX_HOLD_DOWN = Duration.ofMinutes(1);
+  private static final Backoff HOLD_DOWN =
+      new Backoff(Duration.ofSeconds(10), Duration.ofMinutes(1));
 
   /**
    * Computes the hold-down period of a node that has just reconnected, or returns empty if it can
@@ -41,9 +40,7 @@ record FlapDamping(int outages, Duration holdDown) {
     if (outages <= TOLERATED_OUTAGES) {
       return Optional.empty();
     }
-    Duration holdDown = INITIAL_HOLD_DOWN.multipliedBy(1L << (outages - TOLERATED_OUTAGES - 1));
-    return Optional.of(
-        new FlapDamping(outages, holdDown.compareTo(MAX_HOLD_DOWN) > 0 ? MAX_HOLD_DOWN : holdDown));
+    return Optional.of(new FlapDamping(outages, HOLD_DOWN.delayAfter(outages - TOLERATED_OUTAGES)));
   }
 
   /** Returns the message for the node's status. */

@@ -1,7 +1,6 @@
 package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -34,7 +33,6 @@ public final class NodeAvailabilityController
   /** How often to check whether the quorum has been restored, in checks per lease period. */
   private static final int QUORUM_CHECKS_PER_LEASE = 10;
 
-  static final String EVENT_SOURCE = "nodeavailability";
   private static final String LEADER_CHANGED =
       "Node moved to \"unknown\" state due to leadership change in cluster";
   private static final String LEASE_EXPIRED = "heartbeat failure";
@@ -76,8 +74,8 @@ public final class NodeAvailabilityController
   }
 
   @Override
-  public Set<Id> affectedKeys(Observations.NodeChange change) {
-    return Set.of(change.node());
+  public Set<Id> affectedByObservation(Id node) {
+    return Set.of(node);
   }
 
   @Override
@@ -98,7 +96,7 @@ public final class NodeAvailabilityController
         .orElseGet(() -> planUnresponsive(view, now));
   }
 
-  private static Plan planWithValidLease(View view, NodeObservation observation, Instant now) {
+  private Plan planWithValidLease(View view, NodeObservation observation, Instant now) {
     if (observation.connected()) {
       return planReady(view.node(), observation, now);
     }
@@ -117,7 +115,7 @@ public final class NodeAvailabilityController
     return plan.withRequeueAt(Optional.of(observation.leaseExpiry()));
   }
 
-  private static Plan planReady(Node node, NodeObservation observation, Instant now) {
+  private Plan planReady(Node node, NodeObservation observation, Instant now) {
     List<Mutation> mutations = new ArrayList<>();
     if (!node.description().equals(observation.description())) {
       mutations.add(new Mutation.DescribeNode(node.id(), observation.description()));
@@ -174,7 +172,7 @@ public final class NodeAvailabilityController
         List.of());
   }
 
-  private static Plan planUnresponsive(View view, Instant now) {
+  private Plan planUnresponsive(View view, Instant now) {
     Node node = view.node();
     if (node.status().state() == Node.State.DOWN) {
       return Plan.empty();
@@ -217,15 +215,11 @@ public final class NodeAvailabilityController
         : Optional.of(observation.leaseExpiry());
   }
 
-  private static Plan transition(Node node, Node.State state, String reason, String message) {
+  private Plan transition(Node node, Node.State state, String reason, String message) {
     Node.Status previous = node.status();
     @Nullable Instant heldUntil = state == Node.State.DOWN ? null : previous.heldUntil();
     Node.Status status = new Node.Status(state, message, previous.address(), heldUntil, List.of());
     return Plan.of(
         List.of(new Mutation.ReportNode(node.id(), status), event(node, reason, message)));
-  }
-
-  private static Mutation event(Node node, String reason, String message) {
-    return new Mutation.EmitEvent(Event.of(EVENT_SOURCE, node, reason, message));
   }
 }

@@ -2,7 +2,6 @@ package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
@@ -104,16 +103,8 @@ public final class OrphanedTaskController implements Controller<Id, OrphanedTask
       mutations.add(
           new Mutation.ReportTask(task.id(), null, Task.Status.of(TaskState.ORPHANED, reason)));
     }
-    mutations.add(
-        new Mutation.EmitEvent(
-            Event.of(
-                NodeAvailabilityController.EVENT_SOURCE,
-                view.node(),
-                "TasksOrphaned",
-                "orphaned "
-                    + tasks.size()
-                    + (tasks.size() == 1 ? " task; " : " tasks; ")
-                    + reason)));
+    String count = tasks.size() + (tasks.size() == 1 ? " task" : " tasks");
+    mutations.add(event(view.node(), "TasksOrphaned", "orphaned " + count + "; " + reason));
     boolean hasMore = view.tasks().size() > tasks.size();
     return Plan.of(mutations).withRequeueAt(hasMore ? Optional.of(now) : Optional.empty());
   }

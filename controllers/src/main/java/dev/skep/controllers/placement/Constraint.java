@@ -1,9 +1,10 @@
 package dev.skep.controllers.placement;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.validation.rules.ConstraintSyntax;
+import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,11 @@ public record Constraint(String key, boolean equal, String value) {
     return ConstraintSyntax.parse(text)
         .map(parsed -> new Constraint(parsed.key(), parsed.equal(), parsed.value()))
         .orElse(new Constraint("", true, text));
+  }
+
+  /** Returns the constraints of a service spec. */
+  public static List<Constraint> of(ServiceSpec spec) {
+    return spec.task().placement().constraints().stream().map(Constraint::parse).toList();
   }
 
   /**
@@ -71,14 +77,10 @@ public record Constraint(String key, boolean equal, String value) {
 
   private static @Nullable String label(Node node, String key, String lowerCase) {
     if (lowerCase.startsWith(NODE_LABELS)) {
-      return lookUp(node.meta().labels(), key.substring(NODE_LABELS.length()));
+      return node.meta().labels().getOrDefault(key.substring(NODE_LABELS.length()), "");
     }
     return lowerCase.startsWith(ENGINE_LABELS)
-        ? lookUp(node.description().engineLabels(), key.substring(ENGINE_LABELS.length()))
+        ? node.description().engineLabels().getOrDefault(key.substring(ENGINE_LABELS.length()), "")
         : null;
-  }
-
-  private static String lookUp(Map<String, String> labels, String key) {
-    return labels.getOrDefault(key, "");
   }
 }

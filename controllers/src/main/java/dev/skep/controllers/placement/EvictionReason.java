@@ -15,18 +15,13 @@ import java.util.Optional;
  * @param message the human-readable message
  */
 public record EvictionReason(EvictionCause cause, String message) {
-  /** Eviction reason for unmet constraints. The message matches Swarm's. */
-  private static final EvictionReason CONSTRAINTS_NOT_MET =
+  /**
+   * The eviction reason for a task whose node no longer satisfies its constraints or reservations.
+   * The message matches Swarm's.
+   */
+  public static final EvictionReason CONSTRAINTS_NOT_MET =
       new EvictionReason(
           EvictionCause.CONSTRAINTS_NOT_MET, "assigned node no longer meets constraints");
-
-  /**
-   * Returns the eviction reason for a task whose node no longer satisfies its constraints or
-   * reservations.
-   */
-  public static EvictionReason constraintsNotMet() {
-    return CONSTRAINTS_NOT_MET;
-  }
 
   /** Returns the eviction reason for a task that exceeded its start deadline in the given state. */
   public static EvictionReason deadlineExceeded(TaskState state, Duration time, String host) {

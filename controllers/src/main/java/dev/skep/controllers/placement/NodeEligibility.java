@@ -19,8 +19,7 @@ public record NodeEligibility(List<Constraint> constraints) {
 
   /** Returns the eligibility rules of a spec. */
   public static NodeEligibility of(ServiceSpec spec) {
-    return new NodeEligibility(
-        spec.task().placement().constraints().stream().map(Constraint::parse).toList());
+    return new NodeEligibility(Constraint.of(spec));
   }
 
   /**

@@ -29,7 +29,7 @@ record TaskRequirements(
     return new TaskRequirements(
         spec,
         PluginFilter.requiredBy(spec, state),
-        spec.task().placement().constraints().stream().map(Constraint::parse).toList(),
+        Constraint.of(spec),
         !spec.task().resources().reservations().equals(Amount.zero()),
         spec.endpoint().ports().stream()
             .anyMatch(port -> port.mode() == PublishMode.HOST && port.published() != 0),

@@ -1,7 +1,6 @@
 package dev.skep.controllers.rollback;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.UpdateStatus;
@@ -65,7 +64,7 @@ public final class RollbackController implements Controller<Id, RollbackControll
         .forEach(dependency -> unchanged.add(Precondition.unchanged(dependency)));
     List<Mutation> mutations =
         view.target().map(target -> rollBack(view, target, now)).orElseGet(() -> pause(view));
-    return new Plan(unchanged, mutations, Optional.empty(), List.of());
+    return Plan.of(unchanged, mutations);
   }
 
   private List<Mutation> rollBack(View view, RollbackSpec target, Instant now) {
@@ -92,9 +91,5 @@ public final class RollbackController implements Controller<Id, RollbackControll
     return List.of(
         new Mutation.ReportUpdate(view.service().id(), paused),
         event(view.service(), "UpdatePaused", paused.message()));
-  }
-
-  private Mutation event(Service service, String reason, String message) {
-    return new Mutation.EmitEvent(Event.of(eventSource(), service, reason, message));
   }
 }

@@ -1,7 +1,7 @@
 package dev.skep.controllers.rollback;
 
-import dev.skep.api.model.Network;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.Network;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -51,8 +51,8 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
     List<Optional<? extends Resource>> found = new ArrayList<>();
     for (NetworkAttachment attachment : spec.task().networks()) {
       if (!Network.PREDEFINED.contains(attachment.network())) {
-found.add(state.networkByName(attachment.network()));
-}
+        found.add(state.networkByName(attachment.network()));
+      }
     }
     for (FileReference file : spec.task().container().secrets()) {
       found.add(payload(state, Kind.SECRET, file));

@@ -152,7 +152,11 @@ record Rollout(
    * still starting.
    */
   Optional<Instant> nextDelayEnd(Instant now) {
-    return settleTimes(policy.delay()).filter(now::isBefore).min(Comparator.naturalOrder());
+    return slots.stream()
+        .flatMap(slot -> firstUpdatedTask(slot).stream())
+        .flatMap(task -> settledAt(task, policy.delay()).stream())
+        .filter(now::isBefore)
+        .min(Comparator.naturalOrder());
   }
 
   /**
@@ -168,12 +172,6 @@ record Rollout(
     return ends.size() < all.size()
         ? Optional.empty()
         : Optional.of(ends.stream().max(Comparator.naturalOrder()).orElse(status.startedAt()));
-  }
-
-  private Stream<Instant> settleTimes(Duration after) {
-    return slots.stream()
-        .flatMap(slot -> firstUpdatedTask(slot).stream())
-        .flatMap(task -> settledAt(task, after).stream());
   }
 
   /**

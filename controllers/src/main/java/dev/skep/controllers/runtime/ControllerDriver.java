@@ -13,19 +13,19 @@ import dev.skep.api.util.Futures;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
-import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.WaitReason;
-import dev.skep.controllers.runtime.ErasedController.WorkItem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ControllerDriver {
   private final Store store;
-  private final List<ErasedController<?, ?>> controllers;
+  private final List<Controller<?, ?>> controllers;
   private final DriverSettings settings;
   private final FaultListener faultListener;
   private final Runnable wakeUp;
@@ -63,7 +63,7 @@ public final class ControllerDriver {
   /** A transaction that has been submitted and whose outcome is not known yet. */
   private static final class InFlightTransaction {
     final Transaction transaction;
-    final List<WorkItem> workItems;
+    final List<WorkItem<?, ?>> workItems;
     @Nullable Instant retryAt;
 
     /**
@@ -72,7 +72,7 @@ public final class ControllerDriver {
      */
     boolean outcomeUnknown;
 
-    InFlightTransaction(Transaction transaction, List<WorkItem> workItems) {
+    InFlightTransaction(Transaction transaction, List<WorkItem<?, ?>> workItems) {
       this.transaction = transaction;
       this.workItems = workItems;
     }
@@ -97,17 +97,13 @@ public final class ControllerDriver {
       FaultListener faultListener,
       Runnable wakeUp) {
     this.store = store;
-    this.controllers = List.copyOf(controllers.stream().map(ControllerDriver::controller).toList());
+    this.controllers = List.copyOf(controllers);
     this.settings = settings;
     this.faultListener = faultListener;
     this.wakeUp = wakeUp;
     this.queue = new WorkQueue(settings.backoff());
     this.quorum = new QuorumCheck(store, wakeUp);
     this.planLimit = settings.maxPlans();
-  }
-
-  private static <K, S> ErasedController<?, ?> controller(Controller<K, S> controller) {
-    return new ErasedController<>(controller);
   }
 
   /** Handles a leadership change, or the initial leadership state. */
@@ -132,8 +128,7 @@ public final class ControllerDriver {
     for (Change change : commit.changes()) {
       // Skip recorded events. They never trigger a plan and account for half of all changes.
       if (!(change instanceof Change.EventRecorded)) {
-        forEachController(
-            controller -> controller.forEachAffected(change, commit.state(), queue::add));
+        forEachController(controller -> enqueueAffected(controller, change, commit.state()));
       }
     }
   }
@@ -150,42 +145,44 @@ public final class ControllerDriver {
     if (leadingSince == null) {
       return;
     }
-    observations
-        .nodes()
-        .forEach((node, current) -> {
-          @Nullable NodeObservation previous = before.nodes().get(node);
-          if (!current.equals(previous)) {
-            onNodeChange(
-                new Observations.NodeChange(
-                    node, Optional.ofNullable(previous), Optional.of(current)));
-          }
-        });
-    before
-        .nodes()
-        .forEach((node, previous) -> {
-          if (!observations.nodes().containsKey(node)) {
-            onNodeChange(
-                new Observations.NodeChange(node, Optional.of(previous), Optional.empty()));
-          }
-        });
-  }
-
-  private void onNodeChange(Observations.NodeChange change) {
-    forEachController(controller -> controller.forEachAffected(change, queue::add));
+    Stream.concat(latest.nodes().keySet().stream(), before.nodes().keySet().stream())
+        .distinct()
+        .filter(node -> !latest.node(node).equals(before.node(node)))
+        .forEach(node -> forEachController(controller -> enqueueAffected(controller, node)));
   }
 
   /**
    * Applies an action to each controller. An exception from one controller is reported and does not
    * affect the others. The next resync queues the keys that the controller missed.
    */
-  private void forEachController(Consumer<ErasedController<?, ?>> action) {
-    for (ErasedController<?, ?> controller : controllers) {
+  private void forEachController(Consumer<Controller<?, ?>> action) {
+    for (Controller<?, ?> controller : controllers) {
       try {
         action.accept(controller);
       } catch (RuntimeException e) {
-        reportFault(controller.controller().name(), e);
+        faultListener.onFault(controller.name(), e);
       }
     }
+  }
+
+  private <K> void enqueueAffected(Controller<K, ?> controller, Change change, ClusterState state) {
+    Set<K> keys = controller.affectedKeys(change, state);
+    // The set is usually empty, so that case must be fast.
+    if (!keys.isEmpty()) {
+      keys.forEach(key -> queue.add(new WorkItem<>(controller, key)));
+    }
+  }
+
+  private <K> void enqueueAffected(Controller<K, ?> controller, Id node) {
+    controller
+        .affectedByObservation(node)
+        .forEach(key -> queue.add(new WorkItem<>(controller, key)));
+  }
+
+  private <K> void enqueueAll(Controller<K, ?> controller, ClusterState state) {
+    controller
+        .allKeys(state, observations)
+        .forEach(key -> queue.add(new WorkItem<>(controller, key)));
   }
 
   /**
@@ -257,7 +254,7 @@ public final class ControllerDriver {
     }
     if (!nextResync.isAfter(now)) {
       nextResync = now.plus(settings.resyncInterval(state.count(Kind.TASK)));
-      forEachController(controller -> controller.allWork(state, observations).forEach(queue::add));
+      forEachController(controller -> enqueueAll(controller, state));
     }
   }
 
@@ -283,12 +280,12 @@ public final class ControllerDriver {
    * is exhausted.
    */
   private PlanBatch planBatch(ClusterState state, Instant now, BooleanSupplier hasTime) {
-    Optional<ErasedController<?, ?>> first = queue.nextController();
+    Optional<Controller<?, ?>> first = queue.nextController();
     PlanBatch batch = new PlanBatch(planLimit, settings.maxTransactionBytes());
     for (int reconciled = 0;
         reconciled < settings.maxKeysPerRun() && !batch.isFull();
         reconciled++) {
-      @Nullable WorkItem work = queue.next();
+      @Nullable WorkItem<?, ?> work = queue.next();
       if (work == null) {
         break;
       }
@@ -306,12 +303,11 @@ public final class ControllerDriver {
     return batch;
   }
 
-  private Plan reconcile(WorkItem work, ClusterState state, Instant now) {
+  private Plan reconcile(WorkItem<?, ?> work, ClusterState state, Instant now) {
     counters.reconciliations++;
     try {
       Plan plan =
-          work.controller()
-              .plan(state, observations, work.key(), now)
+          work.plan(state, observations, now)
               .map(planned -> withWaitReasonMutations(planned, state))
               .orElseGet(Plan::empty);
       boolean idle = plan.mutations().isEmpty();
@@ -323,7 +319,7 @@ public final class ControllerDriver {
       queue.requeueAt(work, plan.requeueAt().map(at -> at.isAfter(earliest) ? at : earliest));
       return plan;
     } catch (RuntimeException e) {
-      reportFault(work.toString(), e);
+      faultListener.onFault(work.toString(), e);
       queue.backOff(work, now);
       return Plan.empty();
     }
@@ -407,7 +403,7 @@ public final class ControllerDriver {
       }
       default -> {
         // The outcome is unknown, so the only safe action is to retry the same transaction.
-        reportFault("commit of " + finished.transaction.id(), cause);
+        faultListener.onFault("commit of " + finished.transaction.id(), cause);
         scheduleRetry(finished, now);
       }
     }
@@ -451,9 +447,5 @@ public final class ControllerDriver {
 
   private Duration nextRetryDelay() {
     return settings.backoff().delayAfter(++consecutiveFailures);
-  }
-
-  private void reportFault(String context, Throwable cause) {
-    faultListener.onFault(context, cause);
   }
 }

@@ -5,7 +5,6 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
-import dev.skep.controllers.runtime.ErasedController.WorkItem;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -16,7 +15,7 @@ import java.util.Set;
 final class PlanBatch {
   private final int maxPlans;
   private final int maxBytes;
-  private final List<WorkItem> workItems = new ArrayList<>();
+  private final List<WorkItem<?, ?>> workItems = new ArrayList<>();
   private final Set<Precondition> preconditions = new LinkedHashSet<>();
   private final List<Mutation> mutations = new ArrayList<>();
 
@@ -47,7 +46,7 @@ final class PlanBatch {
     return workItems.size() >= maxPlans || bytes >= maxBytes;
   }
 
-  List<WorkItem> workItems() {
+  List<WorkItem<?, ?>> workItems() {
     return workItems;
   }
 
@@ -74,7 +73,8 @@ final class PlanBatch {
    *
    * @return whether the plan was added
    */
-  boolean add(WorkItem work, List<Precondition> planPreconditions, List<Mutation> planMutations) {
+  boolean add(
+      WorkItem<?, ?> work, List<Precondition> planPreconditions, List<Mutation> planMutations) {
     int size = planPreconditions.size() * MutationSize.PRECONDITION;
     for (Mutation mutation : planMutations) {
       size += MutationSize.estimate(mutation);

@@ -70,7 +70,7 @@ final class QuorumCheck {
   boolean hasQuorum(Instant now) {
     boolean inTime = isInTime(now);
     processResult();
-    if (probe == null && !now.isBefore(nextProbeAt())) {
+    if (probe == null && !now.isBefore(lastProbeAt.plus(PROBE_INTERVAL))) {
       startProbe(now);
       processResult();
     }
@@ -80,10 +80,6 @@ final class QuorumCheck {
   /** Returns the latest time at which the leader is known to have had a quorum. */
   Instant confirmedAt() {
     return confirmedAt;
-  }
-
-  private Instant nextProbeAt() {
-    return lastProbeAt.equals(Instant.MIN) ? Instant.MIN : lastProbeAt.plus(PROBE_INTERVAL);
   }
 
   private boolean isInTime(Instant now) {

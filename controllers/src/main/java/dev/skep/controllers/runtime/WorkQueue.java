@@ -1,7 +1,7 @@
 package dev.skep.controllers.runtime;
 
 import dev.skep.api.util.Backoff;
-import dev.skep.controllers.runtime.ErasedController.WorkItem;
+import dev.skep.controllers.Controller;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,20 +26,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class WorkQueue {
   /** The queues of the controllers that have work, in round-robin order. */
-  private final SequencedMap<ErasedController<?, ?>, SequencedSet<WorkItem>> queues =
+  private final SequencedMap<Controller<?, ?>, SequencedSet<WorkItem<?, ?>>> queues =
       new LinkedHashMap<>();
 
-  private final Map<WorkItem, Instant> dueAt = new HashMap<>();
+  private final Map<WorkItem<?, ?>, Instant> dueAt = new HashMap<>();
   private final PriorityQueue<Timer> timers = new PriorityQueue<>(Comparator.comparing(Timer::at));
-  private final Set<WorkItem> inBackoff = new HashSet<>();
-  private final Map<WorkItem, Integer> failures = new HashMap<>();
+  private final Set<WorkItem<?, ?>> inBackoff = new HashSet<>();
+  private final Map<WorkItem<?, ?>, Integer> failures = new HashMap<>();
   private final Backoff backoff;
 
   WorkQueue(Backoff backoff) {
     this.backoff = backoff;
   }
 
-  private record Timer(Instant at, WorkItem work) {}
+  private record Timer(Instant at, WorkItem<?, ?> work) {}
 
   void clear() {
     queues.clear();
@@ -59,55 +59,55 @@ final class WorkQueue {
   }
 
   /** Queues an item for immediate reconciliation, unless it is in backoff. */
-  void add(WorkItem work) {
+  void add(WorkItem<?, ?> work) {
     if (!inBackoff.contains(work)) {
       queueOf(work).add(work);
     }
   }
 
   /** Removes and returns the next item, or returns null if the queue is empty. */
-  @Nullable WorkItem next() {
+  @Nullable WorkItem<?, ?> next() {
     if (queues.isEmpty()) {
       return null;
     }
-    WorkItem next = queues.firstEntry().getValue().getFirst();
+    WorkItem<?, ?> next = queues.firstEntry().getValue().getFirst();
     remove(next);
     return next;
   }
 
   /** Returns the next controller in round-robin order, or empty if the queue is empty. */
-  Optional<ErasedController<?, ?>> nextController() {
+  Optional<Controller<?, ?>> nextController() {
     return queues.isEmpty() ? Optional.empty() : Optional.of(queues.firstEntry().getKey());
   }
 
   /** Moves a controller's remaining items behind those of all other controllers. */
-  void endTurn(ErasedController<?, ?> controller) {
-    @Nullable SequencedSet<WorkItem> remaining = queues.get(controller);
+  void endTurn(Controller<?, ?> controller) {
+    @Nullable SequencedSet<WorkItem<?, ?>> remaining = queues.get(controller);
     if (remaining != null) {
       queues.putLast(controller, remaining);
     }
   }
 
-  private SequencedSet<WorkItem> queueOf(WorkItem work) {
+  private SequencedSet<WorkItem<?, ?>> queueOf(WorkItem<?, ?> work) {
     return queues.computeIfAbsent(work.controller(), _ -> new LinkedHashSet<>());
   }
 
-  private void remove(WorkItem work) {
-    @Nullable SequencedSet<WorkItem> queue = queues.get(work.controller());
+  private void remove(WorkItem<?, ?> work) {
+    @Nullable SequencedSet<WorkItem<?, ?>> queue = queues.get(work.controller());
     if (queue != null && queue.remove(work) && queue.isEmpty()) {
       queues.remove(work.controller());
     }
   }
 
   /** Puts the most recently removed item back at the front of the queue. */
-  void putBack(WorkItem work) {
-    SequencedSet<WorkItem> queue = queueOf(work);
+  void putBack(WorkItem<?, ?> work) {
+    SequencedSet<WorkItem<?, ?>> queue = queueOf(work);
     queue.addFirst(work);
     queues.putFirst(work.controller(), queue);
   }
 
   /** Schedules an item for the given time, or cancels its timer if the time is empty. */
-  void requeueAt(WorkItem work, Optional<Instant> at) {
+  void requeueAt(WorkItem<?, ?> work, Optional<Instant> at) {
     if (at.isEmpty()) {
       dueAt.remove(work);
     } else if (!at.get().equals(dueAt.put(work, at.get()))) {
@@ -116,7 +116,7 @@ final class WorkQueue {
   }
 
   /** Delays an item with a backoff that grows with each consecutive failure. */
-  void backOff(WorkItem work, Instant now) {
+  void backOff(WorkItem<?, ?> work, Instant now) {
     int consecutiveFailures = failures.merge(work, 1, Integer::sum);
     Instant until = now.plus(backoff.delayAfter(consecutiveFailures));
     inBackoff.add(work);
@@ -125,7 +125,7 @@ final class WorkQueue {
   }
 
   /** Resets the failure count of an item that succeeded or needs no more work. */
-  void resetBackoff(WorkItem work) {
+  void resetBackoff(WorkItem<?, ?> work) {
     failures.remove(work);
   }
 

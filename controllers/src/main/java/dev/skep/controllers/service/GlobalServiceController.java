@@ -32,7 +32,10 @@ import org.jspecify.annotations.Nullable;
 public final class GlobalServiceController implements Controller<Id, ServiceSlots> {
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
-    return ServiceSlots.withMode(state, Mode.Global.class);
+    return state
+        .services()
+        .map(Service::id)
+        .filter(id -> ServiceSlots.hasMode(state, id, Mode.Global.class));
   }
 
   @Override

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param dependency the {@code depends_on} entry
  * @param service the service that is depended on
- * @param spec the current spec of that service
  * @param slots the slots of that service to evaluate
  * @param requiredCount the number of slots that must meet the condition
  * @param equivalentRevisions the IDs of the revisions whose task template is equivalent to the
@@ -36,7 +35,6 @@ import org.jspecify.annotations.Nullable;
 record DependencyCondition(
     Dependency dependency,
     Service service,
-    ServiceSpec spec,
     List<Slot> slots,
     long requiredCount,
     Set<Id> equivalentRevisions) {
@@ -53,27 +51,23 @@ record DependencyCondition(
           ? Optional.of(dependency.service() + ", which does not exist")
           : Optional.empty();
     }
-    Id id = target.get().id();
+    return of(state, dependency, target.get(), spec.get()).describeIfUnmet();
+  }
+
+  private static DependencyCondition of(
+      ClusterState state, Dependency dependency, Service service, ServiceSpec spec) {
     List<Slot> slots =
-        Slot.all(state, id).stream().filter(slot -> !slot.retainedTasks().isEmpty()).toList();
-    Set<Id> equivalentRevisions = RolloutAttempts.equivalentRevisions(state, id, spec.get());
-    if (spec.get().mode() instanceof Mode.Global || spec.get().mode() instanceof Mode.GlobalJob) {
-      Set<SlotKey> expectedSlots = expectedSlots(state, spec.get(), slots);
-      List<Slot> relevant =
-          slots.stream().filter(slot -> expectedSlots.contains(slot.key())).toList();
-      return new DependencyCondition(
-              dependency,
-              target.get(),
-              spec.get(),
-              relevant,
-              expectedSlots.size(),
-              equivalentRevisions)
-          .describeIfUnmet();
+        Slot.all(state, service.id()).stream()
+            .filter(slot -> !slot.retainedTasks().isEmpty())
+            .toList();
+    long requiredCount = requiredCount(spec.mode(), dependency.condition());
+    if (spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob) {
+      Set<SlotKey> expectedSlots = expectedSlots(state, spec, slots);
+      slots = slots.stream().filter(slot -> expectedSlots.contains(slot.key())).toList();
+      requiredCount = expectedSlots.size();
     }
-    long requiredCount = requiredCount(spec.get().mode(), dependency.condition());
-    return new DependencyCondition(
-            dependency, target.get(), spec.get(), slots, requiredCount, equivalentRevisions)
-        .describeIfUnmet();
+    Set<Id> equivalentRevisions = RolloutAttempts.equivalentRevisions(state, service.id(), spec);
+    return new DependencyCondition(dependency, service, slots, requiredCount, equivalentRevisions);
   }
 
   /** Returns the slots in which a global service has or will have a task. */

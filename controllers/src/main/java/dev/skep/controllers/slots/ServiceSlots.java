@@ -11,7 +11,6 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * A service with all its tasks grouped by slot. This is the input of the service controllers.
@@ -82,11 +81,6 @@ public record ServiceSlots(
       case Change.Updated(Service ignored, Service service) -> Optional.of(service.id());
       default -> SlotId.affectedBy(change).map(SlotId::service);
     };
-  }
-
-  /** Returns the IDs of all services that have the given mode. */
-  public static Stream<Id> withMode(ClusterState state, Class<? extends Mode> mode) {
-    return state.services().map(Service::id).filter(id -> hasMode(state, id, mode));
   }
 
   /** Returns whether the service exists and has the given mode. */

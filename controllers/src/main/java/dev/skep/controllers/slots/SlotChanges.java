@@ -73,7 +73,7 @@ public final class SlotChanges {
         message);
   }
 
-/**
+  /**
    * Sets the desired state of all the given tasks, or of none of them, so that an event about a
    * slot always applies to the whole slot. Only a history that can never fit in one plan is split
    * across several plans.

@@ -30,7 +30,6 @@ import java.util.stream.Stream;
  */
 public final class ConstraintEnforcementController
     implements Controller<Id, ConstraintEnforcementController.View> {
-  static final String EVENT_SOURCE = "task";
 
   /**
    * The observed state of a service whose tasks are on nodes that no longer meet their
@@ -142,7 +141,7 @@ public final class ConstraintEnforcementController
     Task newest = desiredTasks.getLast().task();
     return SlotView.forEviction(state, observations, SlotId.of(newest))
         .filter(slot -> !slot.isOfEarlierRun(placed.task()))
-        .map(slot -> new Eviction(EVENT_SOURCE, slot, placed, EvictionReason.constraintsNotMet()))
+        .map(slot -> new Eviction(slot, placed, EvictionReason.CONSTRAINTS_NOT_MET))
         .map(eviction ->
             new MisplacedTask(
                 eviction,

@@ -65,9 +65,7 @@ final class ConstraintViolations {
   }
 
   private List<Constraint> parseConstraints(Id service, Id revision) {
-    return SchedulingSpec.of(state, service, revision)
-        .map(spec -> spec.task().placement().constraints().stream().map(Constraint::parse).toList())
-        .orElse(List.of());
+    return SchedulingSpec.of(state, service, revision).map(Constraint::of).orElse(List.of());
   }
 
   private Optional<ServiceSpec> spec(Id revision) {

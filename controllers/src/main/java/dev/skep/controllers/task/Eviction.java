@@ -1,6 +1,5 @@
 package dev.skep.controllers.task;
 
-import dev.skep.api.model.Event;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
@@ -20,13 +19,11 @@ import java.util.Optional;
 /**
  * The eviction of one task from its node.
  *
- * @param controller the name of the evicting controller, used as the event source
  * @param slot the task's slot
  * @param evicted the task to evict, which is desired and assigned to a node
  * @param reason the reason for the eviction
  */
-public record Eviction(
-    String controller, SlotView slot, PlacedTask evicted, EvictionReason reason) {
+public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason) {
   /**
    * Maximum time that an evicted task waits for its replacement to run. The same timeout applies
    * when a replacement waits for its predecessor to stop.
@@ -152,14 +149,6 @@ public record Eviction(
 
   private Mutation event(String message) {
     Task task = evicted.task();
-    String name = task.shortName(slot.service().meta().name());
-    return new Mutation.EmitEvent(
-        Event.of(
-            controller,
-            Kind.TASK,
-            task.id(),
-            name,
-            "TaskEvicted",
-            "evicting " + name + ": " + message));
+    return slot.event(task, "TaskEvicted", "evicting " + slot.nameOf(task) + ": " + message);
   }
 }

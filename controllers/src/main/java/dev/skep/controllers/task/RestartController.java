@@ -1,7 +1,6 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
@@ -162,11 +161,8 @@ public final class RestartController implements Controller<SlotId, SlotView> {
             mutations.add(new Mutation.SetDesiredState(candidate.task().id(), TaskState.SHUTDOWN)));
     if (view.hasHealthyAlternative(old)) {
       mutations.add(
-          event(
-              view,
-              task,
-              "AttemptFailed",
-              describeCause(view, old) + "; keeping the previous task"));
+          view.event(
+              task, "AttemptFailed", describeCause(view, old) + "; keeping the previous task"));
     } else if (view.mayBeReplaced()) {
       Duration delay = view.delayAfter(old, now);
       TaskState desired =
@@ -174,17 +170,16 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       Task next = view.createReplacement(task, desired);
       mutations.add(new Mutation.Put(next));
       String startNote = describeStart(view, old, desired, delay);
-      mutations.add(event(view, next, "TaskReplaced", describeCause(view, old) + startNote));
+      mutations.add(view.event(next, "TaskReplaced", describeCause(view, old) + startNote));
     } else {
       String message =
           describeCause(view, old)
               + "; not restarting because the restart policy allows no further attempts";
-      mutations.add(event(view, task, "RestartSkipped", message));
+      mutations.add(view.event(task, "RestartSkipped", message));
     }
     // Do not replace a task that was concurrently deleted along with its node, because the slot
     // might no longer be needed.
-    Plan plan =
-        new Plan(List.of(Precondition.unchanged(task)), mutations, Optional.empty(), List.of());
+    Plan plan = Plan.of(List.of(Precondition.unchanged(task)), mutations);
     // Clear the backoff wait reason of the old task.
     return task.status().misconfigured() ? withWaitReason(view, task, "", plan) : plan;
   }
@@ -256,7 +251,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
         Plan.of(
             List.of(
                 new Mutation.SetDesiredState(task.id(), view.spec().targetState()),
-                event(view, task, "TaskStarting", message)));
+                view.event(task, "TaskStarting", message)));
     return withWaitReason(view, task, startPlan);
   }
 
@@ -378,10 +373,5 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return duration.toMillis() % 1000 == 0
         ? duration.toSeconds() + " s"
         : duration.toMillis() + " ms";
-  }
-
-  private static Mutation event(SlotView view, Task task, String reason, String message) {
-    return new Mutation.EmitEvent(
-        Event.of(EVENT_SOURCE, Kind.TASK, task.id(), view.nameOf(task), reason, message));
   }
 }

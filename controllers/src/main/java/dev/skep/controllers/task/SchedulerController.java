@@ -133,15 +133,7 @@ public final class SchedulerController
       Task last = assignments.getLast().task();
       String message =
           "assigned " + more + (more == 1 ? " more task" : " more tasks") + " in the same batch";
-      events.add(
-          new Mutation.EmitEvent(
-              Event.of(
-                  EVENT_SOURCE,
-                  Kind.SERVICE,
-                  last.service(),
-                  serviceName(state, last),
-                  "TasksAssigned",
-                  message)));
+      events.add(serviceEvent(state, last, "TasksAssigned", message));
     }
     return events;
   }
@@ -177,14 +169,14 @@ public final class SchedulerController
     int number = group.tasks().size();
     String message =
         number + (number == 1 ? " task is pending: " : " tasks are pending: ") + group.reason();
+    return serviceEvent(state, first, "NoSuitableNode", message);
+  }
+
+  private static Mutation serviceEvent(
+      ClusterState state, Task task, String reason, String message) {
+    String name = serviceName(state, task);
     return new Mutation.EmitEvent(
-        Event.of(
-            EVENT_SOURCE,
-            Kind.SERVICE,
-            first.service(),
-            serviceName(state, first),
-            "NoSuitableNode",
-            message));
+        Event.of(EVENT_SOURCE, Kind.SERVICE, task.service(), name, reason, message));
   }
 
   private static String serviceName(ClusterState state, Task task) {

@@ -1,12 +1,15 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Event;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.slots.DependencyGate;
@@ -202,5 +205,12 @@ public record SlotView(
 
   String nameOf(Task task) {
     return task.shortName(service.meta().name());
+  }
+
+  /** Returns a mutation that records an event about a task in this slot. */
+  Mutation event(Task task, String reason, String message) {
+    return new Mutation.EmitEvent(
+        Event.of(
+            RestartController.EVENT_SOURCE, Kind.TASK, task.id(), nameOf(task), reason, message));
   }
 }

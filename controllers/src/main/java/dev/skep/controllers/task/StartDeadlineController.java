@@ -148,13 +148,10 @@ public final class StartDeadlineController
 
   @Override
   public Optional<View> observe(ClusterState state, Observations observations, SlotId key) {
-    return state
-        .service(key.service())
-        .filter(service -> !service.isRemoving())
-        .filter(service ->
-            state.tasksInSlot(key.service(), key.key()).anyMatch(task -> isRelevant(task, state)))
-        .flatMap(service -> SlotView.forEviction(state, observations, key))
-        .map(slot -> view(state, observations, slot));
+    return state.tasksInSlot(key.service(), key.key()).anyMatch(task -> isRelevant(task, state))
+        ? SlotView.forEviction(state, observations, key)
+            .map(slot -> view(state, observations, slot))
+        : Optional.empty();
   }
 
   private static View view(ClusterState state, Observations observations, SlotView slot) {
@@ -196,10 +193,9 @@ public final class StartDeadlineController
       return Plan.of(mutations).withRequeueAt(Optional.of(now.plus(QUORUM_RECHECK_DELAY)));
     }
     Eviction eviction =
-        new Eviction(
-            eventSource(), view.slot(), starting.get(), timeoutReason(starting.get(), timeout));
+        new Eviction(view.slot(), starting.get(), timeoutReason(starting.get(), timeout));
     mutations.addAll(eviction.begin());
-    return new Plan(eviction.preconditions(), mutations, Optional.empty(), List.of());
+    return Plan.of(eviction.preconditions(), mutations);
   }
 
   /**

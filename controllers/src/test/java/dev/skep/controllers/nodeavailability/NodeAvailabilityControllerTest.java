@@ -9,12 +9,10 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.controllers.ClusterFixture;
-import dev.skep.controllers.Observations;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.Plan;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -200,10 +198,7 @@ class NodeAvailabilityControllerTest {
   void reconcilesNodeOnObservationOrChange() {
     ClusterFixture fixture = withNewLeader();
     Node node = fixture.node("a");
-    assertThat(
-            AVAILABILITY.affectedKeys(
-                new Observations.NodeChange(NODE_A, Optional.empty(), Optional.empty())))
-        .containsExactly(NODE_A);
+    assertThat(AVAILABILITY.affectedByObservation(NODE_A)).containsExactly(NODE_A);
     assertThat(AVAILABILITY.affectedKeys(new Change.Created(node), fixture.state()))
         .containsExactly(NODE_A);
     assertThat(AVAILABILITY.affectedKeys(new Change.Updated(node, node), fixture.state()))

@@ -118,13 +118,12 @@ class RollbackControllerTest {
     assertThat(image()).isEqualTo("web:2");
   }
 
-@Test
-void previousSpecOnPredefinedNetworkIsDeployable() {
-fixture.updateService("web", SpecModifier.networks("host"));
-fixture.updateService("web", SpecModifier.image("web:3"));
-assertThat(RollbackSpec.of(fixture.state(), fixture.service("web"))).isPresent();
-}
-
+  @Test
+  void previousSpecOnPredefinedNetworkIsDeployable() {
+    fixture.updateService("web", SpecModifier.networks("host"));
+    fixture.updateService("web", SpecModifier.image("web:3"));
+    assertThat(RollbackSpec.of(fixture.state(), fixture.service("web"))).isPresent();
+  }
 
   @Test
   void ignoresServiceThatIsBeingRemoved() {

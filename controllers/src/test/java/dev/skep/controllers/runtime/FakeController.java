@@ -1,5 +1,6 @@
 package dev.skep.controllers.runtime;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -91,10 +93,10 @@ final class FakeController implements Controller<String, FakeController.View> {
     return change.resource() == null ? Set.of() : Set.of(change.resource().meta().name());
   }
 
-  /** Uses the observed node's hostname as the affected key. */
+  /** Returns the key that is the name of the observed node. */
   @Override
-  public Set<String> affectedKeys(Observations.NodeChange change) {
-    return change.after().map(after -> Set.of(after.description().hostname())).orElse(Set.of());
+  public Set<String> affectedByObservation(Id node) {
+    return keys.stream().filter(key -> Samples.id(key).equals(node)).collect(Collectors.toSet());
   }
 
   @Override

@@ -7,7 +7,6 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.runtime.ErasedController.WorkItem;
 import dev.skep.controllers.runtime.ScriptedStore.Response;
 import dev.skep.controllers.task.SchedulerController;
 import java.util.Collections;
@@ -80,7 +79,8 @@ class PlanBatchingTest {
     Mutation assign = new Mutation.AssignTask(Samples.id("task"), node, "");
     for (List<Mutation> pair : List.of(List.of(describe, assign), List.of(assign, describe))) {
       PlanBatch batch = new PlanBatch(10, 1 << 20);
-      WorkItem work = new WorkItem(new ErasedController<>(new SchedulerController()), "any");
+      WorkItem<?, ?> work =
+          new WorkItem<>(new SchedulerController(), SchedulerController.Scope.CLUSTER);
       assertThat(batch.add(work, List.of(), List.of(pair.getFirst()))).isTrue();
       assertThat(batch.add(work, List.of(), List.of(pair.getLast()))).isFalse();
     }
@@ -136,9 +136,7 @@ class PlanBatchingTest {
   void doesNotBatchTwoPlansThatCreateSameTask() {
     Task task = Samples.task("web", 1);
     PlanBatch batch = new PlanBatch(9, 1 << 20);
-    ErasedController.WorkItem work =
-        new ErasedController.WorkItem(
-            new ErasedController<>(FakeController.emittingOneEventPerKey("a")), "a");
+    WorkItem<?, ?> work = new WorkItem<>(FakeController.emittingOneEventPerKey("a"), "a");
     assertThat(batch.add(work, List.of(), List.of(new Mutation.Put(task)))).isTrue();
     assertThat(batch.add(work, List.of(), List.of(FakeController.event("b")))).isTrue();
     assertThat(batch.add(work, List.of(), List.of(new Mutation.Put(task)))).isFalse();

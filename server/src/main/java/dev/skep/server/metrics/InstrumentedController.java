@@ -1,5 +1,6 @@
 package dev.skep.server.metrics;
 
+import dev.skep.api.Id;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.Controller;
@@ -42,8 +43,8 @@ record InstrumentedController<K, S>(Controller<K, S> controller, DistributionDat
   }
 
   @Override
-  public Set<K> affectedKeys(Observations.NodeChange observation) {
-    return controller.affectedKeys(observation);
+  public Set<K> affectedByObservation(Id node) {
+    return controller.affectedByObservation(node);
   }
 
   @Override

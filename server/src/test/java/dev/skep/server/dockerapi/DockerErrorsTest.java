@@ -17,7 +17,7 @@ class DockerErrorsTest {
 
   @Test
   void malformedConstraintIsReportedAsUnknownErrorLikeInSwarm() {
-    assertThat(response(new Rejection.MalformedConstraint("any wording")))
+    assertThat(response(new Rejection.MalformedConstraint("any wording", "")))
         .isEqualTo("500 rpc error: code = Unknown desc = any wording");
   }
 

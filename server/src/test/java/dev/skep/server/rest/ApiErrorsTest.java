@@ -21,7 +21,7 @@ class ApiErrorsTest {
   static Stream<Arguments> errorMappings() {
     return Stream.of(
         row(new RejectedException(new Rejection.NotFound("m")), 404, ErrorResponse.NOT_FOUND),
-        row(new RejectedException(new Rejection.Ambiguous("m")), 400, ErrorResponse.AMBIGUOUS),
+        row(new RejectedException(new Rejection.Ambiguous("m", "")), 400, ErrorResponse.AMBIGUOUS),
         row(
             new RejectedException(new Rejection.AlreadyExists("m")),
             409,
