@@ -47,6 +47,7 @@ final class TaskRecord {
   private @Nullable Instant signaledAt;
   private boolean interrupted;
   private boolean released;
+  private boolean unconfirmed;
   private LeaseStatus leaseStatus = LeaseStatus.unrestricted();
 
   /** Creates a record for a task that has no assignment yet. */
@@ -57,6 +58,7 @@ final class TaskRecord {
   /** Sets the task's assignment. Null means that the task is no longer assigned. */
   synchronized void assign(@Nullable AssignedTask task) {
     assigned = task;
+    unconfirmed = false;
     if (task != null) {
       handle = ContainerHandle.of(task);
     }
@@ -121,6 +123,14 @@ final class TaskRecord {
       failure = null;
       lastStatus = Task.Status.of(TaskState.ASSIGNED, "");
     }
+  }
+
+  /**
+   * Prevents the container from starting until the next assignment. The cache is written with a
+   * delay, so a task that it lists as pending may already have been shut down and replaced.
+   */
+  synchronized void markUnconfirmed() {
+    unconfirmed = true;
   }
 
   /**
@@ -246,7 +256,7 @@ final class TaskRecord {
         observed instanceof ObservedContainer.Created created
             && !created.container().equals(createdContainerId),
         released,
-        leaseStatus.holdReason(),
+        unconfirmed ? "waiting for a manager to confirm the assignment" : leaseStatus.holdReason(),
         observed instanceof ObservedContainer.Present ? leaseStatus.fenceReason() : "",
         leaseStatus.killImmediately());
   }

@@ -183,7 +183,8 @@ final class TaskWorkers {
   }
 
   /**
-   * Activates the cached assignments, unless a manager has already sent assignments.
+   * Activates the cached assignments, unless a manager has already sent assignments. Containers are
+   * started only after a reboot. Otherwise, the tasks that were running are still running.
    *
    * @param rebooted whether the host has rebooted since the cache was saved
    * @return true if the cached assignments were activated
@@ -193,8 +194,12 @@ final class TaskWorkers {
       return false;
     }
     assignmentSource = AssignmentSource.CACHE;
-    if (rebooted) {
-      workers.values().forEach(worker -> worker.record().interrupt());
+    for (TaskWorker worker : workers.values()) {
+      if (rebooted) {
+        worker.record().interrupt();
+      } else {
+        worker.record().markUnconfirmed();
+      }
     }
     return true;
   }

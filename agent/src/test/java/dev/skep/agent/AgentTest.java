@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -288,6 +289,23 @@ class AgentTest {
     node.advance(RESTORE_DELAY);
 
     assertThat(node.state(ONE)).isEqualTo("failed: task: non-zero exit (3)");
+  }
+
+  @Test
+  void doesNotStartTaskFromOutdatedCacheUntilManagerConfirmsIt() {
+    AssignmentCache cache = cache();
+    SimulatedNode node = new SimulatedNode(task -> Behavior.DEFAULT, AssignmentCache.none());
+    // The agent crashed after it cached the assignment, and before it cached any later change.
+    cache.save(() ->
+        new AssignmentCache.CachedState(
+            node.runtime.epoch(), List.of(ONE), Map.of(), NetworkReconciler.EMPTY, Map.of()));
+    node.replaceAgent(cache);
+
+    node.advance(RESTORE_DELAY);
+    assertThat(node.state(ONE)).startsWith("ready");
+
+    node.agent.assign(fullAssignment(ONE));
+    assertThat(node.state(ONE)).isEqualTo("running");
   }
 
   @Test
