@@ -192,6 +192,15 @@ class NodeFilterTest {
   }
 
   @Test
+  void largestReservationDoesNotOverflow() {
+    ClusterFixture cluster = ClusterFixture.nodes("a");
+    cluster.service("db", 1, SpecModifier.reservation(memory(1L << 30))).tasks("db", "1 running@a");
+    assertThat(
+            swarmReason(withPendingTask(cluster, SpecModifier.reservation(memory(Long.MAX_VALUE)))))
+        .contains("insufficient resources on 1 node");
+  }
+
+  @Test
   void considersReservationsButNotLimits() {
     Resources limits = new Resources(new Amount(99_000_000_000L, 99L << 30, 0, Map.of()), cpus(4));
     assertThat(
