@@ -15,4 +15,22 @@ public final class Strings {
     int end = maxLength - 1;
     return text.substring(0, Character.isLowSurrogate(text.charAt(end)) ? end - 1 : end) + "…";
   }
+
+  /**
+   * Replaces unpaired surrogates with U+FFFD, as Go does. Escape sequences in JSON and YAML can
+   * produce them, but UTF-8 cannot encode them.
+   */
+  public static String wellFormed(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSurrogate(text.charAt(i))) {
+        return text.replaceAll("\\p{Cs}", "\uFFFD");
+      }
+    }
+    return text;
+  }
+
+  /** Formats a count with a regular noun, such as {@code 1 node} or {@code 2 nodes}. */
+  public static String pluralize(long number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
+  }
 }

@@ -10,6 +10,7 @@ import dev.skep.cli.client.EventStream;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ExitCode;
+import dev.skep.cli.command.base.Reconnector;
 import dev.skep.cli.text.WatchFormatter;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,13 +51,18 @@ final class WatchCommand extends ClientCommand {
   private boolean receivedEvent;
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     DaemonClient cluster = clusterClient();
+    Reconnector reconnector = new Reconnector(invocation(), cluster);
     // Stop when standard output is closed, as in 'skep watch | head'.
     while (!invocation().out().checkError()) {
       try (EventStream events = cluster.events(path())) {
         follow(events);
+        reconnector.onConnected();
       } catch (DaemonException e) {
+        if (reconnector.isRetryable(e) && reconnector.awaitNextAttempt()) {
+          continue;
+        }
         throw after == null
             ? e
             : e.withMessage(e.getMessage() + "; resume with 'skep watch --after " + after + "'");

@@ -504,6 +504,15 @@ class RootCommandTest {
   }
 
   @Test
+  void watchWaitsForOneMinuteWhileSkepdRestarts() {
+    tick = Duration.ofSeconds(20);
+    daemon.raw("GET /watch", "HTTP/1.1 200 OK\r\nSkep-Revision: 6\r\n\r\n:\n\n");
+    daemon.json("GET /watch?after=6", 503, "{\"code\":\"no-quorum\",\"message\":\"no leader\"}");
+    assertThat(skep("watch")).isNotZero();
+    assertThat(err()).containsOnlyOnce("; retrying").contains("skep watch --after 6");
+  }
+
+  @Test
   void watchReportsEarliestRevisionAfterCompaction() {
     daemon.raw(
         "GET /watch?after=1",

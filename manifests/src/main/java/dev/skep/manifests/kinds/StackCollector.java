@@ -257,7 +257,8 @@ final class StackCollector {
           candidate.file(),
           candidate.document().position(),
           "this file is not a manifest: it has neither 'apiVersion' nor 'services', and no manifest"
-              + " references it; move it, or rename it so that it does not end in .yml or .yaml");
+              + " references it; check the spelling of these keys, move the file, or rename it so"
+              + " that it does not end in .yml or .yaml");
     }
     return !isCompose;
   }

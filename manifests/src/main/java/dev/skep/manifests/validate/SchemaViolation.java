@@ -134,7 +134,9 @@ final class SchemaViolation {
       case "enum", "const" -> {
         List<String> choices = oneOrMany(schema.at(keyword));
         yield "must be "
-            + String.join(" or ", choices)
+            + (choices.size() > 3
+                ? "one of " + String.join(", ", choices)
+                : String.join(" or ", choices))
             + actual()
             + (sensitive ? "" : SpellingSuggester.suggestion(value.text(), choices));
       }

@@ -1,5 +1,6 @@
 package dev.skep.manifests.yaml;
 
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
@@ -130,7 +131,7 @@ final class TreeBuilder {
     } else if (event.isPlain()) {
       scalar = PlainScalar.resolve(at, event.getValue());
     } else {
-      scalar = Scalar.text(at, event.getValue());
+      scalar = Scalar.text(at, Strings.wellFormed(event.getValue()));
     }
     if (scalar.type() == Scalar.Type.FLOAT && !PlainScalar.isFinite(scalar)) {
       throw new YamlParseException(

@@ -67,7 +67,10 @@ public final class InteractiveTerminal {
         () -> {
           try {
             var size = terminal.getSize();
-            reporter.execute(() -> onResize.accept(new Size(size.getRows(), size.getColumns())));
+            // A pseudo-terminal that nobody has sized reports 0 by 0.
+            if (size.getRows() > 0 && size.getColumns() > 0) {
+              reporter.execute(() -> onResize.accept(new Size(size.getRows(), size.getColumns())));
+            }
           } catch (IllegalStateException | UncheckedIOException e) {
             return; // The terminal is closed, or all output is redirected and has no size.
           }

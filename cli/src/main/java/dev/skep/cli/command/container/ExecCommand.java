@@ -15,6 +15,8 @@ import dev.skep.cli.command.base.EnvironmentResolver;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.InteractiveTerminal;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +40,9 @@ public final class ExecCommand extends ClientCommand {
    * record that a command has exited.
    */
   private static final int MAX_EXIT_POLLS = 200;
+
+  /** The exit code that shells report for a process that was terminated by SIGPIPE. */
+  private static final int BROKEN_PIPE = 141;
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
@@ -104,6 +109,8 @@ public final class ExecCommand extends ClientCommand {
     String execPath = execsPath + "/" + daemon.post(execsPath, request, ExecView.class).id();
     try (HijackedConnection connection = daemon.hijack(execPath + "/start", startRequest())) {
       attach(daemon, execPath, connection);
+    } catch (OutputClosedException e) {
+      return BROKEN_PIPE;
     } catch (IOException e) {
       throw new CliException(
           ExitCode.UNREACHABLE,
@@ -124,23 +131,40 @@ public final class ExecCommand extends ClientCommand {
     if (interactive) {
       Thread.ofPlatform().daemon().start(() -> forwardInput(connection));
     }
+    OutputStream out = new CheckedOutput(invocation().out());
     if (!terminal) {
-      StreamDemultiplexer.copy(connection.input(), invocation().out(), invocation().err());
+      StreamDemultiplexer.copy(connection.input(), out, new CheckedOutput(invocation().err()));
     } else if (interactive) {
       try (var _ = InteractiveTerminal.enterRawMode(size -> resize(daemon, execPath, size))) {
-        copyOutput(connection);
+        connection.input().transferTo(out);
       }
     } else {
-      copyOutput(connection);
+      connection.input().transferTo(out);
     }
   }
 
-  private void copyOutput(HijackedConnection connection) throws IOException {
-    byte[] buffer = new byte[1 << 14];
-    var output = connection.input();
-    for (int count = output.read(buffer); count >= 0; count = output.read(buffer)) {
-      invocation().out().write(buffer, 0, count);
-      invocation().out().flush();
+  /** Indicates that a local output stream is closed, as in {@code skep exec web yes | head}. */
+  static final class OutputClosedException extends IOException {}
+
+  /** Flushes every write and reports write errors, which a {@link PrintStream} hides. */
+  static final class CheckedOutput extends OutputStream {
+    private final PrintStream target;
+
+    CheckedOutput(PrintStream target) {
+      this.target = target;
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      write(new byte[] {(byte) value});
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      target.write(bytes, offset, length);
+      if (target.checkError()) {
+        throw new OutputClosedException();
+      }
     }
   }
 

@@ -8,6 +8,7 @@ import dev.skep.cli.client.EventStream;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.base.Reconnector;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,13 +22,6 @@ import java.util.function.BooleanSupplier;
  * requests the missing lines, so that no lines are lost when skepd restarts.
  */
 final class LogFollower {
-  /**
-   * Maximum time to wait for the daemon to come back. A restarted manager normally responds within
-   * seconds.
-   */
-  private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(60);
-
-  private static final Duration RECONNECT_DELAY = Duration.ofMillis(500);
 
   /**
    * Amount of time by which a resumed log request overlaps the previous one. The overlap is needed
@@ -57,10 +51,7 @@ final class LogFollower {
 
   private final Instant started;
 
-  private boolean connectedOnce;
-
-  /** The time at which the daemon became unreachable, or empty while connected. */
-  private Optional<Instant> disconnectedSince = Optional.empty();
+  private final Reconnector reconnector;
 
   /**
    * Creates a follower.
@@ -73,6 +64,7 @@ final class LogFollower {
     this.daemon = daemon;
     this.formatter = formatter;
     this.separateStderr = separateStderr;
+    this.reconnector = new Reconnector(invocation, daemon);
     this.started = invocation.clock().instant();
   }
 
@@ -103,11 +95,10 @@ final class LogFollower {
 
   private boolean tryRead(String path, BooleanSupplier complete) {
     try (EventStream events = daemon.events(path)) {
-      connectedOnce = true;
-      disconnectedSince = Optional.empty();
+      reconnector.onConnected();
       return readAll(events) || complete.getAsBoolean();
     } catch (DaemonException e) {
-      if (connectedOnce && e.isTransient()) {
+      if (reconnector.isRetryable(e)) {
         return false;
       }
       throw e;
@@ -126,17 +117,12 @@ final class LogFollower {
   }
 
   private void awaitReconnect() throws InterruptedException {
-    Instant now = invocation.clock().instant();
-    if (disconnectedSince.isEmpty()) {
-      disconnectedSince = Optional.of(now);
-      warn("lost connection to skepd at " + daemon.socket() + "; retrying");
-    } else if (now.isAfter(disconnectedSince.get().plus(RECONNECT_TIMEOUT))) {
+    if (!reconnector.awaitNextAttempt()) {
       throw new CliException(
           ExitCode.UNREACHABLE,
           "skepd at %s is still unreachable; resume on another manager with --since %s"
               .formatted(daemon.socket(), resumePoint()));
     }
-    invocation.sleeper().sleep(RECONNECT_DELAY);
   }
 
   /**

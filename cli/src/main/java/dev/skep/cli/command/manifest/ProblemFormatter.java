@@ -31,6 +31,9 @@ public final class ProblemFormatter {
    */
   private static final Pattern MANIFEST = Pattern.compile("\\.(ya?ml|json)$");
 
+  /** Matches the header of a Secret, whose content can be inline. */
+  private static final Pattern SECRET = Pattern.compile("(?i)kind[\"']?\\s*:\\s*[\"']?Secret");
+
   private final Map<String, LineCursor> files = new HashMap<>();
   private final Map<String, Bytes> referenced;
 
@@ -68,7 +71,7 @@ public final class ProblemFormatter {
 
   /**
    * Returns the source line of a problem. Only manifests are quoted, because other files may be env
-   * files, secrets or configs.
+   * files, secrets or configs. Manifests that define a Secret are not quoted either.
    */
   private Optional<String> line(ManifestProblem problem) {
     Bytes content = referenced.get(problem.file());
@@ -79,6 +82,7 @@ public final class ProblemFormatter {
     return problem.line() == 0
         ? Optional.empty()
         : Optional.ofNullable(files.get(problem.file()))
+            .filter(lines -> !lines.definesSecret)
             .flatMap(lines -> lines.get(problem.line()));
   }
 
@@ -116,11 +120,13 @@ public final class ProblemFormatter {
    */
   private static final class LineCursor {
     private final String text;
+    private final boolean definesSecret;
     private int number = 1;
     private int start = 0;
 
     LineCursor(String text) {
       this.text = text;
+      this.definesSecret = SECRET.matcher(text).find();
     }
 
     Optional<String> get(int lineNumber) {

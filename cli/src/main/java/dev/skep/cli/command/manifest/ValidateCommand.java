@@ -1,5 +1,7 @@
 package dev.skep.cli.command.manifest;
 
+import static dev.skep.api.value.Strings.pluralize;
+
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
@@ -93,9 +95,5 @@ public final class ValidateCommand extends Subcommand implements Callable<Intege
 
   private static long count(List<ManifestProblem> problems, String severity) {
     return problems.stream().filter(problem -> problem.severity().equals(severity)).count();
-  }
-
-  private static String pluralize(long number, String noun) {
-    return number + " " + noun + (number == 1 ? "" : "s");
   }
 }

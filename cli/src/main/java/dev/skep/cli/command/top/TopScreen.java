@@ -1,5 +1,6 @@
 package dev.skep.cli.command.top;
 
+import dev.skep.api.value.Strings;
 import dev.skep.cli.command.base.InteractiveTerminal.Size;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,10 +70,10 @@ final class TopScreen {
     int cores = snapshot.nodes().stream().mapToInt(Row::cores).sum();
     long memory = snapshot.nodes().stream().mapToLong(Row::memoryBytes).sum();
     long totalMemory = snapshot.nodes().stream().mapToLong(Row::memoryTotalBytes).sum();
-    return "%d nodes, %d services   cpu %s of %d   memory %s of %s%s"
+    return "%s, %s   cpu %s of %d   memory %s of %s%s"
         .formatted(
-            snapshot.nodes().size(),
-            snapshot.services().size(),
+            Strings.pluralize(snapshot.nodes().size(), "node"),
+            Strings.pluralize(snapshot.services().size(), "service"),
             QuantityFormat.cores(cpu),
             cores,
             QuantityFormat.bytes(memory),

@@ -13,6 +13,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.net.SocketException;
 import java.nio.file.Files;
@@ -86,6 +87,16 @@ class ContainerArgumentsTest {
           .isInstanceOf(CliException.class)
           .hasMessageContaining("invalid port mapping '" + invalid + "'");
     }
+  }
+
+  @Test
+  void execOutputFailsWhenThePipeIsClosed() {
+    PrintStream closed = new PrintStream(new ByteArrayOutputStream());
+    closed.close();
+    byte[] frames = {1, 0, 0, 0, 0, 0, 0, 2, 'o', 'k'};
+    OutputStream out = new ExecCommand.CheckedOutput(closed);
+    assertThatThrownBy(() -> StreamDemultiplexer.copy(new ByteArrayInputStream(frames), out, out))
+        .isInstanceOf(ExecCommand.OutputClosedException.class);
   }
 
   @Test

@@ -8,6 +8,8 @@ import dev.skep.manifests.input.Source;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ProblemFormatterTest {
   private static final List<Source> SOURCES =
@@ -29,6 +31,15 @@ class ProblemFormatterTest {
   void quotesLinesOfIncludedFiles() {
     assertThat(text("/w/included.yml", 2, 2, "x"))
         .isEqualTo("/w/included.yml:2:2: error: x\n    two\n     ^\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"kind: Secret", "kind: 'Secret'", "{\"kind\":\"Secret\"}"})
+  void doesNotQuoteFilesThatDefineASecret(String kind) {
+    ProblemFormatter text =
+        new ProblemFormatter(List.of(), Map.of("s.yml", Bytes.utf8("content: hunter2\n" + kind)));
+    assertThat(text.format(new ManifestProblem("error", "s.yml", 1, 2, "x")))
+        .isEqualTo("s.yml:1:2: error: x\n");
   }
 
   @Test
