@@ -37,9 +37,9 @@ public final class Capacity {
     TaskSpec.Amount required = spec.task().resources().reservations();
     Node.Description available = node.description();
     return (required.nanoCpus() == 0
-            || reservations.nanoCpus() + required.nanoCpus() <= available.nanoCpus())
+            || required.nanoCpus() <= available.nanoCpus() - reservations.nanoCpus())
         && (required.memoryBytes() == 0
-            || reservations.memoryBytes() + required.memoryBytes() <= available.memoryBytes())
+            || required.memoryBytes() <= available.memoryBytes() - reservations.memoryBytes())
         && required.generic().entrySet().stream()
             .allMatch(requirement -> hasGeneric(available, reservations, requirement));
   }
@@ -48,8 +48,9 @@ public final class Capacity {
       Node.Description available,
       NodeReservations reservations,
       Map.Entry<String, Long> requirement) {
-    return reservations.reserved(requirement.getKey()) + requirement.getValue()
-        <= available.genericResources().getOrDefault(requirement.getKey(), 0L);
+    return requirement.getValue()
+        <= available.genericResources().getOrDefault(requirement.getKey(), 0L)
+            - reservations.reserved(requirement.getKey());
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.skep.server.dockerapi;
 
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.docker.JsonTypes;
 import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Mapping;
@@ -24,6 +25,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,7 +145,20 @@ record DockerRequest(
    * @param type the engine's Go type name for the body, used in error messages
    */
   Mapping body(String type) {
-    return FieldNameNormalizer.normalize(rawBody(type));
+    Mapping body = FieldNameNormalizer.normalize(rawBody(type));
+    checkType(body, JsonTypes::stringMap, "Labels", "Options");
+    checkType(body, JsonTypes::strings, "DefaultAddrPool", "RemoteAddrs");
+    return body;
+  }
+
+  private static void checkType(Mapping body, Function<Tree, ?> reader, String... keys) {
+    for (String key : keys) {
+      try {
+        var _ = reader.apply(body.at(key));
+      } catch (IllegalArgumentException e) {
+        throw DockerException.invalid(key + " " + e.getMessage());
+      }
+    }
   }
 
   /** Returns the JSON body with its original field names, for forwarding to the engine. */
@@ -178,7 +193,7 @@ record DockerRequest(
       case Sequence _ -> "array";
       case Scalar scalar when scalar.isText() -> "string";
       case Scalar scalar when scalar.isNumber() -> "number";
-      default -> "bool";
+      default -> json.isNull() ? "null" : "bool";
     };
   }
 

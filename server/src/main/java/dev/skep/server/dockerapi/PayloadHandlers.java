@@ -79,13 +79,13 @@ final class PayloadHandlers {
           if (!spec.mappingOrEmpty("Driver").text("Name").isEmpty()) {
             throw DockerException.unsupported("secret drivers are not supported");
           }
-          decodeData(spec.text("Data"));
+          Bytes content = decodeData(spec.text("Data"));
           PayloadView.CreateRequest desired =
               new PayloadView.CreateRequest(
                   spec.text("Name"),
                   spec.at("Labels").stringMap(),
                   spec.mappingOrEmpty("Templating").text("Name"),
-                  spec.text("Data"));
+                  Base64.getEncoder().encodeToString(content.toArray()));
           return request
               .ops()
               .resources()
@@ -138,7 +138,8 @@ final class PayloadHandlers {
    */
   private static Bytes decodeData(String base64) {
     try {
-      return Bytes.of(Base64.getDecoder().decode(base64));
+      // Like Go, ignore line breaks, which the base64 command inserts.
+      return Bytes.of(Base64.getDecoder().decode(base64.replaceAll("[\\r\\n]", "")));
     } catch (IllegalArgumentException e) {
       long invalidOffset = base64.chars().takeWhile(PayloadHandlers::isBase64).count();
       throw DockerException.invalid("illegal base64 data at input byte " + invalidOffset);
@@ -147,6 +148,6 @@ final class PayloadHandlers {
 
   private static boolean isBase64(int character) {
     return character < 128
-        && (Character.isLetterOrDigit(character) || "+/=".indexOf(character) >= 0);
+        && (Character.isLetterOrDigit(character) || "+/=\r\n".indexOf(character) >= 0);
   }
 }

@@ -285,6 +285,21 @@ class ToolsTest {
   }
 
   @Test
+  void acceptsLineBreaksFromTheBase64Command() {
+    String id = create("configs", "{\"Name\":\"wrapped\",\"Data\":\"aG\\r\\nk=\\n\"}");
+    assertThat(text(get("/v1.41/configs/" + id), "Spec.Data")).isEqualTo("aGk=");
+  }
+
+  @Test
+  void rejectsLabelsInListSyntax() {
+    Response response =
+        docker.post(
+            "/v1.41/configs/create", "{\"Name\":\"l\",\"Data\":\"aGk=\",\"Labels\":[\"a=b\"]}");
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.message()).isEqualTo("Labels must be an object, not a list");
+  }
+
+  @Test
   void swarmpitSendsUnencodedSecretsAndNetworkNames() {
     String network = create("networks", "{\"Name\":\"pit\",\"Driver\":\"overlay\",\"IPAM\":null}");
     Response plain =

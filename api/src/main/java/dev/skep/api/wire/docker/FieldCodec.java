@@ -61,19 +61,19 @@ abstract class FieldCodec {
   }
 
   final String text(String key, String value) {
-    return value(key, value, Tree::of, Tree::text);
+    return value(key, value, Tree::of, JsonTypes::string);
   }
 
   final List<String> strings(String key, List<String> value) {
-    return value(key, value, Tree::ofStrings, Tree::strings);
+    return value(key, value, Tree::ofStrings, JsonTypes::strings);
   }
 
   final Map<String, String> stringMap(String key, Map<String, String> value) {
-    return value(key, value, Tree::ofStringMap, Tree::stringMap);
+    return value(key, value, Tree::ofStringMap, JsonTypes::stringMap);
   }
 
   final boolean bool(String key, boolean value) {
-    return value(key, value, Tree::of, tree -> tree.text().equals("true"));
+    return value(key, value, Tree::of, JsonTypes::bool);
   }
 
   final @Nullable Boolean optionalBool(String key, @Nullable Boolean value) {
@@ -103,10 +103,14 @@ abstract class FieldCodec {
       // Fractions and non-numeric values are reported below.
     }
     throw new IllegalArgumentException(
-        "must be an integer %s, not %s"
-            .formatted(
-                max == Long.MAX_VALUE ? "of at least " + min : "between " + min + " and " + max,
-                text));
+        "must be an integer" + describeRange(min, max) + ", not " + text);
+  }
+
+  private static String describeRange(long min, long max) {
+    if (max != Long.MAX_VALUE) {
+      return " between " + min + " and " + max;
+    }
+    return min == Long.MIN_VALUE ? "" : " of at least " + min;
   }
 
   /**

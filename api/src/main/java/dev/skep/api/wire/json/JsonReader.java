@@ -1,5 +1,6 @@
 package dev.skep.api.wire.json;
 
+import dev.skep.api.value.Strings;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -63,7 +64,7 @@ public final class JsonReader {
       case START_OBJECT -> {
         Map<String, Tree> fields = new LinkedHashMap<>();
         while (parser.nextToken() != JsonToken.END_OBJECT) {
-          fields.put(parser.currentName(), value(parser, parser.nextToken()));
+          fields.put(Strings.wellFormed(parser.currentName()), value(parser, parser.nextToken()));
         }
         yield Tree.of(fields);
       }
@@ -74,7 +75,7 @@ public final class JsonReader {
         }
         yield Tree.of(items);
       }
-      case VALUE_STRING -> Tree.of(parser.getString());
+      case VALUE_STRING -> Tree.of(Strings.wellFormed(parser.getString()));
       case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> Tree.number(parser.getString());
       case VALUE_TRUE, VALUE_FALSE -> Tree.of(token == JsonToken.VALUE_TRUE);
       case VALUE_NULL -> Scalar.NULL_VALUE;

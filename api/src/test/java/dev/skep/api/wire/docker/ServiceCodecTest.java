@@ -93,6 +93,23 @@ class ServiceCodecTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          "Env":"A=b"        | Env must be a list, not a string
+          "Args":[["a"]]     | Args must be a string, not a list
+          "Labels":["a=b"]   | Labels must be an object, not a list
+          "Sysctls":{"a":[1]} | Sysctls must be a string, not a list
+          "User":{"UID":1}   | User must be a string, not a mapping
+          "ReadOnly":"yes"   | ReadOnly must be true or false, not a string
+          """)
+  void rejectsFieldOfWrongType(String field, String message) {
+    assertThatThrownBy(() -> read("{\"TaskTemplate\":{\"ContainerSpec\":{" + field + "}}}"))
+        .hasMessage("ContainerSpec." + message);
+  }
+
   @Test
   void omittedFieldsGetSwarmDefaults() {
     ServiceSpec spec = read("{\"Name\":\"web\",\"UpdateConfig\":{\"Order\":\"\"},\"Mode\":null}");

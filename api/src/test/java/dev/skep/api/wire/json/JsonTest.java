@@ -42,6 +42,11 @@ class JsonTest {
   }
 
   @Test
+  void replacesUnpairedSurrogates() {
+    assertThat(JsonReader.read("{\"\\udc00\":\"a\\ud800\"}").stringMap()).containsEntry("�", "a�");
+  }
+
+  @Test
   void decodesEscapeSequences() {
     assertThat(JsonReader.read(" \"\\u017d\\/\\ud83d\\ude00\" ").text()).isEqualTo("Ž/😀");
   }
