@@ -1,5 +1,7 @@
 package dev.skep.server.ops.view;
 
+import static dev.skep.api.value.Strings.pluralize;
+
 import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
@@ -39,7 +41,7 @@ final class WatchSummaries {
               + ObjectViews.name(state, Kind.SERVICE, revision.service());
       case Task task -> "desired " + task.desired().wireName() + onNode(state, task.node());
       case Stack stack -> stack.revisions().isEmpty() ? "" : "applied";
-      case ApplySet set -> "owns " + formatCount(set.members().size(), "object");
+      case ApplySet set -> "owns " + pluralize(set.members().size(), "object");
       case Blob _ -> "encrypted content of a secret or config";
       default -> "";
     };
@@ -150,20 +152,19 @@ final class WatchSummaries {
       parts.add(after.message());
     } else if (after.failed().size() > before.failed().size()) {
       parts.add(
-          formatCount(after.failed().size(), "task")
+          pluralize(after.failed().size(), "task")
               + " failed during the "
               + (after.isRollback() ? "rollback" : "update"));
     } else if (before.slots() != after.slots()) {
       parts.add(
-          formatCount(after.slots(), "task")
-              + (after.isRollback() ? " to roll back" : " to update"));
+          pluralize(after.slots(), "task") + (after.isRollback() ? " to roll back" : " to update"));
     } else {
       parts.add(after.message());
     }
   }
 
   private static void describeSet(ApplySet before, ApplySet after, List<String> parts) {
-    parts.add("owns " + formatCount(after.members().size(), "object"));
+    parts.add("owns " + pluralize(after.members().size(), "object"));
     Map<Id, Boolean> oldMembers = pendingRemovalById(before);
     Map<Id, Boolean> newMembers = pendingRemovalById(after);
     long added = newMembers.keySet().stream().filter(id -> !oldMembers.containsKey(id)).count();
@@ -186,10 +187,6 @@ final class WatchSummaries {
         .collect(
             Collectors.toMap(
                 Member::object, Member::pendingDeletion, (first, second) -> first && second));
-  }
-
-  private static String formatCount(int count, String noun) {
-    return count + " " + noun + (count == 1 ? "" : "s");
   }
 
   private static String spec(ClusterState state, Id revision) {
