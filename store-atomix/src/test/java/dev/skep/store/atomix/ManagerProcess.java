@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
@@ -162,6 +164,7 @@ final class ManagerProcess implements AutoCloseable {
     private final AtomicLong requestIds = new AtomicLong();
     private final Map<String, CompletableFuture<String>> pending = new ConcurrentHashMap<>();
     private final long errorLogOffset = errorLog().toFile().length();
+    private final Executor writer = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory());
     private volatile boolean exited;
 
     RunningProcess() throws IOException {
@@ -196,16 +199,16 @@ final class ManagerProcess implements AutoCloseable {
       String requestId = Long.toString(requestIds.incrementAndGet());
       CompletableFuture<String> response = new CompletableFuture<>();
       pending.put(requestId, response);
-      try {
-        synchronized (this) {
+      // A write blocks when the pipe of a frozen process is full, so the caller must not perform
+      // it.
+      writer.execute(() -> {
+        try {
           in.write(requestId + " " + request + "\n");
           in.flush();
+        } catch (IOException e) {
+          response.complete("exited");
         }
-      } catch (IOException e) {
-        response.complete("exited");
-      } catch (UncheckedIOException e) {
-        response.complete("exited");
-      }
+      });
       if (exited) {
         response.complete("exited");
       }

@@ -67,7 +67,7 @@ public final class InteractiveTerminal {
         () -> {
           try {
             var size = terminal.getSize();
-            // A pseudo-terminal that nobody has sized reports 0 by 0.
+            // A pseudo-terminal reports 0 by 0 until its size is set.
             if (size.getRows() > 0 && size.getColumns() > 0) {
               reporter.execute(() -> onResize.accept(new Size(size.getRows(), size.getColumns())));
             }

@@ -28,6 +28,7 @@ final class Housekeeping {
   private final RaftFiles files;
   private final StrictLog log;
   private final RaftMembershipManager membership;
+  private final ElectionTimer electionTimer;
   private final Consumer<Throwable> onFatalError;
   private final StuckSnapshotDetector stuckSnapshotDetector = new StuckSnapshotDetector();
   private LogPosition lastEnd = LogPosition.NONE;
@@ -50,6 +51,7 @@ final class Housekeeping {
     this.files = files;
     this.log = log;
     this.membership = membership;
+    this.electionTimer = new ElectionTimer(raft);
     this.onFatalError = onFatalError;
   }
 
@@ -60,6 +62,7 @@ final class Housekeeping {
    * @param ready whether this member is the leader and accepts commands
    */
   void runOnce(Set<String> desired, boolean ready) {
+    electionTimer.handleIgnoredTimeout();
     membership.maintainLogReaders();
     membership.resetStalledFollowers();
     if (ready) {

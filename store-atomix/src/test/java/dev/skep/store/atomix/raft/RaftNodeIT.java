@@ -36,6 +36,45 @@ class RaftNodeIT {
   }
 
   @Test
+  void followerThatLosesItsLeaderWhileApplyingItsLogStartsAnElection() throws Exception {
+    StartMode mode = new StartMode.Bootstrap(Set.of("a", "b", "c"));
+    CompletableFuture<Void> resumed = new CompletableFuture<>();
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
+      Member leader = cluster.leader();
+      List<String> followers =
+          cluster.members().stream().filter(m -> !m.equals(leader)).map(Member::id).toList();
+      leader.propose("one");
+      cluster.awaitLines(List.of("one"));
+      cluster.stop(followers.getFirst());
+      try {
+        cluster.start(followers.getFirst(), mode, new RecordingStateMachine(resumed));
+        leader.propose("two");
+        // The other follower misses an entry, so only the slow follower can win an election.
+        cluster.stop(followers.getLast());
+        TestCluster.await("a commit with the slow follower", () -> commits(leader, "three"));
+        cluster.stop(leader.id());
+        long stopped = System.nanoTime();
+        TestCluster.await(
+            "the election timeout to expire",
+            () -> System.nanoTime() - stopped > 3 * RaftSettings.ELECTION_TIMEOUT.toNanos());
+      } finally {
+        resumed.complete(null);
+      }
+      cluster.start(followers.getLast(), mode);
+
+      assertThat(cluster.leader().id()).isEqualTo(followers.getFirst());
+    }
+  }
+
+  private static boolean commits(Member leader, String line) {
+    return leader
+        .node()
+        .propose(line.getBytes(StandardCharsets.UTF_8))
+        .handle((_, error) -> error == null)
+        .join();
+  }
+
+  @Test
   void concurrentCommandsAreBatchedInOrder() throws Exception {
     try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
       Member leader = cluster.leader();

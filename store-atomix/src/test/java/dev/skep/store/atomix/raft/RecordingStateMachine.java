@@ -10,10 +10,23 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** A state machine that records the applied commands as an ordered list of strings. */
 public final class RecordingStateMachine implements ReplicatedStateMachine {
   private volatile List<String> lines = List.of();
+
+  private final CompletableFuture<Void> resumed;
+
+  /** Creates a state machine that applies commands without delay. */
+  public RecordingStateMachine() {
+    this(CompletableFuture.completedFuture(null));
+  }
+
+  /** Creates a state machine that blocks in {@link #apply} until the future completes. */
+  RecordingStateMachine(CompletableFuture<Void> resumed) {
+    this.resumed = resumed;
+  }
 
   public List<String> lines() {
     return lines;
@@ -21,6 +34,7 @@ public final class RecordingStateMachine implements ReplicatedStateMachine {
 
   @Override
   public byte[] apply(long index, byte[] command) {
+    resumed.join();
     String line = new String(command, StandardCharsets.UTF_8);
     if (line.equals("poison")) {
       throw new IllegalStateException("unknown command");

@@ -85,6 +85,10 @@ final class TestCluster implements AutoCloseable {
 
   /** Opens and starts a member without waiting for it to become ready. */
   Member start(String id, StartMode mode) throws Exception {
+    return start(id, mode, new RecordingStateMachine());
+  }
+
+  Member start(String id, StartMode mode, RecordingStateMachine stateMachine) throws Exception {
     InetSocketAddress known = addresses.get(id);
     PeerTransport transport =
         PeerTransport.open(
@@ -97,7 +101,7 @@ final class TestCluster implements AutoCloseable {
                 TestAuthority.verifier(),
                 RejectionLogger.create()));
     addresses.put(id, transport.localAddress());
-    RecordingStateMachine stateMachine = new RecordingStateMachine();
+
     List<LeaderView> views = new CopyOnWriteArrayList<>();
     List<Throwable> failures = new CopyOnWriteArrayList<>();
     List<String> removals = new CopyOnWriteArrayList<>();
