@@ -32,6 +32,7 @@ import io.vertx.ext.web.Router;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -47,7 +48,12 @@ import org.slf4j.LoggerFactory;
 final class Daemon implements AutoCloseable {
   private static final int EVENT_LOOPS = 2;
   private static final int WORKERS = 4;
-  private static final long TIMEOUT_SECONDS = 10;
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * Long enough for an overloaded host, such as one that starts all its services after a reboot.
+   */
+  private static final Duration LISTEN_TIMEOUT = Duration.ofMinutes(2);
 
   /**
    * Interval of the Vert.x blocked-thread check. Shorter stalls may go unnoticed, but every check
@@ -85,7 +91,7 @@ final class Daemon implements AutoCloseable {
       resources.push(DataDirectory.lock(settings.dataDir()));
       RejectionLogger rejections = RejectionLogger.create();
       Vertx vertx = vertx(rejections);
-      resources.push(() -> await(vertx.close().toCompletionStage()));
+      resources.push(() -> await(vertx.close().toCompletionStage(), CLOSE_TIMEOUT));
       PrometheusRegistry metrics = new PrometheusRegistry();
       HostRuntime runtime = HostRuntime.of(settings, networks, metrics);
       resources.push(runtime.images());
@@ -198,7 +204,9 @@ final class Daemon implements AutoCloseable {
 
   private void listen(Vertx vertx, Settings settings) throws StartupException {
     try {
-      await(UnixListener.listen(vertx, settings.socket(), router).toCompletionStage());
+      await(
+          UnixListener.listen(vertx, settings.socket(), router).toCompletionStage(),
+          LISTEN_TIMEOUT);
     } catch (ExecutionException e) {
       throw StartupException.failure(
           "cannot listen on " + settings.socket() + ": " + Futures.unwrap(e).getMessage());
@@ -220,9 +228,9 @@ final class Daemon implements AutoCloseable {
     }
   }
 
-  private static <T> T await(CompletionStage<T> stage)
+  private static <T> T await(CompletionStage<T> stage, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /** Stops all components in order, blocking for at most a few seconds. Containers keep running. */

@@ -133,7 +133,11 @@ class ThreeHostsIT {
     // A lower limit applies from a node's next heartbeat, so restore it before waiting for the
     // service. Otherwise, the next test could kill a node that still has a long lease.
     cluster().setMissedHeartbeats(RealCluster.DEFAULT_MISSED_HEARTBEATS);
-    assertThat(skep(host, "service", "scale", "app_web=6").orThrow().exitCode()).isZero();
+    // On a busy machine, the restarted manager may not have found the leader yet.
+    cluster()
+        .await(
+            "the service to converge",
+            () -> skep(host, "service", "scale", "app_web=6").succeeded());
     assertThat(containers(host, "app_web")).isEqualTo(before);
     assertThat(startTimes(host, before)).isEqualTo(startedAt);
   }
