@@ -59,7 +59,9 @@ final class ClusterServer implements AutoCloseable {
    */
   private static final int IDLE_TIMEOUT_SECONDS = 120;
 
-  private static final long LISTEN_TIMEOUT_SECONDS = 10;
+  /** Long enough for an overloaded host. */
+  private static final long LISTEN_TIMEOUT_SECONDS = 120;
+
   private static final Logger LOG = LoggerFactory.getLogger(ClusterServer.class);
 
   private final Store store;
