@@ -1,8 +1,10 @@
 package dev.skep.server.dockerapi.replay;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.server.SkepdCommand;
+import dev.skep.testbed.Engines;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,6 +56,9 @@ class ReplayIT {
 
   @BeforeAll
   static void start() throws IOException {
+    assumeTrue(
+        Engines.configuredOr(Engines.NEWEST) == Engines.NEWEST,
+        "older versions of the docker CLI do not print what the captures contain");
     Prerequisites.requireRoot("a test bed");
     captures = Capture.readAll();
     bed =
