@@ -29,8 +29,10 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -53,6 +55,7 @@ public final class AtomixStore implements Store {
   private final StoreSettings settings;
   private final InstantSource clock;
   private final Executor callbacks;
+  private final Set<CompletableFuture<ClusterState>> pendingReads = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService serialExecutor;
   private final LeadershipNotifier leadership;
   private final PendingCommits pending;
@@ -260,6 +263,11 @@ public final class AtomixStore implements Store {
   @Override
   public CompletionStage<ClusterState> latest() {
     CompletableFuture<ClusterState> result = new CompletableFuture<>();
+    pendingReads.add(result);
+    var _ = result.whenComplete((_, _) -> pendingReads.remove(result));
+    if (closed) {
+      failPendingReads();
+    }
     Consumer<StoreException> onFailure =
         error -> callbacks.execute(() -> result.completeExceptionally(toReadError(error)));
     new LeaderRetry(
@@ -329,7 +337,15 @@ public final class AtomixStore implements Store {
     transport.close();
     machine.watches().close();
     pending.failAll(new StoreException.OutcomeUnknown("this manager's store was closed"));
+    failPendingReads();
     serialExecutor.shutdown();
+  }
+
+  /** Fails the reads that would otherwise wait forever for a retry or for the log to be applied. */
+  private void failPendingReads() {
+    for (CompletableFuture<ClusterState> read : pendingReads) {
+      read.completeExceptionally(new StoreException.NotLeader("this manager's store was closed"));
+    }
   }
 
   private void executeSerially(Runnable task) {

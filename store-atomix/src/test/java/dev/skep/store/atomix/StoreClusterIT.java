@@ -38,6 +38,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -294,6 +295,21 @@ class StoreClusterIT {
             failure -> assertThat(failure).hasMessageContaining("upgrade skepd on this host"));
     assertThatThrownBy(() -> await(leader.commit(put("later"))))
         .hasCauseInstanceOf(StoreException.class);
+  }
+
+  @Test
+  void closeCompletesPendingReads() throws Exception {
+    commit(leader(), put("one"));
+    AtomixStore follower = followers().getFirst();
+    latest(follower);
+    stores.values().remove(follower);
+    List<CompletableFuture<ClusterState>> reads =
+        Stream.generate(() -> follower.latest().toCompletableFuture()).limit(500).toList();
+
+    follower.close();
+
+    assertThat(reads).allSatisfy(read -> assertThat(read).isDone());
+    assertThat(follower.latest()).isCompletedExceptionally();
   }
 
   private List<Throwable> failures() {
