@@ -261,6 +261,7 @@ public final class AtomixStore implements Store {
   }
 
   @Override
+  @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
   public CompletionStage<ClusterState> latest() {
     CompletableFuture<ClusterState> result = new CompletableFuture<>();
     pendingReads.add(result);
