@@ -12,6 +12,7 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
@@ -97,7 +98,8 @@ final class SyntheticCluster {
             "simulated",
             "",
             "",
-            List.of());
+            List.of(),
+            VolumeInventory.EMPTY);
     return new Node(
         Metadata.of(nodeId(number), name, labels),
         Node.Role.WORKER,

@@ -8,6 +8,7 @@ import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
@@ -108,7 +109,8 @@ final class SimWorld {
         "simulated",
         "0.1.0",
         "",
-        List.of());
+        List.of(),
+        VolumeInventory.EMPTY);
   }
 
   private void initialize() {

@@ -10,6 +10,7 @@ import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.VolumeInventory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -53,7 +54,8 @@ final class EngineInfo {
         "docker",
         skepVersion,
         "",
-        List.of());
+        List.of(),
+        VolumeInventory.EMPTY);
   }
 
   /** Rejects settings that an older engine would silently ignore. */

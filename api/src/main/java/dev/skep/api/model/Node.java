@@ -192,6 +192,7 @@ public record Node(
    * @param dataPathAddress the user-configured address for container traffic from other nodes, or
    *     empty to use the session's source address
    * @param conflictingPorts the routing mesh ports that another process on this host already uses
+   * @param volumes the named volumes on the engine, or null if the agent has not listed them yet
    */
   @Withers
   public record Description(
@@ -207,7 +208,8 @@ public record Node(
       String runtime,
       String skepVersion,
       String dataPathAddress,
-      List<Port> conflictingPorts)
+      List<Port> conflictingPorts,
+      @Nullable VolumeInventory volumes)
       implements NodeDescriptionBuilder.With {
     public Description {
       genericResources = Immutable.map(genericResources);
@@ -220,7 +222,12 @@ public record Node(
     /** Returns a placeholder description for a node that has not yet reported its host details. */
     public static Description unknown(String hostname) {
       return new Description(
-          hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of());
+          hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null);
+    }
+
+    /** Returns whether the node reported a volume with this name whose data is stored on it. */
+    public boolean hasLocalVolume(String name) {
+      return volumes != null && volumes.local().contains(name);
     }
   }
 

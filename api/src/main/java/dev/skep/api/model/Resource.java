@@ -27,7 +27,8 @@ import java.util.Set;
   @Type(value = Stack.class, name = "stack"),
   @Type(value = Blob.class, name = "blob"),
   @Type(value = ApplySet.class, name = "set"),
-  @Type(value = Notification.class, name = "notification")
+  @Type(value = Notification.class, name = "notification"),
+  @Type(value = Volume.class, name = "volume")
 })
 public sealed interface Resource
     permits Cluster,
@@ -41,7 +42,8 @@ public sealed interface Resource
         Stack,
         Blob,
         ApplySet,
-        Notification {
+        Notification,
+        Volume {
   /** The resource kinds for which {@link #contents} can be non-empty. */
   Set<Kind> KINDS_WITH_CONTENTS = Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER);
 
@@ -69,6 +71,7 @@ public sealed interface Resource
       case Blob ignored -> Kind.BLOB;
       case ApplySet ignored -> Kind.SET;
       case Notification ignored -> Kind.NOTIFICATION;
+      case Volume ignored -> Kind.VOLUME;
     };
   }
 
@@ -101,6 +104,7 @@ public sealed interface Resource
       case Blob blob -> blob.withMeta(newMeta);
       case ApplySet set -> set.withMeta(newMeta);
       case Notification notification -> notification.withMeta(newMeta);
+      case Volume volume -> volume.withMeta(newMeta);
     };
   }
 }

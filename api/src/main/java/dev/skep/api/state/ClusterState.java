@@ -15,6 +15,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Snapshot.WaitReasonEntry;
 import dev.skep.api.state.index.AddressBlock;
 import dev.skep.api.state.index.Indexes;
@@ -330,6 +331,16 @@ public final class ClusterState {
   /** Returns the stack with the given name, if it exists. */
   public Optional<Stack> stackByName(String name) {
     return idByName(Kind.STACK, name).flatMap(this::stack);
+  }
+
+  /** Returns the record of the volume with the given name, which may be bound or unbound. */
+  public Optional<Volume> volumeByName(String name) {
+    return idByName(Kind.VOLUME, name).flatMap(id -> find(Kind.VOLUME, id, Volume.class));
+  }
+
+  /** Returns the volumes that are bound to a node or were released. */
+  public Stream<Volume> volumes() {
+    return findAll(Kind.VOLUME, Volume.class);
   }
 
   /** Returns the services that are not being removed. */

@@ -144,6 +144,9 @@ final class Commit {
         new Allocations(draft).releaseNode(node);
       }
       draft.remove(resource);
+      if (resource instanceof Task task) {
+        new VolumeRules(draft).afterDeletion(task);
+      }
     }
     return rejection;
   }
@@ -176,6 +179,9 @@ final class Commit {
     @Nullable String rejection =
         Capacity.check(
             node.get(), draft.reservations(assign.node()), draft.specOf(task.revision()));
+    if (rejection == null) {
+      rejection = new VolumeRules(draft).bind(task, node.get(), assign.volumes());
+    }
     if (rejection == null) {
       Task.Status status = Task.Status.of(TaskState.ASSIGNED, assign.message());
       draft.replace(task, task.withNode(node.get().id()).withStatus(status.withAt(draft.time())));
@@ -221,7 +227,9 @@ final class Commit {
     found.ifPresent(task -> {
       Task.Status committed = report.status().withTimestampsFrom(task.status(), draft.time());
       if (!committed.equals(task.status())) {
-        draft.replace(task, task.withStatus(committed));
+        Task reported = task.withStatus(committed);
+        draft.replace(task, reported);
+        new VolumeRules(draft).afterReport(task, reported, report.node() != null);
       }
     });
     return null;

@@ -11,6 +11,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
@@ -61,8 +62,21 @@ public sealed interface Mutation {
    * not have enough resources for the task's reservation, or has a host port conflict. The mutation
    * has no effect if the task was deleted, should no longer run, is still NEW, or is already
    * assigned.
+   *
+   * @param volumes the names of the volumes that confine the task to the node. Those that are not
+   *     bound yet are bound to it. The transaction is rejected if one of them is bound to another
+   *     node or is being moved.
    */
-  record AssignTask(Id task, Id node, String message) implements Mutation {}
+  record AssignTask(Id task, Id node, String message, List<String> volumes) implements Mutation {
+    public AssignTask {
+      volumes = Immutable.list(volumes);
+    }
+
+    /** Creates the assignment of a task that has no pinned volumes. */
+    public AssignTask(Id task, Id node, String message) {
+      this(task, node, message, List.of());
+    }
+  }
 
   /**
    * Advances a task's desired state. It has no effect if the state would move backward or the task
@@ -80,7 +94,8 @@ public sealed interface Mutation {
 
   /**
    * Updates a task's status. It has no effect if the task was deleted, is assigned to a different
-   * node, or would move to an earlier state.
+   * node, or would move to an earlier state. It also confirms or drops the provisional bindings of
+   * the task's volumes.
    *
    * @param node the reporting node, or null if a manager sets the status itself, for example for a
    *     task that was never assigned

@@ -9,6 +9,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.value.Kind;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ final class PutRules {
           "service revision " + revision.id() + " already exists and is immutable";
       case ServiceRevision revision -> checkFileReferences(state, revision.spec());
       case Payload payload -> checkContents(state, payload);
+      case Volume volume -> new VolumeRules(state).checkPut(volume, existing);
       default -> null;
     };
   }

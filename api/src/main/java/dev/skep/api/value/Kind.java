@@ -14,7 +14,8 @@ public enum Kind {
   STACK,
   BLOB,
   SET,
-  NOTIFICATION;
+  NOTIFICATION,
+  VOLUME;
 
   /** Returns the lowercase name shown to users, for example {@code service}. */
   public String displayName() {

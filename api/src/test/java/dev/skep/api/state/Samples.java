@@ -15,6 +15,7 @@ import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
 import java.util.List;
@@ -47,7 +48,8 @@ public final class Samples {
             "docker",
             "0.1.0",
             "",
-            List.of());
+            List.of(),
+            VolumeInventory.EMPTY);
     return new Node(
         Metadata.of(id(name), name, Map.of()),
         Node.Role.MANAGER,

@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
@@ -18,6 +19,7 @@ import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +53,22 @@ public interface SpecModifier {
 
   static SpecModifier image(String image) {
     return spec -> spec.withTask(spec.task().withContainer(ContainerSpec.of(image).build()));
+  }
+
+  /**
+   * Adds a writable mount of a named volume. Apply it after {@link #image}, which clears mounts.
+   */
+  static SpecModifier volume(String name) {
+    return mount(Mount.of(Mount.Type.VOLUME, name, "/data", false));
+  }
+
+  /** Adds a mount, with a unique suffix on its target. */
+  static SpecModifier mount(Mount mount) {
+    return task(task -> {
+      List<Mount> mounts = new ArrayList<>(task.container().mounts());
+      mounts.add(mount.withTarget(mount.target() + mounts.size()));
+      return task.withContainer(task.container().withMounts(mounts));
+    });
   }
 
   /** Adds a health check with the given start period. */

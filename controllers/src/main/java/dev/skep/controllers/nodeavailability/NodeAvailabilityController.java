@@ -117,8 +117,13 @@ public final class NodeAvailabilityController
 
   private Plan planReady(Node node, NodeObservation observation, Instant now) {
     List<Mutation> mutations = new ArrayList<>();
-    if (!node.description().equals(observation.description())) {
-      mutations.add(new Mutation.DescribeNode(node.id(), observation.description()));
+    // An agent that cannot list its volumes still has them, so keep the last known inventory.
+    Node.Description description =
+        observation.description().volumes() == null
+            ? observation.description().withVolumes(node.description().volumes())
+            : observation.description();
+    if (!node.description().equals(description)) {
+      mutations.add(new Mutation.DescribeNode(node.id(), description));
       observation.description().conflictingPorts().stream()
           .filter(port -> !node.description().conflictingPorts().contains(port))
           .map(port ->

@@ -3,7 +3,9 @@ package dev.skep.controllers.runtime;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
+import java.util.Objects;
 
 /**
  * Estimates the size of a mutation in the Raft log, in bytes. A slight overestimate is cheaper than
@@ -38,7 +40,8 @@ final class MutationSize {
       case Mutation.Put(Task ignored) -> TASK;
       case Mutation.Put ignored -> OTHER_RESOURCE;
       case Mutation.Delete ignored -> SMALL;
-      case Mutation.AssignTask assign -> SMALL + assign.message().length();
+      case Mutation.AssignTask assign ->
+          SMALL + assign.message().length() + LABEL * assign.volumes().size();
       case Mutation.SetDesiredState ignored -> SMALL;
       case Mutation.ReportUpdate report -> EVENT + ID * report.update().failed().size();
       case Mutation.ReportTask report ->
@@ -67,6 +70,8 @@ final class MutationSize {
             + description.engineLabels().size()
             + description.plugins().size()
             + description.conflictingPorts().size();
-    return DESCRIPTION + LABEL * entries;
+    VolumeInventory volumes =
+        Objects.requireNonNullElse(description.volumes(), VolumeInventory.EMPTY);
+    return DESCRIPTION + LABEL * (entries + volumes.local().size() + volumes.nonLocal().size());
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Samples;
 import dev.skep.api.validation.rules.ServiceRules;
 import java.util.List;
@@ -37,7 +38,8 @@ class ConstraintTest {
                 current.runtime(),
                 current.skepVersion(),
                 "",
-                List.of()));
+                List.of(),
+                VolumeInventory.EMPTY));
   }
 
   @ParameterizedTest(name = "{0}: {1}")

@@ -14,6 +14,7 @@ import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.model.TaskSpec.Resources;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
@@ -260,7 +261,8 @@ class NodeFilterTest {
             current.runtime(),
             current.skepVersion(),
             "",
-            List.of()));
+            List.of(),
+            VolumeInventory.EMPTY));
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")
@@ -348,7 +350,8 @@ class NodeFilterTest {
             current.runtime(),
             current.skepVersion(),
             "",
-            List.of()));
+            List.of(),
+            VolumeInventory.EMPTY));
   }
 
   @ParameterizedTest(name = "{0}")

@@ -11,6 +11,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.model.TaskSpec.RestartPolicy.Condition;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -220,7 +221,8 @@ class ConstraintEnforcementControllerTest {
         current.runtime(),
         current.skepVersion(),
         "",
-        List.of());
+        List.of(),
+        VolumeInventory.EMPTY);
   }
 
   @Test

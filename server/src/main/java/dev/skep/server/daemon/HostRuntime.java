@@ -9,6 +9,7 @@ import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.metrics.AgentMetrics;
@@ -126,7 +127,8 @@ record HostRuntime(
         "simulated",
         Skepd.VERSION,
         "",
-        List.of());
+        List.of(),
+        VolumeInventory.EMPTY);
   }
 
   /**

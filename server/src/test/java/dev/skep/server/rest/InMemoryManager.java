@@ -7,6 +7,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.CommitResult;
@@ -185,7 +186,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         "simulated",
         "0.1.0",
         "",
-        List.of());
+        List.of(),
+        VolumeInventory.EMPTY);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.skep.api.validation.engine;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -152,16 +153,29 @@ public record Placeholder(int start, int end, String expression) {
     return replaceAll(text, _ -> replacement);
   }
 
-  static String replaceAll(String text, Function<Placeholder, String> replacement) {
-    StringBuilder replaced = new StringBuilder();
-    int position = 0;
-    for (int open = text.indexOf(OPEN); open >= 0; open = text.indexOf(OPEN, position)) {
+  /** Returns whether a string has a placeholder for a field, for example {@code .Task.Slot}. */
+  public static boolean usesField(String text, String field) {
+    return findAll(text).stream().anyMatch(found -> found.expression().equals(field));
+  }
+
+  static List<Placeholder> findAll(String text) {
+    List<Placeholder> all = new ArrayList<>();
+    for (int open = text.indexOf(OPEN); open >= 0; open = text.indexOf(OPEN, all.getLast().end())) {
       Optional<Placeholder> placeholder = parseAt(text, open);
       if (placeholder.isEmpty()) {
         break;
       }
-      replaced.append(text, position, open).append(replacement.apply(placeholder.get()));
-      position = placeholder.get().end();
+      all.add(placeholder.get());
+    }
+    return all;
+  }
+
+  static String replaceAll(String text, Function<Placeholder, String> replacement) {
+    StringBuilder replaced = new StringBuilder();
+    int position = 0;
+    for (Placeholder placeholder : findAll(text)) {
+      replaced.append(text, position, placeholder.start()).append(replacement.apply(placeholder));
+      position = placeholder.end();
     }
     return replaced.append(text, position, text.length()).toString();
   }

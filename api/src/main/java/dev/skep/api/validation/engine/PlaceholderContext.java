@@ -2,6 +2,7 @@ package dev.skep.api.validation.engine;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.validation.engine.Placeholder.Expression;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +30,37 @@ public record PlaceholderContext(
     Id task,
     String taskName,
     long slot) {
+  /** The field that expands to the slot number, or to the node ID for slot 0. */
+  public static final String SLOT_FIELD = ".Task.Slot";
+
+  /**
+   * Expands a string that has the same value for every task of a slot. Returns empty if a
+   * placeholder is invalid, or if its value depends on the node or on the individual task.
+   *
+   * @param service the ID of the service
+   * @param spec the spec that provides the service's name and labels
+   */
+  public static Optional<String> expandForSlot(
+      String text, Id service, ServiceSpec spec, int slot) {
+    if (!text.contains(Placeholder.OPEN)) {
+      return Optional.of(text);
+    }
+    boolean varies =
+        Placeholder.findAll(text).stream()
+            .map(Placeholder::expression)
+            .anyMatch(field ->
+                field.equals(SLOT_FIELD)
+                    ? slot == 0
+                    : field.startsWith(".Node.") || field.startsWith(".Task."));
+    // The string does not refer to the node or the task, so their values are arbitrary.
+    Node.Description host = Node.Description.unknown("");
+    return varies
+        ? Optional.empty()
+        : new PlaceholderContext(
+                service, spec.name(), spec.labels(), service, host, service, "", slot)
+            .expand(text);
+  }
+
   /**
    * Returns the value of a placeholder, or empty if the placeholder is unsupported or refers to a
    * required label that is missing.
@@ -55,7 +87,7 @@ public record PlaceholderContext(
       case ".Node.Platform.Architecture" -> host.architecture();
       case ".Task.ID" -> task.toString();
       case ".Task.Name" -> taskName;
-      case ".Task.Slot" -> slot == 0 ? node.toString() : String.valueOf(slot);
+      case SLOT_FIELD -> slot == 0 ? node.toString() : String.valueOf(slot);
       default -> throw new IllegalStateException("unknown placeholder field: " + name);
     };
   }

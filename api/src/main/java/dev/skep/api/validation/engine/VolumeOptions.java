@@ -3,6 +3,7 @@ package dev.skep.api.validation.engine;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Validates options of the built-in {@code local} volume driver in the same way as Docker Engine
@@ -18,7 +19,26 @@ public final class VolumeOptions {
   private static final List<String> SUPPORTED_OPTIONS =
       List.of(TYPE, DEVICE, MOUNT_OPTIONS, "size");
 
+  /** File system types whose data is on a server or in memory. */
+  private static final Pattern NON_LOCAL_TYPE =
+      Pattern.compile(
+          "nfs4?|cifs|smb.*|ceph|glusterfs|lustre|beegfs|gfs2|ocfs2|9p|virtiofs|davfs|fuse\\..*|tmpfs|ramfs");
+
   private VolumeOptions() {}
+
+  /**
+   * Returns whether a volume keeps its data on the node's own disks. Returns false for network file
+   * systems, tmpfs, and volume plugins.
+   *
+   * @param driver the volume driver; empty means {@code local}
+   * @param options the options for that driver
+   */
+  public static boolean storesDataOnNode(String driver, Map<String, String> options) {
+    return isLocal(driver)
+        && (options.isEmpty()
+            || !(NON_LOCAL_TYPE.matcher(options.getOrDefault(TYPE, "")).matches()
+                || ("," + options.getOrDefault(MOUNT_OPTIONS, "")).contains(",addr=")));
+  }
 
   /**
    * Validates an option name. Returns an error message with a suggestion, or empty if the driver

@@ -25,6 +25,7 @@ import dev.skep.api.model.StackRevisionBuilder;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
@@ -92,6 +93,8 @@ class StoreCodecTest {
                 .withLastAllocation(
                     new Cluster.NetworkAllocation(Cidr.parse("10.0.1.0/24"), 4097))));
     all.add(new Mutation.Put(Samples.node("n")));
+    Volume volume = Volume.bound(Metadata.of(Samples.id("v"), "data", Map.of()), Samples.node("n"));
+    all.add(new Mutation.Put(volume.withMove(new Volume.Move(Samples.id("m"), Samples.id("1")))));
     all.add(new Mutation.Put(Samples.task("web", 1)));
     all.add(
         new Mutation.Put(

@@ -1,0 +1,82 @@
+package dev.skep.api.model;
+
+import dev.skep.api.Id;
+import dev.skep.api.Withers;
+import dev.skep.api.value.Immutable;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The binding of a named local volume to the node that has its data. A binding belongs to no
+ * service or stack, so it remains when they are removed.
+ *
+ * @param meta the metadata; the name is the volume's name on the Docker Engine
+ * @param node the ID of the bound node, which may be down or may have left the cluster; null if the
+ *     volume is not bound, for example after it was released
+ * @param hostname the hostname of the bound node when the volume was bound, or empty if the volume
+ *     is not bound
+ * @param provisional whether no container is known to have mounted the volume yet. A provisional
+ *     binding is dropped if its tasks terminate without creating a container.
+ * @param move the move in progress, or null. During a move, the tasks that follow the binding are
+ *     stopped, and no new ones are assigned.
+ * @param releasedNodes the nodes whose copy of the volume was given up, oldest first and at most
+ *     {@link #MAX_RELEASED_NODES}. The scheduler ignores these copies when it binds the volume.
+ */
+@Withers
+public record Volume(
+    Metadata meta,
+    @Nullable Id node,
+    String hostname,
+    boolean provisional,
+    @Nullable Move move,
+    List<Id> releasedNodes)
+    implements Resource, VolumeBuilder.With {
+  /** The volume label that opts a mount out of pinning if its value is {@code false}. */
+  public static final String PIN_LABEL = "dev.skep.pin";
+
+  /** Maximum number of released nodes that a volume records. The oldest are dropped first. */
+  public static final int MAX_RELEASED_NODES = 100;
+
+  /**
+   * A move of the volume's data from the bound node to another node.
+   *
+   * @param target the ID of the node that receives the data
+   * @param attempt a unique ID that distinguishes this move from earlier moves to the same node
+   */
+  public record Move(Id target, Id attempt) {}
+
+  public Volume {
+    hostname = Immutable.string(hostname);
+    releasedNodes = Immutable.list(releasedNodes);
+  }
+
+  /** Creates a volume that is not bound to a node. */
+  public static Volume unbound(Metadata meta) {
+    return new Volume(meta, null, "", false, null, List.of());
+  }
+
+  /** Creates a volume that is bound to the given node. */
+  public static Volume bound(Metadata meta, Node node) {
+    return unbound(meta).boundTo(node);
+  }
+
+  /** Returns the volume's name on the Docker Engine. */
+  public String name() {
+    return meta.name();
+  }
+
+  /** Returns a copy that is bound to the given node and has no move in progress. */
+  public Volume boundTo(Node target) {
+    List<Id> released = releasedNodes.stream().filter(id -> !id.equals(target.id())).toList();
+    return new Volume(meta, target.id(), target.meta().name(), false, null, released);
+  }
+
+  /** Returns an unbound copy that also ignores the data on the given nodes. */
+  public Volume released(Collection<Id> nodes) {
+    List<Id> all = Stream.concat(releasedNodes.stream(), nodes.stream()).distinct().toList();
+    int excess = Math.max(0, all.size() - MAX_RELEASED_NODES);
+    return unbound(meta).withReleasedNodes(all.subList(excess, all.size()));
+  }
+}

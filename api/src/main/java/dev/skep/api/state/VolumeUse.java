@@ -1,0 +1,135 @@
+package dev.skep.api.state;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.validation.engine.Placeholder;
+import dev.skep.api.validation.engine.PlaceholderContext;
+import dev.skep.api.validation.engine.VolumeOptions;
+import dev.skep.api.value.Kind;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A task's use of a named volume whose data is stored on its node. This type defines which volumes
+ * are pinned. Anonymous volumes, network volumes, and volumes whose name depends on the node or on
+ * the individual task are not represented.
+ *
+ * @param name the volume's name, with placeholders expanded
+ * @param writable whether at least one of the task's mounts can write to the volume
+ * @param scope which tasks of the service share the volume
+ */
+public record VolumeUse(String name, boolean writable, Scope scope) {
+  private static final Id ANY_SERVICE = new Id(0, 0);
+
+  /** Describes which tasks of a service share a volume. */
+  public enum Scope {
+    /** The name contains the slot number, so each slot has its own volume. */
+    SLOT,
+    /** The service has at most one replica, or the job has at most one completion. */
+    SINGLE,
+    /** The service is global or has several replicas, so each node has its own copy. */
+    SHARED,
+    /** The mount opts out of pinning with {@link Volume#PIN_LABEL}. */
+    UNPINNED
+  }
+
+  /** Returns whether the task must run on the node to which the volume is bound, if it is bound. */
+  public boolean followsBinding() {
+    return scope == Scope.SLOT || scope == Scope.SINGLE;
+  }
+
+  /** Returns whether the task binds the volume to its node if the volume is not bound yet. */
+  public boolean pins() {
+    return writable && followsBinding();
+  }
+
+  /**
+   * Returns the volumes that a task uses. The mounts come from the task's revision, and the number
+   * of replicas comes from the service's current spec.
+   */
+  public static List<VolumeUse> of(ClusterState state, Task task) {
+    return state
+        .serviceRevision(task.revision())
+        .map(ServiceRevision::spec)
+        .filter(spec -> !spec.task().container().mounts().isEmpty())
+        .map(spec ->
+            of(task.service(), spec, state.spec(task.service()).orElse(spec).mode(), task.slot()))
+        .orElse(List.of());
+  }
+
+  /**
+   * Returns the volumes that the tasks in a slot use, in the order of the mounts.
+   *
+   * @param service the ID of the service
+   * @param spec the spec that defines the mounts
+   * @param mode the service's current mode
+   * @param slot the slot number, or 0 for a global service
+   */
+  public static List<VolumeUse> of(Id service, ServiceSpec spec, Mode mode, int slot) {
+    Map<String, VolumeUse> uses = new LinkedHashMap<>();
+    for (Mount mount : spec.task().container().mounts()) {
+      nameOf(mount, service, spec, slot)
+          .map(name -> new VolumeUse(name, !mount.readOnly(), scopeOf(mount, mode)))
+          .ifPresent(use -> uses.merge(use.name, use, VolumeUse::stricter));
+    }
+    return List.copyOf(uses.values());
+  }
+
+  /** Returns the bound volumes that confine a task to a node. */
+  public static List<Volume> bindings(ClusterState state, Task task) {
+    return state.count(Kind.VOLUME) == 0
+        ? List.of()
+        : of(state, task).stream()
+            .filter(VolumeUse::followsBinding)
+            .flatMap(use -> state.volumeByName(use.name).stream())
+            .filter(volume -> volume.node() != null)
+            .toList();
+  }
+
+  /**
+   * Returns whether the tasks of a spec pin volumes. Such a task must stop before its replacement
+   * starts, because both would write to the same files.
+   */
+  public static boolean pinsVolumes(ServiceSpec spec) {
+    return !spec.task().container().mounts().isEmpty()
+        && of(ANY_SERVICE, spec, spec.mode(), 1).stream().anyMatch(VolumeUse::pins);
+  }
+
+  private static VolumeUse stricter(VolumeUse first, VolumeUse second) {
+    Scope scope = first.scope.compareTo(second.scope) <= 0 ? first.scope : second.scope;
+    return new VolumeUse(first.name, first.writable || second.writable, scope);
+  }
+
+  private static Optional<String> nameOf(Mount mount, Id service, ServiceSpec spec, int slot) {
+    boolean namedAndLocal =
+        mount.type() == Mount.Type.VOLUME
+            && !mount.source().isEmpty()
+            && VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions());
+    return namedAndLocal
+        ? PlaceholderContext.expandForSlot(mount.source(), service, spec, slot)
+        : Optional.empty();
+  }
+
+  private static Scope scopeOf(Mount mount, Mode mode) {
+    if ("false".equalsIgnoreCase(mount.volumeLabels().get(Volume.PIN_LABEL))) {
+      return Scope.UNPINNED;
+    }
+    boolean perSlot = Placeholder.usesField(mount.source(), PlaceholderContext.SLOT_FIELD);
+    return switch (mode) {
+      case Mode.Global _, Mode.GlobalJob _ -> Scope.SHARED;
+      case Mode.Replicated(long replicas) -> scopeOf(perSlot, replicas);
+      case Mode.ReplicatedJob job -> scopeOf(perSlot, job.totalCompletions());
+    };
+  }
+
+  private static Scope scopeOf(boolean perSlot, long tasks) {
+    return perSlot ? Scope.SLOT : tasks <= 1 ? Scope.SINGLE : Scope.SHARED;
+  }
+}

@@ -1,0 +1,148 @@
+package dev.skep.api.state;
+
+import static dev.skep.api.state.Samples.id;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.codec.StoreCodec;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class VolumeRulesTest {
+  private ClusterState state = ClusterState.EMPTY;
+  private int transactions;
+
+  @BeforeEach
+  void createTwoServicesThatShareAVolume() {
+    for (String name : List.of("db", "backup")) {
+      Samples.create(SpecModifier.volume("data").apply(Samples.spec(name, 1))).forEach(this::apply);
+      apply(new Mutation.Put(Samples.task(name, 1)));
+    }
+    List.of("a", "b", "c").forEach(name -> apply(new Mutation.Put(Samples.node(name))));
+  }
+
+  /** Applies a mutation. Returns the reason for its rejection, or an empty string. */
+  private String apply(Mutation mutation) {
+    Transaction transaction = Transaction.of(id("tx" + transactions++), List.of(mutation));
+    LogEntry entry = new LogEntry(transaction, Instant.EPOCH.plusSeconds(transactions));
+    ApplyResult applied = state.apply(StoreCodec.decodeEntry(StoreCodec.encode(entry)));
+    state = applied.state();
+    return applied.outcome() instanceof TransactionOutcome.Rejected(String reason) ? reason : "";
+  }
+
+  private String assign(String service, String node) {
+    return apply(new Mutation.AssignTask(id(service + ".1"), id(node), "", List.of("data")));
+  }
+
+  private void report(String service, TaskState reported) {
+    apply(new Mutation.ReportTask(id(service + ".1"), id("a"), Task.Status.of(reported, "")));
+  }
+
+  private Volume data() {
+    return state.volumeByName("data").orElseThrow();
+  }
+
+  @Test
+  void firstAssignmentBindsTheVolumeAndOtherNodesAreRejected() {
+    assign("db", "a");
+
+    assertThat(data().node()).isEqualTo(id("a"));
+    assertThat(assign("backup", "b")).isEqualTo("volume data is bound to node a");
+    assertThat(assign("backup", "a")).isEmpty();
+  }
+
+  @Test
+  void assignmentOfAnAbandonedTaskBindsNothing() {
+    apply(new Mutation.SetDesiredState(id("db.1"), TaskState.SHUTDOWN));
+    assign("db", "a");
+
+    assertThat(state.volumes()).isEmpty();
+  }
+
+  @Test
+  void bindingIsDroppedWhenAllItsTasksTerminateWithoutAContainer() {
+    assign("db", "a");
+    assign("backup", "a");
+
+    report("db", TaskState.REJECTED);
+    assertThat(data().provisional()).isTrue();
+
+    report("backup", TaskState.SHUTDOWN);
+    assertThat(state.volumes()).isEmpty();
+  }
+
+  @Test
+  void bindingRemainsAfterAContainerExisted() {
+    assign("db", "a");
+    report("db", TaskState.RUNNING);
+    report("db", TaskState.SHUTDOWN);
+    apply(new Mutation.Delete(Kind.TASK, id("db.1")));
+    apply(new Mutation.Delete(Kind.NODE, id("a")));
+
+    assertThat(data().provisional()).isFalse();
+    assertThat(data().hostname()).isEqualTo("a");
+  }
+
+  @Test
+  void bindingRemainsIfTheNodeHasTheVolume() {
+    assign("db", "a");
+    VolumeInventory inventory = VolumeInventory.of(List.of("data"), List.of());
+    apply(
+        new Mutation.DescribeNode(id("a"), Samples.node("a").description().withVolumes(inventory)));
+    report("db", TaskState.REJECTED);
+
+    assertThat(data().provisional()).isFalse();
+  }
+
+  @Test
+  void bindingRemainsIfTheTaskMayHaveRunWhileItsNodeWasDown() {
+    assign("db", "a");
+    apply(new Mutation.ReportNode(id("a"), new Node.Status(Node.State.DOWN, "", "")));
+    apply(new Mutation.ReportNode(id("a"), new Node.Status(Node.State.READY, "", "")));
+    report("db", TaskState.SHUTDOWN);
+
+    assertThat(data().provisional()).isFalse();
+  }
+
+  @Test
+  void bindingRemainsIfTheTaskIsDeletedBeforeItsNodeReports() {
+    assign("db", "a");
+    apply(new Mutation.Delete(Kind.TASK, id("db.1")));
+
+    assertThat(data().provisional()).isFalse();
+  }
+
+  @Test
+  void droppedBindingKeepsTheReleasedNodes() {
+    assign("backup", "b");
+    apply(new Mutation.Put(data().released(List.of(id("b")))));
+    assign("db", "a");
+    report("db", TaskState.REJECTED);
+
+    assertThat(data().node()).isNull();
+    assertThat(data().releasedNodes()).containsExactly(id("b"));
+  }
+
+  @Test
+  void moveBlocksAssignmentsAndEndsOnlyAtItsTarget() {
+    assign("db", "a");
+    assertThat(apply(new Mutation.Put(data().withMove(new Volume.Move(id("x"), id("1"))))))
+        .endsWith("does not exist");
+    assertThat(apply(new Mutation.Put(data().withMove(new Volume.Move(id("a"), id("1"))))))
+        .contains("other than the move's target");
+    apply(new Mutation.Put(data().withMove(new Volume.Move(id("b"), id("1")))));
+
+    assertThat(assign("backup", "a")).isEqualTo("volume data is being moved");
+    assertThat(apply(new Mutation.Put(data().boundTo(Samples.node("c")))))
+        .isEqualTo("volume data is being moved to another node");
+    assertThat(apply(new Mutation.Put(data().boundTo(Samples.node("b"))))).isEmpty();
+    assertThat(assign("backup", "b")).isEmpty();
+  }
+}
