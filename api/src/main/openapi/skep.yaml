@@ -198,6 +198,7 @@ paths:
         and nothing is applied. The request body is limited to 32 MiB.
       parameters:
         - $ref: "#/components/parameters/StackName"
+        - $ref: "#/components/parameters/Force"
       requestBody:
         required: true
         content:
@@ -249,6 +250,7 @@ paths:
         longer in the history.
       parameters:
         - $ref: "#/components/parameters/StackName"
+        - $ref: "#/components/parameters/Force"
       requestBody:
         required: true
         content:
@@ -348,6 +350,7 @@ paths:
       description: The update is applied to the spec that the service has at commit time.
       parameters:
         - $ref: "#/components/parameters/ServiceRef"
+        - $ref: "#/components/parameters/Force"
       requestBody:
         required: true
         content:
@@ -415,6 +418,7 @@ paths:
       summary: Roll back a service to its previous spec
       parameters:
         - $ref: "#/components/parameters/ServiceRef"
+        - $ref: "#/components/parameters/Force"
       responses:
         "200":
           description: The rollback was committed.
@@ -648,17 +652,18 @@ paths:
       summary: Update the role, availability, or labels of a node
       parameters:
         - $ref: "#/components/parameters/NodeRef"
+        - $ref: "#/components/parameters/Force"
+        - name: dryRun
+          in: query
+          description: Report the changes and their effect on tasks without applying them.
+          schema: { type: boolean, default: false }
       requestBody:
         required: true
         content:
           application/json:
             schema: { $ref: "#/components/schemas/NodeViewPatch" }
       responses:
-        "200":
-          description: The node was updated.
-          content:
-            application/json:
-              schema: { $ref: "#/components/schemas/NodeView" }
+        "200": { $ref: "#/components/responses/Changes" }
         default: { $ref: "#/components/responses/Error" }
     delete:
       tags: [nodes]
@@ -715,6 +720,7 @@ paths:
         to 32 MiB.
       parameters:
         - $ref: "#/components/parameters/ApplySetName"
+        - $ref: "#/components/parameters/Force"
       requestBody:
         required: true
         content:
@@ -730,6 +736,7 @@ paths:
       summary: Delete objects that an apply set created
       parameters:
         - $ref: "#/components/parameters/ApplySetName"
+        - $ref: "#/components/parameters/Force"
       requestBody:
         required: true
         content:
@@ -1248,6 +1255,13 @@ components:
       in: query
       description: Synchronize with the leader before reading, so that the response is up to date.
       schema: { type: boolean, default: false }
+    Force:
+      name: force
+      in: query
+      description: >-
+        Commit a change that would otherwise fail with `force-required`, because it leaves a running service without an
+        eligible node or prunes every stack of an apply set.
+      schema: { type: boolean, default: false }
     TaskId:
       name: ref
       in: path
@@ -1363,6 +1377,7 @@ components:
             - already-exists
             - unsupported
             - rejected
+            - force-required
             - too-large
             - not-manager
             - loading
@@ -1823,7 +1838,53 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/ManifestProblem"
-          description: Warnings about the manifests.
+          description: Warnings about the manifests and about the consequences of the changes.
+        tasks:
+          oneOf:
+            - $ref: "#/components/schemas/ChangeReportTasks"
+            - type: "null"
+          description: The predicted effect on tasks, or null if this was not a dry run.
+    ChangeReportTasks:
+      description: The predicted effect of a dry run on tasks, assuming that every container starts and no node fails.
+      type: object
+      required: [changes, omitted, complete]
+      properties:
+        changes:
+          type: array
+          items:
+            $ref: "#/components/schemas/ChangeReportTaskChange"
+          description: The affected slots, the most disruptive actions first.
+        omitted:
+          type: integer
+          format: int32
+          description: The number of further affected slots that are not listed.
+        complete:
+          type: boolean
+          description: False if the prediction was cut short, so that more tasks can be affected.
+    ChangeReportTaskChange:
+      description: The predicted change to one slot of a service.
+      type: object
+      required: [action, service, slot, from, to, reason]
+      properties:
+        action:
+          type: string
+          enum: [stop, pending, move, replace, start]
+          description: The effect on the slot.
+        service:
+          type: string
+          description: The service name.
+        slot:
+          type: string
+          description: The slot number, or the hostname for a global service.
+        from:
+          type: string
+          description: The hostname of the node on which a task stops, or empty if none stops.
+        to:
+          type: string
+          description: The hostname of the node on which a task starts, or empty if none starts.
+        reason:
+          type: string
+          description: Why the slot's new task cannot be scheduled, or empty if there is no such task.
     ChangeReportObjectChange:
       description: The change to one object.
       type: object

@@ -123,10 +123,12 @@ public final class ApplySetAdmission {
   }
 
   private void prune() {
-    removeAll(
+    List<Resource> obsolete =
         members.unmentioned().stream()
             .flatMap(member -> state.resource(member.kind(), member.object()).stream())
-            .toList());
+            .toList();
+    members.warnIfNothingRemains(obsolete);
+    removeAll(obsolete);
   }
 
   private void remove(List<ObjectName> toRemove) {

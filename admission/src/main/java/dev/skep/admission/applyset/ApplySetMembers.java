@@ -1,14 +1,17 @@
 package dev.skep.admission.applyset;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.Strings;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -25,6 +28,9 @@ import java.util.stream.Collectors;
  * members of other sets.
  */
 final class ApplySetMembers {
+  /** Maximum length of a list of names in a message, in characters. */
+  private static final int MAX_NAMES_LENGTH = 200;
+
   private static final Comparator<Key> ORDER =
       Comparator.comparing(Key::kind).thenComparing(Key::object);
 
@@ -146,6 +152,39 @@ final class ApplySetMembers {
     return after.values().stream()
         .filter(member -> !member.pendingDeletion() && !processed.contains(key(member)))
         .toList();
+  }
+
+  /**
+   * Requires confirmation if pruning removes all of the set's stacks, or all of its members. This
+   * usually means that the request has the wrong files or the wrong set.
+   */
+  void warnIfNothingRemains(List<Resource> pruned) {
+    List<Resource> current =
+        before.stream()
+            .flatMap(set -> set.members().stream())
+            .filter(member -> !member.pendingDeletion())
+            .flatMap(member -> state.resource(member.kind(), member.object()).stream())
+            .filter(resource -> !(resource instanceof Stack stack && stack.isRemoving()))
+            .toList();
+    List<Resource> stacks = current.stream().filter(Stack.class::isInstance).toList();
+    List<Resource> essential = stacks.isEmpty() ? current : stacks;
+    Set<Id> prunedIds = pruned.stream().map(Resource::id).collect(Collectors.toSet());
+    if (!essential.isEmpty()
+        && essential.stream().map(Resource::id).allMatch(prunedIds::contains)) {
+      String names =
+          essential.stream()
+              .map(resource -> resource.meta().name())
+              .sorted()
+              .collect(Collectors.joining(", "));
+      tx.warn(
+          new AdmissionWarning(
+              "--prune would remove every %s of set %s (%s); check the files, -R and --set"
+                  .formatted(
+                      stacks.isEmpty() ? "object" : "stack",
+                      name,
+                      Strings.truncate(names, MAX_NAMES_LENGTH)),
+              true));
+    }
   }
 
   /** Removes an object from the set. */

@@ -13,22 +13,25 @@ import java.util.List;
  * @param restoresPriorState whether the request restores a previously admitted state; policies
  *     never reject such a request
  * @param violations the policy violations that exist after the request
+ * @param warnings the consequences to report to the user
  */
 @Withers
 public record AdmittedRequest(
     Transaction transaction,
     List<ObjectChange> changes,
     boolean restoresPriorState,
-    List<PolicyViolation> violations)
+    List<PolicyViolation> violations,
+    List<AdmissionWarning> warnings)
     implements AdmittedRequestBuilder.With {
   public AdmittedRequest {
     changes = List.copyOf(changes);
     violations = List.copyOf(violations);
+    warnings = List.copyOf(warnings);
   }
 
   /** Creates an admitted request that has not been checked against policies yet. */
   public AdmittedRequest(Transaction transaction, List<ObjectChange> changes) {
-    this(transaction, changes, false, List.of());
+    this(transaction, changes, false, List.of(), List.of());
   }
 
   /** Returns whether everything is already up to date, so that nothing needs to be committed. */

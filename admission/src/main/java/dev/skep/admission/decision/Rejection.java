@@ -69,6 +69,14 @@ public sealed interface Rejection {
    */
   record Temporary(String message) implements Rejection {}
 
+  /** The request has a harmful consequence that the user has not confirmed (HTTP 409). */
+  record ForceRequired(String message) implements Rejection {
+    @Override
+    public String hint() {
+      return "Nothing was changed. To make this change anyway, use --force.";
+    }
+  }
+
   /** The request uses a feature that skep does not support (HTTP 501). */
   record Unsupported(String message) implements Rejection {}
 

@@ -34,6 +34,7 @@ public final class TransactionBuilder {
   private final List<Mutation> mutations = new ArrayList<>();
   private final Map<Kind, Map<String, Resource>> written = new EnumMap<>(Kind.class);
   private final List<ObjectChange> changes = new ArrayList<>();
+  private final List<AdmissionWarning> warnings = new ArrayList<>();
 
   /**
    * Creates an empty builder.
@@ -282,6 +283,11 @@ public final class TransactionBuilder {
     return this;
   }
 
+  /** Reports a consequence of the request to the user. */
+  public void warn(AdmissionWarning warning) {
+    warnings.add(warning);
+  }
+
   /** Builds the admitted request from the current contents of this builder. */
   public AdmittedRequest build() {
     Transaction transaction =
@@ -290,6 +296,6 @@ public final class TransactionBuilder {
             changesNothing() ? List.of() : List.copyOf(preconditions),
             mutations,
             Transaction.ANY_TERM);
-    return new AdmittedRequest(transaction, changes);
+    return new AdmittedRequest(transaction, changes).withWarnings(warnings);
   }
 }

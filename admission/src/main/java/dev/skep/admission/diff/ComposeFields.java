@@ -1,6 +1,7 @@
 package dev.skep.admission.diff;
 
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Policy;
@@ -18,6 +19,7 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -72,7 +74,7 @@ final class ComposeFields {
     return Collections.unmodifiableSortedMap(fields);
   }
 
-  /** Returns the flattened fields of a network, secret, config, policy or notification. */
+  /** Returns the flattened fields of a node, network, secret, config, policy or notification. */
   static SortedMap<String, String> of(Resource resource) {
     ComposeFields object = new ComposeFields();
     switch (resource) {
@@ -81,6 +83,10 @@ final class ComposeFields {
           object.put("content", ComposeValues.digest(payload.versions().getLast().digest()));
       case Policy policy -> object.addPolicy(policy);
       case Notification notification -> object.addNotification(notification.spec());
+      case Node node -> {
+        object.put("availability", node.availability().name().toLowerCase(Locale.ROOT));
+        object.put("role", node.role().name().toLowerCase(Locale.ROOT));
+      }
       default -> throw new IllegalArgumentException("cannot compare a " + resource.kind());
     }
     resource

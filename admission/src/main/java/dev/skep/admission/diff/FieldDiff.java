@@ -27,7 +27,7 @@ public final class FieldDiff {
     return ComposeFields.between(Map.of(), ComposeFields.of(desired), NO_ATTRIBUTION);
   }
 
-  /** Returns the changed fields of a network, secret, config, policy or notification. */
+  /** Returns the changed fields of a node, network, secret, config, policy or notification. */
   public static List<FieldChange> changed(Resource before, Resource after) {
     return ComposeFields.between(ComposeFields.of(before), ComposeFields.of(after), NO_ATTRIBUTION);
   }

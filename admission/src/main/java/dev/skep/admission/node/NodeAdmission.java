@@ -5,6 +5,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Metadata;
@@ -110,7 +111,7 @@ public final class NodeAdmission {
       return tx.build();
     }
     ManagerAdmission.checkRole(state, node, updated.role(), tx);
-    tx.update(node, updated);
+    tx.update(node, updated, false, FieldDiff.changed(node, updated));
     return tx.event(node, "NodeUpdated", String.join(", ", differences(node, updated))).build();
   }
 

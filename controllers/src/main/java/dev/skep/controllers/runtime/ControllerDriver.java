@@ -326,7 +326,7 @@ public final class ControllerDriver {
   }
 
   /** Returns the plan with a mutation for each wait reason that differs from the stored one. */
-  private static Plan withWaitReasonMutations(Plan plan, ClusterState state) {
+  static Plan withWaitReasonMutations(Plan plan, ClusterState state) {
     if (plan.waitReasons().isEmpty()) {
       return plan;
     }

@@ -78,7 +78,13 @@ public final class ServiceFlags {
         Scope.UPDATE,
         "COMMAND",
         "Change the service command, specified as a single string");
-    add("force", "", Arity.SWITCH, Scope.UPDATE, "", "Replace the tasks even if nothing changed");
+    add(
+        "force",
+        "",
+        Arity.SWITCH,
+        Scope.UPDATE,
+        "",
+        "Replace the tasks even if nothing changed, or if no node is eligible for them");
   }
 
   private void container() {

@@ -17,7 +17,8 @@ final class DockerErrors {
     return switch (cause.reason()) {
       case AMBIGUOUS, BAD_ADDRESS, TOKEN_REJECTED -> DockerException.invalid(message);
       case INVALID, INVALID_MANIFEST -> DockerException.invalid(rpc("InvalidArgument", message));
-      case FAILED_PRECONDITION -> DockerException.invalid(rpc("FailedPrecondition", message));
+      case FAILED_PRECONDITION, FORCE_REQUIRED ->
+          DockerException.invalid(rpc("FailedPrecondition", message));
       case DENIED -> new DockerException(403, message);
       case NOT_FOUND -> DockerException.notFound(message);
       // The Docker Engine checks for duplicate network names itself, so there is no gRPC prefix.

@@ -13,6 +13,7 @@ import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ServiceView;
@@ -270,8 +271,10 @@ final class ServiceHandlers {
                     rollback
                         ? Optional.empty()
                         : Optional.of(state -> current -> toUpdatedSpec(state, desired, current))))
-        .thenApply(_ ->
-            DockerResponse.ok(new JsonObjectBuilder().put("Warnings", Scalar.NULL_VALUE).build()));
+        .thenApply(
+            warnings -> warnings.isEmpty() ? Scalar.NULL_VALUE : RecordMapper.toTree(warnings))
+        .thenApply(warnings ->
+            DockerResponse.ok(new JsonObjectBuilder().put("Warnings", warnings).build()));
   }
 
   private static ServiceSpec toUpdatedSpec(

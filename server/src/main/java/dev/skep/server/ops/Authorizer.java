@@ -56,6 +56,6 @@ public final class Authorizer {
   /** Starts a request that changes the cluster's desired state. */
   ChangeRequest change() {
     return new ChangeRequest(
-        cluster(Permission.CLUSTER_WRITE), principal.name(), "", "", _ -> Position.NONE);
+        cluster(Permission.CLUSTER_WRITE), principal.name(), "", "", _ -> Position.NONE, false);
   }
 }

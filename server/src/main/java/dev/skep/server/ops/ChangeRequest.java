@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request that modifies the cluster. The response lists what changed or, for a dry run, what
@@ -35,13 +36,15 @@ import java.util.stream.Stream;
  * @param stack the name of the target stack, or empty if the request is not for a stack
  * @param set the name of the target apply set, or empty if the request is not for an apply set
  * @param locator maps a policy violation to its position in the user's files
+ * @param force whether to commit a change even if one of its warnings requires force
  */
 record ChangeRequest(
     ClusterAccess cluster,
     String actor,
     String stack,
     String set,
-    Function<PolicyViolation, Position> locator) {
+    Function<PolicyViolation, Position> locator,
+    boolean force) {
   /** Maximum number of policy violations to report, so that the list fits on one screen. */
   private static final int MAX_VIOLATIONS = 20;
 
@@ -62,7 +65,7 @@ record ChangeRequest(
 
   /** Returns a copy of this request for a stack or an apply set. One of the names is empty. */
   ChangeRequest withTarget(String newStack, String newSet) {
-    return new ChangeRequest(cluster, actor, newStack, newSet, locator);
+    return new ChangeRequest(cluster, actor, newStack, newSet, locator, force);
   }
 
   /**
@@ -70,7 +73,12 @@ record ChangeRequest(
    * positions.
    */
   ChangeRequest withLocator(Function<PolicyViolation, Position> newLocator) {
-    return new ChangeRequest(cluster, actor, stack, set, newLocator);
+    return new ChangeRequest(cluster, actor, stack, set, newLocator, force);
+  }
+
+  /** Returns a copy of this request that is forced, or is not. */
+  ChangeRequest withForce(boolean newForce) {
+    return new ChangeRequest(cluster, actor, stack, set, locator, newForce);
   }
 
   /** Converts a policy violation to a problem that can be shown to the user. */
@@ -103,15 +111,18 @@ record ChangeRequest(
 
   /**
    * Runs an admission operation and commits the result, computing the warnings from the outcome.
+   * Unless the request is forced, it is rejected if it leaves a running service without an eligible
+   * node or has another consequence that requires force.
    */
   CompletionStage<ChangeReport> commit(
       AdmissionFunction admission, Function<SubmitResult, List<Problem>> warnings) {
+    AdmissionFunction checked = ImpactReview.withEligibilityCheck(admission);
     return cluster
-        .submit(actor, admission)
+        .submit(actor, force ? checked : ImpactReview.rejectingHarm(checked))
         .thenApply(result ->
             toReport(
                 result.committed().revision(),
-                false,
+                null,
                 result.admitted(),
                 result.committed().state(),
                 warnings.apply(result)));
@@ -124,33 +135,31 @@ record ChangeRequest(
   CompletionStage<ChangeReport> commitOrPreview(
       boolean dryRun, AdmissionFunction admission, List<Problem> warnings) {
     return dryRun
-        ? cluster
-            .store()
-            .latest()
-            .thenApply(state ->
-                toReport(
-                    state.revision(),
-                    true,
-                    PolicyReview.of(
-                        state,
-                        admission.evaluate(state, dryRunRequest(state, actor)),
-                        cluster.schemaValidator()),
-                    state,
-                    warnings))
+        ? cluster.store().latest().thenCompose(state -> preview(state, admission, warnings))
         : commit(admission, result -> warnings);
   }
 
-  /**
-   * Creates a placeholder request for a dry run. Its ID and time are irrelevant because nothing is
-   * committed.
-   */
-  private static Request dryRunRequest(ClusterState state, String actor) {
-    return new Request(new Id(0, 0), state.time(), actor);
+  private CompletionStage<ChangeReport> preview(
+      ClusterState state, AdmissionFunction admission, List<Problem> warnings) {
+    // Nothing is committed, so the ID only has to differ from those of committed requests.
+    Request request = new Request(new Id(0, 0), state.time(), actor);
+    AdmittedRequest admitted =
+        PolicyReview.of(
+            state,
+            ImpactReview.withEligibilityCheck(admission).evaluate(state, request),
+            cluster.schemaValidator());
+    return ImpactReview.previewTasks(state, admitted, request.receivedAt())
+        .thenApply(tasks -> toReport(state.revision(), tasks, admitted, state, warnings));
   }
 
+  /**
+   * Builds the response.
+   *
+   * @param tasks the predicted effect on tasks for a dry run, otherwise null
+   */
   private ChangeReport toReport(
       Revision revision,
-      boolean dryRun,
+      ChangeReport.@Nullable Tasks tasks,
       AdmittedRequest admitted,
       ClusterState state,
       List<Problem> warnings) {
@@ -160,13 +169,20 @@ record ChangeRequest(
             .sorted(Comparator.comparingInt(change -> REPORTED_KINDS.indexOf(change.kind())))
             .map(change -> toView(change, find(state, change)))
             .toList();
+    Stream<Problem> consequences =
+        ImpactReview.warnings(admitted, force).stream()
+            .map(message -> new Problem(Problem.Severity.WARNING, "", 0, 0, message));
     return new ChangeReport(
         stack,
         set,
         revision.value(),
-        dryRun,
+        tasks != null,
         changes,
-        Stream.concat(warnings.stream(), violations(admitted)).map(ManifestProblem::of).toList());
+        Stream.of(warnings.stream(), violations(admitted), consequences)
+            .flatMap(problems -> problems)
+            .map(ManifestProblem::of)
+            .toList(),
+        tasks);
   }
 
   /**

@@ -5,11 +5,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.model.Node;
-import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.ChangeReport;
-import dev.skep.api.wire.rest.NodeView;
-import dev.skep.server.cluster.membership.NodeInfo;
-import dev.skep.server.ops.view.NodeViews;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,19 +19,24 @@ public final class NodeOperations {
     this.authorizer = authorizer;
   }
 
-  /** Changes a node's role, availability or individual labels, and returns the updated node. */
-  public CompletionStage<NodeView> update(String ref, NodeUpdate update) {
+  /**
+   * Changes a node's role, availability or individual labels.
+   *
+   * @param dryRun whether to report the changes without applying them
+   * @param force whether to accept that a running service is left without an eligible node
+   */
+  public CompletionStage<ChangeReport> update(
+      String ref, NodeUpdate update, boolean dryRun, boolean force) {
     return authorizer
         .change()
-        .submit((state, request) -> {
-          requireLabels(ObjectLookup.node(state, ref), update.labelsToRemove());
-          return NodeAdmission.update(state, request, ref, update);
-        })
-        .thenApply(result -> {
-          ClusterState state = result.committed().state();
-          NodeInfo self = authorizer.node(Permission.NODE_READ).info();
-          return NodeViews.of(state, ObjectLookup.node(state, ref), self.node(), self.alarms());
-        });
+        .withForce(force)
+        .commitOrPreview(
+            dryRun,
+            (state, request) -> {
+              requireLabels(ObjectLookup.node(state, ref), update.labelsToRemove());
+              return NodeAdmission.update(state, request, ref, update);
+            },
+            List.of());
   }
 
   /**
@@ -80,6 +81,7 @@ public final class NodeOperations {
   public CompletionStage<ChangeReport> remove(String ref, boolean force) {
     return authorizer
         .change()
+        .withForce(force)
         .commit((state, request) -> NodeAdmission.remove(state, request, ref, force));
   }
 }

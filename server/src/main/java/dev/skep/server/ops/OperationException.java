@@ -32,6 +32,7 @@ public final class OperationException extends RuntimeException {
     INVALID_MANIFEST,
     MALFORMED_CONSTRAINT,
     FAILED_PRECONDITION,
+    FORCE_REQUIRED,
     UNSUPPORTED,
     CONFLICT,
     NO_QUORUM,
@@ -125,6 +126,7 @@ public final class OperationException extends RuntimeException {
           case Rejection.MalformedConstraint _ -> Reason.MALFORMED_CONSTRAINT;
           case Rejection.FailedPrecondition _, Rejection.Temporary _, Rejection.Forbidden _ ->
               Reason.FAILED_PRECONDITION;
+          case Rejection.ForceRequired _ -> Reason.FORCE_REQUIRED;
           case Rejection.Unsupported _ -> Reason.UNSUPPORTED;
         };
     String hint = rejection.hint().isEmpty() ? "" : "\n" + rejection.hint();

@@ -23,6 +23,7 @@ import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.RequestLogins;
 import dev.skep.server.cluster.store.SubmitResult;
 import dev.skep.server.ops.images.ImageLookup;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +50,7 @@ public final class ServiceOperations {
     ServiceSpec desired =
         buildSpec(() -> ServiceChange.create(body.image(), body.args(), body.flags()));
     return withImage(
+        authorizer.change(),
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve(body.image(), body.flags()),
         pinning -> {
@@ -59,9 +61,13 @@ public final class ServiceOperations {
 
   /**
    * Updates a service. The flags are applied to the service spec that is current at commit time.
+   *
+   * @param force whether to accept that the service is left without an eligible node
    */
-  public CompletionStage<ChangeReport> update(String ref, ServiceView.UpdateRequest body) {
+  public CompletionStage<ChangeReport> update(
+      String ref, ServiceView.UpdateRequest body, boolean force) {
     return withImage(
+        authorizer.change().withForce(force),
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve("", body.flags()),
         pinning -> {
@@ -76,10 +82,10 @@ public final class ServiceOperations {
 
   /** Resolves the image, if there is one, and then runs the admission operation. */
   private CompletionStage<ChangeReport> withImage(
+      ChangeRequest change,
       RequestLogins logins,
       Optional<String> image,
       Function<ImagePinning, AdmissionFunction> admissionFactory) {
-    ChangeRequest change = authorizer.change();
     return image
         .map(name ->
             images.find(
@@ -141,10 +147,15 @@ public final class ServiceOperations {
         });
   }
 
-  /** Restores a service's previous spec. */
-  public CompletionStage<ChangeReport> rollback(String ref) {
+  /**
+   * Restores a service's previous spec.
+   *
+   * @param force whether to accept that the service is left without an eligible node
+   */
+  public CompletionStage<ChangeReport> rollback(String ref, boolean force) {
     return authorizer
         .change()
+        .withForce(force)
         .commit((state, request) -> ServiceAdmission.rollback(state, request, ref));
   }
 
@@ -182,22 +193,24 @@ public final class ServiceOperations {
    * Replaces a service's spec, provided that the service still has the given version.
    *
    * @param edit computes the spec from the state at commit time; empty to restore the previous spec
+   * @return warnings about the consequences for which the native API would require force
    */
-  public CompletionStage<?> replace(
+  public CompletionStage<List<String>> replace(
       String ref,
       long version,
       ImageAuth auth,
       Optional<Function<ClusterState, ServiceEdit>> edit) {
     return submit(
-        auth,
-        (state, request) -> {
-          Service service = ObjectLookup.service(state, ref);
-          OperationException.requireVersion(service, version);
-          String id = service.id().toString();
-          return edit.isPresent()
-              ? ServiceAdmission.updateOrTouch(state, request, id, edit.get().apply(state))
-              : ServiceAdmission.rollback(state, request, id);
-        });
+            auth,
+            ImpactReview.withEligibilityCheck((state, request) -> {
+              Service service = ObjectLookup.service(state, ref);
+              OperationException.requireVersion(service, version);
+              String id = service.id().toString();
+              return edit.isPresent()
+                  ? ServiceAdmission.updateOrTouch(state, request, id, edit.get().apply(state))
+                  : ServiceAdmission.rollback(state, request, id);
+            }))
+        .thenApply(result -> ImpactReview.harms(result.admitted()));
   }
 
   private CompletionStage<SubmitResult> submit(ImageAuth auth, AdmissionFunction admission) {

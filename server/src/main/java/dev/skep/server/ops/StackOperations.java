@@ -14,7 +14,11 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
-/** Applies manifests to stacks and apply sets. A dry run only reports what would change. */
+/**
+ * Applies manifests to stacks and apply sets. A dry run only reports what would change. A change
+ * that leaves a running service without an eligible node, or prunes a whole apply set, is rejected
+ * unless {@code force} is set.
+ */
 public final class StackOperations {
   private final Authorizer authorizer;
   private final ImageLookup images;
@@ -25,21 +29,25 @@ public final class StackOperations {
   }
 
   /** Applies the Compose files of a stack in one transaction. */
-  public CompletionStage<ChangeReport> apply(String stack, ApplyRequest files) {
-    return ApplyOperation.execute(authorizer.change().withTarget(stack, ""), images, files);
+  public CompletionStage<ChangeReport> apply(String stack, ApplyRequest files, boolean force) {
+    return ApplyOperation.execute(
+        authorizer.change().withTarget(stack, "").withForce(force), images, files);
   }
 
   /** Applies the manifests of an apply set in one transaction. */
-  public CompletionStage<ChangeReport> applySet(String set, ApplyRequest files) {
-    return ApplyOperation.execute(authorizer.change().withTarget("", set), images, files);
+  public CompletionStage<ChangeReport> applySet(String set, ApplyRequest files, boolean force) {
+    return ApplyOperation.execute(
+        authorizer.change().withTarget("", set).withForce(force), images, files);
   }
 
   /** Restores an earlier revision of a stack. */
-  public CompletionStage<ChangeReport> rollback(String stack, StackView.RollbackRequest body) {
+  public CompletionStage<ChangeReport> rollback(
+      String stack, StackView.RollbackRequest body, boolean force) {
     OptionalLong revision = body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
     return authorizer
         .change()
         .withTarget(stack, "")
+        .withForce(force)
         .commitOrPreview(
             body.dryRun(),
             (state, request) -> StackAdmission.rollback(state, request, stack, revision),
@@ -55,7 +63,8 @@ public final class StackOperations {
   }
 
   /** Removes objects that were created from an apply set's manifests. */
-  public CompletionStage<ChangeReport> removeFromSet(String set, ApplySetDeleteRequest body) {
+  public CompletionStage<ChangeReport> removeFromSet(
+      String set, ApplySetDeleteRequest body, boolean force) {
     List<ObjectName> objects =
         body.objects().stream()
             .map(item -> new ObjectName(kind(item.kind()), item.name()))
@@ -63,6 +72,7 @@ public final class StackOperations {
     return authorizer
         .change()
         .withTarget("", set)
+        .withForce(force)
         .commitOrPreview(
             body.dryRun(),
             (state, request) -> ApplySetAdmission.remove(state, request, set, objects),

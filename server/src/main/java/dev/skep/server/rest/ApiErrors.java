@@ -22,6 +22,7 @@ final class ApiErrors {
       case NOT_FOUND -> error(404, ErrorResponse.NOT_FOUND, cause);
       case ALREADY_EXISTS, NETWORK_EXISTS -> error(409, ErrorResponse.ALREADY_EXISTS, cause);
       case FAILED_PRECONDITION, LEAVE_REJECTED -> error(409, ErrorResponse.REJECTED, cause);
+      case FORCE_REQUIRED -> error(409, ErrorResponse.FORCE_REQUIRED, cause);
       case CONFLICT -> error(409, ErrorResponse.CONFLICT, cause);
       case MEMBERSHIP -> error(409, ErrorResponse.MEMBERSHIP, cause);
       case COMPACTED -> error(410, ErrorResponse.COMPACTED, cause);

@@ -31,7 +31,10 @@ final class ApplySetRoutes {
             "/sets/{name}",
             StackRoutes.MAX_APPLY_BYTES,
             context ->
-                context.ops().stacks().applySet(context.name(), context.body(ApplyRequest.class))),
+                context
+                    .ops()
+                    .stacks()
+                    .applySet(context.name(), context.body(ApplyRequest.class), context.force())),
         new Command(
             POST,
             "/sets/{name}/removal",
@@ -39,7 +42,10 @@ final class ApplySetRoutes {
                 context
                     .ops()
                     .stacks()
-                    .removeFromSet(context.name(), context.body(ApplySetDeleteRequest.class))));
+                    .removeFromSet(
+                        context.name(),
+                        context.body(ApplySetDeleteRequest.class),
+                        context.force())));
   }
 
   private static ApplySet set(ClusterState state, String name) {

@@ -32,7 +32,7 @@ final class NodeRoutes {
         new Command(
             DELETE,
             "/nodes/{ref}",
-            context -> context.ops().nodes().remove(nodeRef(context), context.isSet("force"))));
+            context -> context.ops().nodes().remove(nodeRef(context), context.force())));
   }
 
   /** Resolves a node reference from a request to a node. */
@@ -53,6 +53,9 @@ final class NodeRoutes {
             Optional.ofNullable(patch.availability()).map(EnumParser::parseAvailability),
             patch.labelsAdd(),
             patch.labelsRemove());
-    return context.ops().nodes().update(nodeRef(context), update);
+    return context
+        .ops()
+        .nodes()
+        .update(nodeRef(context), update, context.isSet("dryRun"), context.force());
   }
 }

@@ -99,6 +99,11 @@ record RequestContext(
     return queryParam(name).map(Boolean::parseBoolean).orElse(false);
   }
 
+  /** Returns whether the client confirms a change that would otherwise be rejected as harmful. */
+  boolean force() {
+    return isSet("force");
+  }
+
   /** Decodes the JSON request body into a record. */
   <T extends Record> T body(Class<T> type) {
     @Nullable String text = routing.body().asString();

@@ -47,7 +47,7 @@ final class ServiceRoutes {
         new Command(
             POST,
             "/services/{ref}/rollback",
-            context -> context.ops().services().rollback(context.ref())),
+            context -> context.ops().services().rollback(context.ref(), context.force())),
         new Command(
             DELETE, "/services/{ref}", context -> context.ops().services().remove(context.ref())),
         new Read("/tasks", ServiceRoutes::tasks),
@@ -58,7 +58,7 @@ final class ServiceRoutes {
 
   private static CompletionStage<?> update(RequestContext context) {
     ServiceView.UpdateRequest body = context.body(ServiceView.UpdateRequest.class);
-    return context.ops().services().update(context.ref(), body);
+    return context.ops().services().update(context.ref(), body, context.force());
   }
 
   private static CompletionStage<?> scale(RequestContext context) {

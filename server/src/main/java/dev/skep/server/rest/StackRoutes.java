@@ -36,7 +36,10 @@ final class StackRoutes {
             "/stacks/{name}",
             MAX_APPLY_BYTES,
             context ->
-                context.ops().stacks().apply(context.name(), context.body(ApplyRequest.class))),
+                context
+                    .ops()
+                    .stacks()
+                    .apply(context.name(), context.body(ApplyRequest.class), context.force())),
         new Command(
             DELETE, "/stacks/{name}", context -> context.ops().stacks().remove(context.name())),
         new Read(
@@ -49,7 +52,10 @@ final class StackRoutes {
                 context
                     .ops()
                     .stacks()
-                    .rollback(context.name(), context.body(StackView.RollbackRequest.class))),
+                    .rollback(
+                        context.name(),
+                        context.body(StackView.RollbackRequest.class),
+                        context.force())),
         new Read(
             "/stacks/{name}/services",
             (state, context) ->

@@ -22,27 +22,30 @@ export function DialogButton({ label, title = label, children }) {
 
 /**
  * The Cancel and confirm buttons for an action, shown below the equivalent CLI command. If the action fails,
- * the error is displayed and the form stays open.
+ * the error is displayed and the form stays open. If the action has to be forced, the button offers to repeat it:
+ * `action` receives a query string to append to its request.
  */
 export function ActionButtons({ label, cli, action, close, ready = true }) {
   const [state, setState] = useState({});
+  // A confirmation applies only to the command that was rejected, not to one that the user has edited since.
+  const force = state.error?.code === 'force-required' && state.cli === cli;
   const run = async (event) => {
     event.preventDefault();
     setState({ busy: true });
     try {
-      await action();
+      await action(force ? '?force=true' : '');
       setState({});
       close();
     } catch (error) {
-      setState({ error });
+      setState({ error, cli });
     }
   };
   return html`
-    <p class="command"><code>${cli}</code></p>
+    <p class="command"><code>${force ? `${cli} --force` : cli}</code></p>
     ${state.error && html`<${ErrorMessage} error=${state.error} />`}
     <p class="buttons">
       <button type="button" class="borderless" onClick=${close}>Cancel</button>
-      <button class="primary" disabled=${!ready || state.busy} onClick=${run}>${state.busy ? 'Please wait…' : label}</button>
+      <button class="primary" disabled=${!ready || state.busy} onClick=${run}>${state.busy ? 'Please wait…' : force ? `${label} anyway` : label}</button>
     </p>
   `;
 }

@@ -28,7 +28,7 @@ export function ApplyView({ name }) {
   useEffect(() => {
     if (name) get(path`/stacks/${name}`).then((detail) => setText(detail.manifest), (error) => setPlan({ error }));
   }, [name]);
-  const send = (dryRun) => post(path`/stacks/${stack}`, { files: [{ name: `${stack}.yml`, text }], directory: '/', dryRun });
+  const send = (dryRun, query = '') => post(path`/stacks/${stack}` + query, { files: [{ name: `${stack}.yml`, text }], directory: '/', dryRun });
   const cli = command('apply', '-f', `${stack}.yml`, '-s', stack);
   const preview = async (event) => {
     event.preventDefault();
@@ -60,7 +60,7 @@ export function ApplyView({ name }) {
     ${plan.error && html`<${ErrorMessage} error=${plan.error} />`}
     ${plan.changes && html`
       <${Diff} changes=${plan.changes} />
-      <${ActionButtons} label="Apply" cli=${cli} action=${() => send(false)} close=${() => (location.hash = `#/stack/${encodeURIComponent(stack)}`)} />
+      <${ActionButtons} label="Apply" cli=${cli} action=${(query) => send(false, query)} close=${() => (location.hash = `#/stack/${encodeURIComponent(stack)}`)} />
     `}
   `;
 }

@@ -6,7 +6,7 @@ const SIGNS = { created: '+', updated: '~', removed: '−', kept: '=' };
 export function Diff({ changes }) {
   const changed = changes.changes.filter((change) => change.action !== 'unchanged');
   return html`
-    ${changes.warnings.map((warning) => html`<p class="warning">${warning.line > 0 && `Line ${warning.line}: `}${warning.message}</p>`)}
+    <${Warnings} warnings=${changes.warnings} />
     ${changed.length === 0 && html`<p class="muted">No changes.</p>`}
     <ul class="diff" aria-label="Changes">
       ${changed.map(
@@ -22,5 +22,27 @@ export function Diff({ changes }) {
         </li>`,
       )}
     </ul>
+    <${TaskChanges} tasks=${changes.tasks} />
   `;
 }
+
+export const Warnings = ({ warnings }) =>
+  warnings.map((warning) => html`<p class="warning">${warning.line > 0 && `Line ${warning.line}: `}${warning.message}</p>`);
+
+/** Displays the tasks that a dry run predicts to start, stop or move. */
+export const TaskChanges = ({ tasks }) => html`
+  ${tasks.changes.length > 0 &&
+  html`<table class="list" aria-label="Affected tasks">
+    <thead><tr><th>Task</th><th>Action</th><th>Node</th></tr></thead>
+    <tbody>
+      ${tasks.changes.map(
+        ({ action, service, slot, from, to, reason }) => html`<tr>
+          <th scope="row">${service}.${slot}</th><td>${action}</td>
+          <td class="reason">${action === 'move' ? `${from} → ${to}` : [from || to, reason].filter(Boolean).join(': ')}</td>
+        </tr>`,
+      )}
+    </tbody>
+  </table>`}
+  ${tasks.omitted > 0 && html`<p class="muted">And ${tasks.omitted} more.</p>`}
+  ${!tasks.complete && html`<p class="muted">The prediction is incomplete. More tasks can be affected.</p>`}
+`;

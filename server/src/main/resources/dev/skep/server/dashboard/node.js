@@ -3,7 +3,8 @@ import { ActionButtons, command, DialogButton } from './actions.js';
 import { html } from './preact.js';
 import { tasksOf, totalReservations } from './model.js';
 import { Timeline } from './events.js';
-import { Age, Labels, NotFound, Properties } from './components.js';
+import { Age, Labels, NotFound, Properties, useRequest } from './components.js';
+import { TaskChanges, Warnings } from './diff.js';
 import { TaskTable } from './task-table.js';
 import { Meters, useUsage } from './usage.js';
 import { formatBytes } from './format.js';
@@ -25,6 +26,11 @@ export function NodeView({ feed, cluster, name }) {
   return html`<${NodeDetails} feed=${feed} cluster=${cluster} node=${node} usage=${usage.get(node.id)} />`;
 }
 
+function AvailabilityPreview({ node, availability }) {
+  const { value } = useRequest(() => patch(path`/nodes/${node.id}?dryRun=true`, { availability }), availability);
+  return value && html`<${Warnings} warnings=${value.warnings} /><${TaskChanges} tasks=${value.tasks} />`;
+}
+
 function NodeDetails({ feed, cluster, node, usage }) {
   const { host, manager } = node;
   const ref = nodeRef(node, cluster);
@@ -38,8 +44,9 @@ function NodeDetails({ feed, cluster, node, usage }) {
           ([availability, label, description]) => html`<${DialogButton} key=${availability} label=${label} title=${`${label} ${node.hostname}`}>
             ${(close) => html`
               <p>${description}</p>
+              <${AvailabilityPreview} node=${node} availability=${availability} />
               <${ActionButtons} label=${label} cli=${command('node', 'update', '--availability', availability, ref)} close=${close}
-                action=${() => patch(path`/nodes/${node.id}`, { availability })} />
+                action=${(query) => patch(path`/nodes/${node.id}` + query, { availability })} />
             `}
           <//>`,
         )}

@@ -61,7 +61,7 @@ function UpdateImageForm({ service, close }) {
   return html`<form>
     <label>Image <input value=${name} size="40" autofocus onInput=${(event) => setName(event.target.value.trim())} /></label>
     <${ActionButtons} label="Update" cli=${command('service', 'update', '--image', name, service.name)} ready=${name !== ''} close=${close}
-      action=${() => patch(path`/services/${service.id}`, { flags: { image: [name] } })} />
+      action=${(query) => patch(path`/services/${service.id}` + query, { flags: { image: [name] } })} />
   </form>`;
 }
 
@@ -69,7 +69,7 @@ const RollbackButton = ({ service }) => html`<${DialogButton} label="Roll back" 
   ${(close) => html`
     <p>The service will be reverted to its previous configuration.</p>
     <${ActionButtons} label="Roll back" cli=${command('service', 'rollback', service.name)} close=${close}
-      action=${() => post(path`/services/${service.id}/rollback`)} />
+      action=${(query) => post(path`/services/${service.id}/rollback` + query)} />
   `}
 <//>`;
 

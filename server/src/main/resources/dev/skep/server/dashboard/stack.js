@@ -80,12 +80,12 @@ const RollbackButton = ({ name, to }) => html`<${DialogButton} label="Roll back"
 <//>`;
 
 function RollbackPreview({ name, to, close }) {
-  const rollBack = (dryRun) => post(path`/stacks/${name}/rollback`, { to, dryRun });
+  const rollBack = (dryRun, query = '') => post(path`/stacks/${name}/rollback` + query, { to, dryRun });
   const { value, error } = useRequest(() => rollBack(true), to);
   if (error) return html`<${ErrorMessage} error=${error} />`;
   return value && html`
     <${Diff} changes=${value} />
-    <${ActionButtons} label="Roll back" cli=${command('rollback', 'stack', name, '--to', to)} action=${() => rollBack(false)} close=${close} />
+    <${ActionButtons} label="Roll back" cli=${command('rollback', 'stack', name, '--to', to)} action=${(query) => rollBack(false, query)} close=${close} />
   `;
 }
 

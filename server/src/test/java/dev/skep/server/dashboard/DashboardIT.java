@@ -284,6 +284,24 @@ class DashboardIT {
   }
 
   @Test
+  void changeThatLeavesServiceWithoutNodeCanBeForced() {
+    String stack = "services: {web: {image: web:1, deploy: {placement: {constraints: [%s]}}}}";
+    bed.apply("typo", stack.formatted("node.hostname == node-4"));
+    show("service/typo_web");
+    browser.awaitText("1/1 running");
+    show("apply/typo");
+    browser.await("the manifest", "document.querySelector('textarea')?.value.includes('node-4')");
+    browser.fill("textarea", stack.formatted("node.hostname == node-44"));
+    browser.confirm();
+    browser.awaitText("typo_web.1");
+    browser.click("Apply");
+    browser.awaitText("skep apply -f typo.yml -s typo --force");
+    browser.click("Apply anyway");
+    browser.awaitText("Revision 2");
+    browser.discardConsoleMessages("Failed to load resource");
+  }
+
+  @Test
   void invalidRouteFallsBackToClusterView() {
     show("constructor/%");
     browser.await("the cluster", "document.querySelector('.cluster')");

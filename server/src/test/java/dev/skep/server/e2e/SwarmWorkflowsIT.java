@@ -206,7 +206,7 @@ public class SwarmWorkflowsIT {
     runSkep("node", "update", "--label-add", "ROOM=N1", labeled.name());
     awaitContainersPerHost("room", 0, 0, 2);
 
-    runSkep("node", "update", "--label-rm", "ROOM", labeled.name());
+    runSkep("node", "update", "--force", "--label-rm", "ROOM", labeled.name());
     runSkep("node", "update", "--label-add", "ROOM=N1", cluster().host(2).name());
     awaitContainersPerHost("room", 0, 2, 0);
     awaitText(

@@ -245,7 +245,7 @@ class CliSetsTest {
     assertThat(manager.store().state().services()).hasSize(2);
     assertThat(skep("diff", "-R", "-f", "git", "--prune")).isEqualTo(1);
     assertThat(out()).contains("- network shared\n").contains("labels.disk: ssd → (not set)");
-    assertThat(apply("--prune")).as(err()).isZero();
+    assertThat(apply("--prune", "--force")).as(err()).isZero();
     assertThat(out()).contains("Removing service web_web").contains("Removing secret key");
     assertThat(node("node-1").meta().labels()).isEmpty();
     assertThat(node("node-2").availability()).isEqualTo(Node.Availability.PAUSE);

@@ -165,10 +165,10 @@ class StackPlanTest {
     cli.runOk("service", "scale", "--detach", "shop_web=5");
     CliResult plan = diff(SHOP);
     assertThat(plan.out())
-        .isEqualTo(
+        .startsWith(
             "~ service shop_web (in place)\n    deploy.replicas: 5 → 2   (set by"
-                + " 'service scale', not in the files)\nStack shop: 1 to change in"
-                + " place.\n");
+                + " 'service scale', not in the files)\n")
+        .endsWith("\nStack shop: 1 to change in place.\n");
     assertThat(replicas("shop_web")).isEqualTo(5);
     apply(SHOP);
     assertThat(replicas("shop_web")).isEqualTo(2);

@@ -37,6 +37,11 @@ public record NodeReservations(
     return adjust(spec, true, 1);
   }
 
+  /** Returns the reservations without those of one desired task with the given spec. */
+  public NodeReservations minus(ServiceSpec spec) {
+    return adjust(spec, true, -1);
+  }
+
   /**
    * Returns a copy that includes or excludes a task that occupies the node.
    *

@@ -2,6 +2,7 @@ package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The changes that a request applied, or would apply in a dry run.
@@ -12,7 +13,8 @@ import java.util.List;
  *     evaluated
  * @param dryRun whether this was a dry run, in which case nothing was changed
  * @param changes the changes in display order, with dependencies before the objects that use them
- * @param warnings warnings about the manifests
+ * @param warnings warnings about the manifests and about the consequences of the changes
+ * @param tasks the predicted effect on tasks, or null if this was not a dry run
  */
 public record ChangeReport(
     String stack,
@@ -20,7 +22,8 @@ public record ChangeReport(
     long revision,
     boolean dryRun,
     List<ObjectChange> changes,
-    List<ManifestProblem> warnings) {
+    List<ManifestProblem> warnings,
+    @Nullable Tasks tasks) {
   public ChangeReport {
     stack = Immutable.string(stack);
     set = Immutable.string(set);
@@ -66,4 +69,31 @@ public record ChangeReport(
    *     scale}, or {@code manual} if the operation is no longer known; otherwise empty
    */
   public record FieldChange(String path, String before, String after, String setBy) {}
+
+  /**
+   * The predicted effect of a dry run on tasks, assuming that every container starts and no node
+   * fails.
+   *
+   * @param changes the affected slots, the most disruptive actions first
+   * @param omitted the number of further affected slots that are not listed
+   * @param complete false if the prediction was cut short, so that more tasks can be affected
+   */
+  public record Tasks(List<TaskChange> changes, int omitted, boolean complete) {
+    public Tasks {
+      changes = Immutable.list(changes);
+    }
+  }
+
+  /**
+   * The predicted change to one slot of a service.
+   *
+   * @param action {@code stop}, {@code pending}, {@code move}, {@code replace}, or {@code start}
+   * @param service the service name
+   * @param slot the slot number, or the hostname for a global service
+   * @param from the hostname of the node on which a task stops, or empty if none stops
+   * @param to the hostname of the node on which a task starts, or empty if none starts
+   * @param reason why the slot's new task cannot be scheduled, or empty if there is no such task
+   */
+  public record TaskChange(
+      String action, String service, String slot, String from, String to, String reason) {}
 }

@@ -44,6 +44,12 @@ public record ErrorResponse(String code, String message, List<ManifestProblem> p
   /** Error code returned when the request violates a cluster rule. */
   public static final String REJECTED = "rejected";
 
+  /**
+   * Error code returned when the request has a harmful consequence. The client can repeat it with
+   * the {@code force} query parameter.
+   */
+  public static final String FORCE_REQUIRED = "force-required";
+
   /** Error code returned when the request body exceeds the daemon's size limit. */
   public static final String TOO_LARGE = "too-large";
 

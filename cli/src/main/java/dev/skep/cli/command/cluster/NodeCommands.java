@@ -4,16 +4,20 @@ import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.NodeResponse;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.command.manifest.ChangeFormatter;
+import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.command.service.TaskListCommand;
 import dev.skep.cli.text.NodePrettyPrinter;
 import java.util.ArrayList;
@@ -21,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -39,6 +44,13 @@ public final class NodeCommands extends CommandGroup {
 
   static String path(String node) {
     return "/nodes/" + DaemonClient.encode(node);
+  }
+
+  /** Prints the warnings in the response to a change, and returns the decoded response. */
+  private static ChangeReport printWarnings(ClientCommand command, Tree response) {
+    ChangeReport report = RecordMapper.read(response, ChangeReport.class);
+    ProblemFormatter.printWarnings(report, command.invocation().err());
+    return report;
   }
 
   @Command(name = "ls", aliases = "list", description = "List nodes")
@@ -131,6 +143,13 @@ public final class NodeCommands extends CommandGroup {
     @Option(names = "--label-rm", paramLabel = "KEY", description = "Remove a node label")
     private List<String> labelsToRemove = new ArrayList<>();
 
+    @Option(
+        names = "--dry-run",
+        description = "Show what would change, and which tasks would move, without applying it")
+    private boolean dryRun;
+
+    @Mixin private ForceOption force = new ForceOption();
+
     @Parameters(paramLabel = "NODE", description = "Hostname, ID or unique ID prefix")
     private String node = "";
 
@@ -143,11 +162,15 @@ public final class NodeCommands extends CommandGroup {
         throw CliException.usage(
             "nothing to change: use --role, --availability, --label-add or --label-rm");
       }
-      daemon()
-          .patch(
-              path(node),
-              new NodeView.Patch(role, availability, KeyValues.parse(labelsToAdd), labelsToRemove));
-      println(node);
+      ChangeReport report =
+          printWarnings(
+              this,
+              daemon()
+                  .patch(
+                      force.addTo(path(node) + (dryRun ? "?dryRun=true" : "")),
+                      new NodeView.Patch(
+                          role, availability, KeyValues.parse(labelsToAdd), labelsToRemove)));
+      print(dryRun ? ChangeFormatter.format(report, true) : node + "\n");
       return ok();
     }
   }
@@ -171,6 +194,8 @@ public final class NodeCommands extends CommandGroup {
     private final String role;
     private final String successMessage;
 
+    @Mixin private ForceOption force = new ForceOption();
+
     @Parameters(paramLabel = "NODE", arity = "1..*", description = "Node name or ID")
     private List<String> nodes = new ArrayList<>();
 
@@ -190,7 +215,10 @@ public final class NodeCommands extends CommandGroup {
         println("Node " + current.node().id() + " is already a " + role + ".");
         return;
       }
-      daemon().patch(path(node), new NodeView.Patch(role, null, Map.of(), List.of()));
+      printWarnings(
+          this,
+          daemon()
+              .patch(force.addTo(path(node)), new NodeView.Patch(role, null, Map.of(), List.of())));
       println(successMessage.formatted(node));
     }
   }
@@ -210,7 +238,12 @@ public final class NodeCommands extends CommandGroup {
 
     @Override
     public Integer call() {
-      return removeAll(nodes, node -> path(node) + (force ? "?force=true" : ""));
+      return forEachArgument(
+          nodes,
+          node -> {
+            printWarnings(this, daemon().delete(ForceOption.addTo(path(node), force)));
+            println(node);
+          });
     }
   }
 }

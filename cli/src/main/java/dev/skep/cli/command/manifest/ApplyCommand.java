@@ -38,6 +38,13 @@ public final class ApplyCommand extends ClientCommand {
   private boolean prune;
 
   @Option(
+      names = "--force",
+      description =
+          "Apply even if a running service is left without an eligible node, or --prune removes"
+              + " every stack of the apply set")
+  private boolean force;
+
+  @Option(
       names = {"-w", "--wait"},
       description = "Wait until all services are running and stable")
   private boolean wait;
@@ -57,7 +64,7 @@ public final class ApplyCommand extends ClientCommand {
     DaemonClient daemon = daemon();
     ChangeReport changes =
         RecordMapper.read(
-            upload.send(daemon, dryRun, isApplySet ? prune : !noPrune), ChangeReport.class);
+            upload.send(daemon, dryRun, isApplySet ? prune : !noPrune, force), ChangeReport.class);
     print(ChangeFormatter.format(changes, dryRun));
     return wait && !dryRun
         ? waitOptions.awaitStacks(invocation(), daemon, upload.stacks(), changes)

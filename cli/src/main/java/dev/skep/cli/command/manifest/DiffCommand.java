@@ -56,7 +56,7 @@ public final class DiffCommand extends ClientCommand {
       boolean pruned = manifest.isApplySet(invocation()) ? prune : !noPrune;
       Tree plan =
           new ManifestUpload(invocation(), manifest, parseOptions, images)
-              .send(daemon(), true, pruned);
+              .send(daemon(), true, pruned, false);
       ChangeReport changes = RecordMapper.read(plan, ChangeReport.class);
       if (format == Format.json) {
         println(JsonWriter.pretty(plan));

@@ -30,6 +30,9 @@ final class DiffFormatter {
             .forEach(field -> out.append(FIELD_INDENT).append(line(change, field)).append('\n'));
       }
     }
+    if (plan.tasks() != null) {
+      out.append(TaskPreviewFormatter.format(plan.tasks()));
+    }
     return out.append(summary(plan)).append('\n').toString();
   }
 
@@ -77,7 +80,7 @@ final class DiffFormatter {
   }
 
   private static String summary(ChangeReport plan) {
-    String subject = plan.set().isEmpty() ? "Stack " + plan.stack() : "Apply set " + plan.set();
+    String subject = subject(plan);
     if (isEmpty(plan)) {
       return subject + " is up to date.";
     }
@@ -92,6 +95,16 @@ final class DiffFormatter {
     count(changes, counts, "to roll out", ObjectChange::replacesTasks);
     count(changes, counts, "to remove", change -> change.action().equals("removed"));
     return subject + ": " + String.join(", ", counts) + ".";
+  }
+
+  private static String subject(ChangeReport plan) {
+    if (!plan.set().isEmpty()) {
+      return "Apply set " + plan.set();
+    }
+    // Only the plan of a node update has neither a stack nor an apply set.
+    return plan.stack().isEmpty()
+        ? "Node " + plan.changes().getFirst().name()
+        : "Stack " + plan.stack();
   }
 
   private static void count(

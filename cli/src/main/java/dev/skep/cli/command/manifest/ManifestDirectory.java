@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -30,22 +32,11 @@ final class ManifestDirectory {
    */
   static List<ManifestFile> read(String name, Path directory, boolean recursive) {
     List<ManifestFile> files = new ArrayList<>();
-    try (Stream<Path> found = Files.walk(directory, recursive ? MAX_DEPTH : 1)) {
-      List<Path> manifests =
-          found
-              .filter(path -> isManifest(directory.relativize(path)))
-              .filter(Files::isRegularFile)
-              .sorted()
-              .toList();
-      for (Path manifest : manifests) {
-        String displayName =
-            Path.of(name).resolve(directory.relativize(manifest)).normalize().toString();
-        byte[] content = ManifestFiles.readFile(displayName, manifest);
-        files.add(ManifestFiles.manifest(displayName, content, manifest, false));
-      }
-    } catch (IOException | UncheckedIOException e) {
-      throw CliException.failed("open " + name + ": " + e.getMessage());
-    }
+    find(name, directory, recursive)
+        .forEach((path, displayName) ->
+            files.add(
+                ManifestFiles.manifest(
+                    displayName, ManifestFiles.readFile(displayName, path), path, false)));
     if (files.isEmpty()) {
       throw CliException.failed(
           name
@@ -53,6 +44,27 @@ final class ManifestDirectory {
               + (recursive ? "" : "; use -R to include subdirectories"));
     }
     return files;
+  }
+
+  /**
+   * Returns the display names of the manifests in a directory, by absolute path.
+   *
+   * @throws CliException if the directory cannot be read
+   */
+  static SortedMap<Path, String> find(String name, Path directory, boolean recursive) {
+    SortedMap<Path, String> manifests = new TreeMap<>();
+    try (Stream<Path> found = Files.walk(directory, recursive ? MAX_DEPTH : 1)) {
+      found
+          .filter(path -> isManifest(directory.relativize(path)))
+          .filter(Files::isRegularFile)
+          .forEach(path ->
+              manifests.put(
+                  path.normalize(),
+                  Path.of(name).resolve(directory.relativize(path)).normalize().toString()));
+    } catch (IOException | UncheckedIOException e) {
+      throw CliException.failed("open " + name + ": " + e.getMessage());
+    }
+    return manifests;
   }
 
   private static boolean isManifest(Path relative) {

@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -146,6 +148,23 @@ public final class ManifestFiles {
       cachedFiles = List.copyOf(collected);
     }
     return cachedFiles;
+  }
+
+  /**
+   * Returns the manifests that {@code -R} would add.
+   *
+   * @throws CliException if a subdirectory cannot be read
+   */
+  UnreadManifests unread(Invocation invocation) {
+    SortedMap<Path, String> unread = new TreeMap<>();
+    for (String file : files) {
+      Path path = absolute(file, invocation);
+      if (!recursive && !file.equals(STDIN) && Files.isDirectory(path)) {
+        unread.putAll(ManifestDirectory.find(file, path, true));
+      }
+    }
+    collect(invocation).forEach(file -> unread.remove(Path.of(file.path())));
+    return new UnreadManifests(unread, environment(invocation));
   }
 
   /** Decodes a manifest that was either listed explicitly or found in a directory. */

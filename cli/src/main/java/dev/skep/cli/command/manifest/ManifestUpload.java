@@ -15,6 +15,7 @@ import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.registry.DockerCredentialStore;
@@ -26,6 +27,7 @@ import dev.skep.manifests.support.FeatureCheck;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -98,27 +100,44 @@ public final class ManifestUpload {
    * Applies the manifests or performs a dry run. Warnings and errors are printed to standard error.
    *
    * @param prune whether to delete resources that are no longer in the manifests
+   * @param force whether to confirm a change that the cluster would otherwise reject as harmful
    * @return the {@link ChangeReport} as JSON
    */
-  public Tree send(DaemonClient daemon, boolean dryRun, boolean prune) {
-    if (options.warningsAsErrors && !dryRun) {
-      // Do a dry run first, because warnings arrive with the response, after the change has been
-      // applied.
-      post(daemon, true, prune);
+  public Tree send(DaemonClient daemon, boolean dryRun, boolean prune, boolean force) {
+    String path = ForceOption.addTo(path(), force);
+    Optional<UnreadManifests> unread =
+        prune && manifest.isApplySet(invocation)
+            ? Optional.of(manifest.unread(invocation)).filter(found -> !found.files().isEmpty())
+            : Optional.empty();
+    // These checks need a dry run, because the response to an apply arrives after the change.
+    if (dryRun || options.warningsAsErrors || unread.isPresent()) {
+      Tree plan = post(daemon, path, true, prune);
+      ChangeReport changes = RecordMapper.read(plan, ChangeReport.class);
+      unread.ifPresent(manifests -> manifests.checkNotPruned(changes, objects(state)));
+      if (dryRun || options.warningsAsErrors) {
+        reportWarnings(plan);
+      }
+      if (dryRun) {
+        return plan;
+      }
     }
-    return post(daemon, dryRun, prune);
+    Tree changes = post(daemon, path, false, prune);
+    reportWarnings(changes);
+    return changes;
   }
 
-  private Tree post(DaemonClient daemon, boolean dryRun, boolean prune) {
+  private void reportWarnings(Tree changes) {
+    List<ManifestProblem> warnings =
+        RecordMapper.readAll(changes.at("warnings"), ManifestProblem.class);
+    report(warnings);
+    if (options.warningsAsErrors && !warnings.isEmpty()) {
+      throw rejected();
+    }
+  }
+
+  private Tree post(DaemonClient daemon, String path, boolean dryRun, boolean prune) {
     try {
-      Tree changes = daemon.post(path(), request(dryRun, prune));
-      List<ManifestProblem> warnings =
-          RecordMapper.readAll(changes.at("warnings"), ManifestProblem.class);
-      report(warnings);
-      if (options.warningsAsErrors && !warnings.isEmpty()) {
-        throw rejected();
-      }
-      return changes;
+      return daemon.post(path, request(dryRun, prune));
     } catch (DaemonException e) {
       if (!e.hasCode(ErrorResponse.INVALID_MANIFEST)) {
         throw e;
@@ -165,7 +184,16 @@ public final class ManifestUpload {
   }
 
   /** Deletes the resources that an apply set defines, or performs a dry run. */
-  public ChangeReport remove(DaemonClient daemon, boolean dryRun) {
+  public ChangeReport remove(DaemonClient daemon, boolean dryRun, ForceOption force) {
+    Tree changes =
+        daemon.post(
+            force.addTo(path() + "/removal"), new ApplySetDeleteRequest(objects(state), dryRun));
+    reportWarnings(changes);
+    return RecordMapper.read(changes, ChangeReport.class);
+  }
+
+  /** Returns the kind and name of each object that manifests define. */
+  static List<ApplySetDeleteRequest.Item> objects(DesiredObjects state) {
     List<ApplySetDeleteRequest.Item> items = new ArrayList<>();
     if (state.cluster() != null) {
       items.add(item(Kind.CLUSTER, Cluster.NAME));
@@ -179,8 +207,7 @@ public final class ManifestUpload {
         .notifications()
         .forEach(notification -> items.add(item(Kind.NOTIFICATION, notification.name())));
     state.stacks().forEach(stack -> items.add(item(Kind.STACK, stack.name())));
-    return daemon.post(
-        path() + "/removal", new ApplySetDeleteRequest(items, dryRun), ChangeReport.class);
+    return items;
   }
 
   private static ApplySetDeleteRequest.Item item(Kind kind, String name) {

@@ -1,6 +1,7 @@
 package dev.skep.cli.command.manifest;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.manifests.input.Source;
 import java.io.PrintStream;
@@ -46,6 +47,11 @@ public final class ProblemFormatter {
   public ProblemFormatter(List<Source> sources, Map<String, Bytes> referenced) {
     this.referenced = referenced;
     sources.forEach(source -> files.put(source.name(), new LineCursor(source.text())));
+  }
+
+  /** Prints the warnings of a request that has no manifests, and flushes the stream. */
+  public static void printWarnings(ChangeReport report, PrintStream out) {
+    new ProblemFormatter(List.of(), Map.of()).print(report.warnings(), out);
   }
 
   /** Prints the problems and flushes the stream. */

@@ -55,7 +55,7 @@ abstract class ServiceChangeCommand extends ClientCommand {
   /** Prints the warnings for a change and waits for the service to converge. */
   protected int finish(DaemonClient daemon, String service, ChangeReport report)
       throws InterruptedException {
-    new ProblemFormatter(List.of(), Map.of()).print(report.warnings(), invocation().err());
+    ProblemFormatter.printWarnings(report, invocation().err());
     println(service);
     return convergeOptions.awaitConvergence(
         invocation(), daemon, List.of(WaitOptions.CommittedChange.of(service, report)));

@@ -11,8 +11,10 @@ import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.logs.ServiceLogsCommand;
+import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
 import dev.skep.cli.text.ServicePrettyPrinter;
 import java.util.ArrayList;
@@ -148,6 +150,7 @@ public final class ServiceCommands extends CommandGroup {
 
   @Command(name = "rollback", description = "Revert a service to its previous configuration")
   static final class Rollback extends ClientCommand {
+    @Mixin private ForceOption force = new ForceOption();
     @Mixin private ConvergeOptions convergeOptions = new ConvergeOptions();
 
     @Parameters(paramLabel = "SERVICE", description = "Service name or ID")
@@ -158,7 +161,9 @@ public final class ServiceCommands extends CommandGroup {
       DaemonClient daemon = daemon();
       ChangeReport report =
           RecordMapper.read(
-              daemon.post(DaemonClient.servicePath(service) + "/rollback"), ChangeReport.class);
+              daemon.post(force.addTo(DaemonClient.servicePath(service) + "/rollback")),
+              ChangeReport.class);
+      ProblemFormatter.printWarnings(report, invocation().err());
       println(service);
       return convergeOptions.awaitConvergence(
           invocation(), daemon, List.of(WaitOptions.CommittedChange.of(service, report)));

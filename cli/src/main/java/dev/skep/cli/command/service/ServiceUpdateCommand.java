@@ -7,9 +7,11 @@ import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.EnvironmentResolver;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.manifests.flags.ServiceFlag.Scope;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -19,6 +21,9 @@ import picocli.CommandLine.Parameters;
     name = "update",
     description = "Update a service (tasks are replaced only if the task template changes)")
 final class ServiceUpdateCommand extends ServiceChangeCommand {
+  /** Docker's flag for replacing the tasks. It also confirms a harmful change. */
+  private static final String FORCE = "force";
+
   @Option(
       names = "--rollback",
       arity = "0..1",
@@ -41,7 +46,8 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
         "env-add", (name, added) -> new EnvironmentResolver(invocation()).resolve(added));
     DaemonClient daemon = daemon();
     String path = DaemonClient.servicePath(service);
-    if (rollback && !flagValues.isEmpty()) {
+    boolean force = flagValues.getOrDefault(FORCE, List.of()).contains("true");
+    if (rollback && !Set.of(FORCE).containsAll(flagValues.keySet())) {
       throw CliException.usage("other flags may not be combined with --rollback");
     }
     List<RegistryView.Login> logins =
@@ -54,8 +60,10 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
     ChangeReport report =
         RecordMapper.read(
             rollback
-                ? daemon.post(path + "/rollback")
-                : daemon.patch(path, new ServiceView.UpdateRequest(flagValues, logins)),
+                ? daemon.post(ForceOption.addTo(path + "/rollback", force))
+                : daemon.patch(
+                    ForceOption.addTo(path, force),
+                    new ServiceView.UpdateRequest(flagValues, logins)),
             ChangeReport.class);
     return finish(daemon, service, report);
   }

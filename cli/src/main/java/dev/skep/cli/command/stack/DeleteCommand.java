@@ -3,6 +3,7 @@ package dev.skep.cli.command.stack;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.manifest.ManifestFiles;
 import dev.skep.cli.command.manifest.ManifestUpload;
@@ -17,6 +18,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "delete", description = "Delete stacks, or the resources that manifests define")
 public final class DeleteCommand extends ClientCommand {
   @Mixin private ManifestFiles manifest = new ManifestFiles();
+  @Mixin private ForceOption force = new ForceOption();
 
   @Option(names = "--dry-run", description = "Show what would be deleted (apply sets only)")
   private boolean dryRun;
@@ -31,7 +33,7 @@ public final class DeleteCommand extends ClientCommand {
     }
     if (!manifest.isEmpty() && manifest.isApplySet(invocation())) {
       ChangeReport changes =
-          ManifestUpload.forDeletion(invocation(), manifest).remove(daemon(), dryRun);
+          ManifestUpload.forDeletion(invocation(), manifest).remove(daemon(), dryRun, force);
       print(ChangeFormatter.format(changes, dryRun));
       return ok();
     }

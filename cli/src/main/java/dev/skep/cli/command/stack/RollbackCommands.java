@@ -5,7 +5,9 @@ import dev.skep.api.wire.rest.StackView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.manifest.ChangeFormatter;
+import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -44,15 +46,17 @@ public final class RollbackCommands extends CommandGroup {
     private boolean wait;
 
     @Mixin private WaitOptions waitOptions = new WaitOptions();
+    @Mixin private ForceOption force = new ForceOption();
 
     @Override
     public Integer call() throws InterruptedException {
       DaemonClient daemon = daemon();
       ChangeReport changes =
           daemon.post(
-              DaemonClient.stackPath(stack) + "/rollback",
+              force.addTo(DaemonClient.stackPath(stack) + "/rollback"),
               new StackView.RollbackRequest(to, dryRun),
               ChangeReport.class);
+      ProblemFormatter.printWarnings(changes, invocation().err());
       print(ChangeFormatter.format(changes, dryRun));
       return wait && !dryRun
           ? waitOptions.awaitStacks(invocation(), daemon, List.of(stack), changes)

@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.manifest.ManifestFiles;
@@ -68,6 +69,7 @@ final class StackDeployCommand extends ClientCommand {
   private boolean quiet;
 
   @Mixin private WaitOptions waitOptions = new WaitOptions();
+  @Mixin private ForceOption force = new ForceOption();
 
   @Parameters(paramLabel = "STACK", description = "Stack name")
   private String stack = "";
@@ -82,7 +84,8 @@ final class StackDeployCommand extends ClientCommand {
     manifest.requireSingleStack(invocation(), "-c");
     ManifestUpload upload = new ManifestUpload(invocation(), manifest, new ParseOptions(), images);
     DaemonClient daemon = daemon();
-    ChangeReport changes = RecordMapper.read(upload.send(daemon, false, prune), ChangeReport.class);
+    ChangeReport changes =
+        RecordMapper.read(upload.send(daemon, false, prune, force.isSet()), ChangeReport.class);
     changes.changes().forEach(change -> describe(change).ifPresent(this::println));
     return detach
         ? ok()

@@ -1,0 +1,46 @@
+package dev.skep.cli.command.manifest;
+
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ChangeReport.TaskChange;
+
+/** Formats the tasks that a plan would start, stop or move. */
+final class TaskPreviewFormatter {
+  private static final String INDENT = "    ";
+
+  private TaskPreviewFormatter() {}
+
+  /** Returns a heading and one line for each slot, or an empty string if no task is affected. */
+  static String format(ChangeReport.Tasks tasks) {
+    if (tasks.changes().isEmpty() && tasks.complete()) {
+      return "";
+    }
+    int width = tasks.changes().stream().mapToInt(change -> name(change).length()).max().orElse(1);
+    StringBuilder out = new StringBuilder("Tasks:\n");
+    for (TaskChange change : tasks.changes()) {
+      String line =
+          ("%-7s  %-" + width + "s  %s").formatted(change.action(), name(change), details(change));
+      out.append(INDENT).append(line).append('\n');
+    }
+    if (tasks.omitted() > 0) {
+      out.append(INDENT).append("and ").append(tasks.omitted()).append(" more\n");
+    }
+    if (!tasks.complete()) {
+      out.append(INDENT).append("(the prediction is incomplete; more tasks can be affected)\n");
+    }
+    return out.toString();
+  }
+
+  private static String name(TaskChange change) {
+    return change.service() + "." + change.slot();
+  }
+
+  private static String details(TaskChange change) {
+    return switch (change.action()) {
+      case "move" -> change.from() + " → " + change.to();
+      case "pending" -> change.reason();
+      case "stop" ->
+          change.from() + (change.reason().isEmpty() ? "" : "; then pending: " + change.reason());
+      default -> change.to();
+    };
+  }
+}

@@ -1,0 +1,265 @@
+package dev.skep.controllers.preview;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.placement.NodeFit;
+import dev.skep.controllers.placement.Placement;
+import dev.skep.controllers.runtime.Speculation;
+import dev.skep.controllers.slots.PlacedTask;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Finds the services that a transaction leaves without an eligible node. A service has no eligible
+ * node if none of its tasks can stay where it is and the scheduler cannot place a new one.
+ *
+ * <p>The scheduler's filters clear most services immediately. For the others, the check replaces
+ * their tasks with pending ones in a copy of the state, and runs the scheduler once. The result
+ * therefore does not depend on the pace of an update or on dependencies between services.
+ */
+public final class EligibilityCheck {
+  /** Maximum number of slots to try for a service with volumes, which can differ by slot. */
+  private static final int MAX_PROBED_SLOTS = 10;
+
+  private final ClusterState before;
+  private final Transaction transaction;
+  private final Instant now;
+  private final Map<Id, ServiceSpec> changedSpecs = new HashMap<>();
+  private final Set<Id> changedNodes = new HashSet<>();
+  private final Set<Id> removedServices = new HashSet<>();
+
+  /**
+   * A service without an eligible node.
+   *
+   * @param service the service name
+   * @param running whether the service has a running task before the transaction; false for jobs
+   * @param reason the scheduler's explanation
+   */
+  public record Finding(String service, boolean running, String reason) {}
+
+  private EligibilityCheck(ClusterState before, Transaction transaction, Instant now) {
+    this.before = before;
+    this.transaction = transaction;
+    this.now = now;
+    for (Mutation mutation : transaction.mutations()) {
+      switch (mutation) {
+        case Mutation.Put(ServiceRevision revision) ->
+            changedSpecs.put(revision.service(), revision.spec());
+        case Mutation.Put(Service service) when service.isRemoving() ->
+            removedServices.add(service.id());
+        case Mutation.Put(Node node) -> changedNodes.add(node.id());
+        case Mutation.Delete(Kind kind, Id id) when kind == Kind.NODE -> changedNodes.add(id);
+        default -> {}
+      }
+    }
+  }
+
+  /**
+   * Returns the services that have no eligible node because of the transaction, sorted by name.
+   * Services that the transaction does not affect are never included.
+   */
+  public static List<Finding> of(ClusterState state, Transaction transaction, Instant now) {
+    return new EligibilityCheck(state, transaction, now).run();
+  }
+
+  private List<Finding> run() {
+    // Applying a large transaction is expensive, and the filters need the result only for nodes.
+    ClusterState nodes = changedNodes.isEmpty() ? before : applyTransaction();
+    List<Id> suspects =
+        affectedServices(nodes)
+            .filter(service -> !removedServices.contains(service) && needsTasks(spec(service)))
+            .filter(service -> !hasObviousNode(nodes, service))
+            .toList();
+    return suspects.isEmpty()
+        ? List.of()
+        : schedule(changedNodes.isEmpty() ? applyTransaction() : nodes, suspects);
+  }
+
+  private ClusterState applyTransaction() {
+    return Speculation.apply(before, transaction.mutations(), now).state();
+  }
+
+  /** Returns the spec that a service has after the transaction. */
+  private ServiceSpec spec(Id service) {
+    return Optional.ofNullable(changedSpecs.get(service))
+        .or(() -> before.spec(service))
+        .orElseThrow();
+  }
+
+  private ServiceSpec specOf(Task task) {
+    return before.serviceRevision(task.revision()).orElseThrow().spec();
+  }
+
+  private Stream<Id> affectedServices(ClusterState nodes) {
+    return Stream.concat(
+            changedSpecs.keySet().stream().filter(this::needsNewPlacement),
+            changedNodes.stream()
+                .flatMap(before::tasksOnNode)
+                .filter(task -> isActive(task) && losesNode(nodes, task))
+                .map(Task::service))
+        .distinct();
+  }
+
+  private boolean needsNewPlacement(Id service) {
+    ServiceSpec spec = spec(service);
+    return before
+        .spec(service)
+        .filter(old -> needsTasks(old) && old.hasSameTaskConfig(spec))
+        .filter(old -> old.task().placement().equals(spec.task().placement()))
+        .isEmpty();
+  }
+
+  private static boolean needsTasks(ServiceSpec spec) {
+    return switch (spec.mode()) {
+      case Mode.Replicated replicated -> replicated.replicas() > 0;
+      case Mode.ReplicatedJob job -> job.totalCompletions() > 0;
+      case Mode.Global _, Mode.GlobalJob _ -> true;
+    };
+  }
+
+  private boolean isActive(Task task) {
+    return task.node() != null
+        && task.shouldRun()
+        && !PlacedTask.of(task, before).needsReplacement()
+        && before.service(task.service()).filter(service -> !service.isRemoving()).isPresent();
+  }
+
+  /** Checks both specs, because an update that is stuck leaves tasks with an earlier spec. */
+  private boolean losesNode(ClusterState nodes, Task task) {
+    return Stream.of(specOf(task), spec(task.service()))
+        .anyMatch(spec -> canKeep(before, spec, task) && !canKeep(nodes, spec, task));
+  }
+
+  private static boolean canKeep(ClusterState nodes, ServiceSpec spec, Task task) {
+    return PlacedTask.of(task, nodes)
+        .node()
+        .filter(NodeEligibility.of(spec)::canKeepTask)
+        .isPresent();
+  }
+
+  /**
+   * Returns whether a task can stay or be replaced on its node, or another node passes the filters.
+   * Only the scheduler can tell whether a task with volumes may use another node.
+   */
+  private boolean hasObviousNode(ClusterState nodes, Id service) {
+    ServiceSpec spec = spec(service);
+    NodeFit fit = new NodeFit(nodes, spec);
+    return before
+            .tasksOfService(service)
+            .filter(task -> isActive(task) && canKeep(nodes, spec, task))
+            .anyMatch(
+                task -> specOf(task).hasSameTaskConfig(spec) || fitsInPlace(nodes, fit, spec, task))
+        || (!hasVolumes(spec)
+            && nodes.nodesById().stream()
+                .anyMatch(node -> fit.accepts(node, before.reservations(node.id()))));
+  }
+
+  private boolean fitsInPlace(ClusterState nodes, NodeFit fit, ServiceSpec spec, Task task) {
+    ServiceSpec old = specOf(task);
+    Node node = PlacedTask.of(task, nodes).node().orElseThrow();
+    return old.task().container().mounts().equals(spec.task().container().mounts())
+        && fit.accepts(node, before.reservations(node.id()).minus(old));
+  }
+
+  private static boolean hasVolumes(ServiceSpec spec) {
+    return spec.task().container().mounts().stream()
+        .anyMatch(mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME);
+  }
+
+  /** Replaces the tasks of the suspects with pending tasks, and runs the scheduler. */
+  private List<Finding> schedule(ClusterState after, List<Id> suspects) {
+    List<Mutation> mutations = new ArrayList<>();
+    // A node that is connecting or was flapping accepts tasks again without any intervention.
+    after
+        .nodes()
+        .filter(node -> node.status().state() != Node.State.DOWN)
+        .map(node ->
+            new Mutation.ReportNode(
+                node.id(), new Node.Status(Node.State.READY, "", node.status().address())))
+        .forEach(mutations::add);
+    Stream.of(
+            suspects.stream(),
+            removedServices.stream(),
+            changedSpecs.keySet().stream().filter(this::mayReleaseCapacity))
+        .flatMap(services -> services)
+        .distinct()
+        .flatMap(after::tasksOfService)
+        .forEach(task -> mutations.add(new Mutation.Delete(Kind.TASK, task.id())));
+    suspects.stream()
+        .flatMap(service -> after.service(service).stream())
+        .forEach(service -> addPendingTasks(service, mutations));
+
+    Placement placement =
+        Placement.of(Speculation.apply(after, mutations, now).state(), now, Integer.MAX_VALUE);
+    Map<Id, String> reasons = new HashMap<>();
+    placement
+        .unschedulable()
+        .forEach(group -> reasons.putIfAbsent(group.tasks().getFirst().service(), group.reason()));
+    placement.assignments().forEach(assignment -> reasons.remove(assignment.task().service()));
+    return suspects.stream()
+        .filter(reasons::containsKey)
+        .map(id -> new Finding(spec(id).name(), isRunning(id), reasons.getOrDefault(id, "")))
+        .sorted(Comparator.comparing(Finding::service))
+        .toList();
+  }
+
+  private boolean mayReleaseCapacity(Id service) {
+    ServiceSpec spec = spec(service);
+    return before
+        .spec(service)
+        .filter(old ->
+            !old.mode().equals(spec.mode())
+                || !old.task().resources().equals(spec.task().resources())
+                || !old.endpoint().equals(spec.endpoint()))
+        .isPresent();
+  }
+
+  /**
+   * Adds tasks that are ready to be scheduled. A global service also gets a numbered slot, so that
+   * the scheduler considers all nodes.
+   */
+  private void addPendingTasks(Service service, List<Mutation> mutations) {
+    List<Integer> slots =
+        before
+            .tasksOfService(service.id())
+            .filter(task -> task.shouldRun() && task.slotNode() == null)
+            .map(Task::slot)
+            .distinct()
+            .limit(hasVolumes(spec(service.id())) ? MAX_PROBED_SLOTS : 1)
+            .toList();
+    for (int slot : slots.isEmpty() ? List.of(1) : slots) {
+      Id id = Id.derive(service.id(), "eligibility", slot);
+      Task task = Task.pending(id, service.id(), service.revision(), slot, TaskState.RUNNING);
+      mutations.add(new Mutation.Put(task));
+      // This skips address allocation, which does not affect the choice of a node.
+      mutations.add(new Mutation.ReportTask(id, null, task.status()));
+    }
+  }
+
+  private boolean isRunning(Id service) {
+    return !spec(service).isJob()
+        && before
+            .tasksOfService(service)
+            .anyMatch(task -> task.state() == TaskState.RUNNING && isActive(task));
+  }
+}

@@ -1,0 +1,152 @@
+package dev.skep.controllers.preview;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Transaction;
+import dev.skep.controllers.runtime.Speculation;
+import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.Slot;
+import dev.skep.controllers.slots.SlotId;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The tasks that a request would start, stop or move, assuming that every container starts and no
+ * node fails.
+ *
+ * @param changes one entry for each affected slot, sorted by action, service and slot
+ * @param complete false if the prediction was cut short, so that more tasks can be affected
+ */
+public record TaskPreview(List<TaskChange> changes, boolean complete) {
+  private static final Comparator<TaskChange> ORDER =
+      Comparator.comparing(TaskChange::action)
+          .thenComparing(TaskChange::service)
+          .thenComparingInt(change -> change.slot().length())
+          .thenComparing(TaskChange::slot);
+
+  public TaskPreview {
+    changes = List.copyOf(changes);
+  }
+
+  /** The effect on a slot, from the most to the least disruptive. */
+  public enum Action {
+    /** The task stops, and no replacement starts. */
+    STOP,
+    /** A new task cannot be scheduled, and no task stops. */
+    PENDING,
+    /** The task is replaced on another node. */
+    MOVE,
+    /** The task is replaced on the same node. */
+    REPLACE,
+    /** A task starts in a slot that had none on a node. */
+    START
+  }
+
+  /**
+   * The predicted change to one slot.
+   *
+   * @param service the service name
+   * @param slot the slot number, or the hostname for a global service
+   * @param from the hostname of the node on which a task stops, or empty if none stops
+   * @param to the hostname of the node on which a task starts, or empty if none starts
+   * @param reason why the slot's new task cannot be scheduled, or empty if there is no such task
+   */
+  public record TaskChange(
+      Action action, String service, String slot, String from, String to, String reason) {}
+
+  /** A change, and the spec of the new task if there is one. */
+  private record Outcome(TaskChange change, Optional<ServiceSpec> spec) {
+    boolean matches(@Nullable Outcome other) {
+      return other != null
+          && change.equals(other.change)
+          && spec.map(own -> other.spec.filter(own::hasSameTaskConfig).isPresent()).orElse(true);
+    }
+  }
+
+  /**
+   * Predicts the effect of a transaction. Changes that would also happen without the transaction,
+   * such as the remaining steps of an earlier update, are left out.
+   *
+   * @param hasTime called before each step to check whether the time budget allows it
+   */
+  public static TaskPreview of(
+      ClusterState state, Transaction transaction, Instant now, BooleanSupplier hasTime) {
+    Speculation changed = new Speculation(state, now);
+    boolean complete = changed.commit(transaction.mutations()) && changed.settle(hasTime);
+    Speculation baseline = new Speculation(state, now);
+    baseline.repeat(changed);
+    complete &= baseline.settle(hasTime);
+
+    Map<SlotId, Outcome> unrelated = outcomes(state, baseline);
+    return new TaskPreview(
+        outcomes(state, changed).entrySet().stream()
+            .filter(entry -> !entry.getValue().matches(unrelated.get(entry.getKey())))
+            .map(entry -> entry.getValue().change())
+            .sorted(ORDER)
+            .toList(),
+        complete);
+  }
+
+  private static Map<SlotId, Outcome> outcomes(ClusterState before, Speculation speculation) {
+    Map<SlotId, Outcome> outcomes = new HashMap<>();
+    ClusterState after = speculation.state();
+    for (Id service : speculation.services()) {
+      for (Slot slot : Slot.all(after, service)) {
+        outcome(before, after, slot)
+            .ifPresent(outcome -> outcomes.put(new SlotId(service, slot.key()), outcome));
+      }
+    }
+    return outcomes;
+  }
+
+  private static Optional<Outcome> outcome(ClusterState before, ClusterState after, Slot slot) {
+    String from = "";
+    String to = "";
+    String reason = "";
+    @Nullable Task next = null;
+    for (PlacedTask placed : slot.tasks()) {
+      Task task = placed.task();
+      boolean wasPlaced =
+          before.task(task.id()).filter(old -> old.node() != null && isDesired(old)).isPresent();
+      String host = placed.node().map(node -> node.meta().name()).orElse("");
+      if (wasPlaced && !isDesired(task)) {
+        from = host;
+      } else if (!wasPlaced && isDesired(task)) {
+        to = host;
+        reason = task.node() == null ? after.waitReason(task.id()).orElse("") : "";
+        next = task;
+      }
+    }
+    if (from.isEmpty() && to.isEmpty() && reason.isEmpty()) {
+      return Optional.empty();
+    }
+    String service =
+        after.service(slot.tasks().getFirst().task().service()).orElseThrow().meta().name();
+    return Optional.of(
+        new Outcome(
+            new TaskChange(action(from, to), service, slot.label(), from, to, reason),
+            Optional.ofNullable(next)
+                .flatMap(task -> after.serviceRevision(task.revision()))
+                .map(ServiceRevision::spec)));
+  }
+
+  private static boolean isDesired(Task task) {
+    return task.isCompletion() || (task.shouldRun() && !task.state().isTerminal());
+  }
+
+  private static Action action(String from, String to) {
+    if (to.isEmpty()) {
+      return from.isEmpty() ? Action.PENDING : Action.STOP;
+    }
+    return from.isEmpty() ? Action.START : from.equals(to) ? Action.REPLACE : Action.MOVE;
+  }
+}

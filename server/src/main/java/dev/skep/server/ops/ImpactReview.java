@@ -1,0 +1,157 @@
+package dev.skep.server.ops;
+
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.controllers.preview.EligibilityCheck;
+import dev.skep.controllers.preview.TaskPreview;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/** Predicts the impact of an admitted request on tasks, and reports or rejects harmful requests. */
+final class ImpactReview {
+  /** Maximum number of warnings to report, so that the list fits on one screen. */
+  private static final int MAX_WARNINGS = 20;
+
+  /** Maximum number of task changes to list. The rest are only counted. */
+  private static final int MAX_TASK_CHANGES = 100;
+
+  /**
+   * Time after which a dry run stops predicting task changes, including the time in the queue. A
+   * rolling update of a few hundred tasks fits into it.
+   */
+  private static final Duration PREVIEW_TIMEOUT = Duration.ofSeconds(3);
+
+  /** Steps that may exceed that timeout, so that a busy manager still completes small previews. */
+  private static final int MIN_PREVIEW_STEPS = 1_000;
+
+  /** Timeout for those steps, which is well below the request timeout of the CLI. */
+  private static final Duration MAX_PREVIEW_TIME = Duration.ofSeconds(20);
+
+  /**
+   * Runs one prediction at a time, so that dry runs delay neither the store's callbacks nor the
+   * controllers. The thread exists only while it has work.
+   */
+  private static final Executor PREVIEW_THREAD =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          1,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          Thread.ofPlatform().name("task-preview").daemon().factory());
+
+  private ImpactReview() {}
+
+  /** Returns an operation that also warns about each service that it leaves without a node. */
+  static AdmissionFunction withEligibilityCheck(AdmissionFunction admission) {
+    return (state, request) -> {
+      AdmittedRequest admitted = admission.evaluate(state, request);
+      Stream<AdmissionWarning> findings =
+          EligibilityCheck.of(state, admitted.transaction(), request.receivedAt()).stream()
+              .map(finding ->
+                  new AdmissionWarning(
+                      "%sservice %s would have no eligible node: %s"
+                          .formatted(
+                              finding.running() ? "running " : "",
+                              finding.service(),
+                              finding.reason()),
+                      finding.running()));
+      return admitted.withWarnings(Stream.concat(admitted.warnings().stream(), findings).toList());
+    };
+  }
+
+  /** Returns an operation that rejects the request if one of its warnings requires force. */
+  static AdmissionFunction rejectingHarm(AdmissionFunction admission) {
+    return (state, request) -> {
+      AdmittedRequest admitted = admission.evaluate(state, request);
+      List<String> harms = harms(admitted);
+      if (!harms.isEmpty()) {
+        throw new RejectedException(new Rejection.ForceRequired(String.join("\n", harms)));
+      }
+      return admitted;
+    };
+  }
+
+  /** Returns the messages of the warnings that require force. */
+  static List<String> harms(AdmittedRequest admitted) {
+    return truncate(admitted.warnings().stream().filter(AdmissionWarning::requiresForce));
+  }
+
+  /**
+   * Returns the messages of all warnings, starting with those that require force.
+   *
+   * @param force whether the request is forced; if not, a last message says that it has to be
+   */
+  static List<String> warnings(AdmittedRequest admitted, boolean force) {
+    List<String> messages =
+        truncate(
+            admitted.warnings().stream()
+                .sorted(Comparator.comparing(warning -> !warning.requiresForce())));
+    return force || harms(admitted).isEmpty()
+        ? messages
+        : Stream.concat(messages.stream(), Stream.of("this change requires --force")).toList();
+  }
+
+  private static List<String> truncate(Stream<AdmissionWarning> warnings) {
+    List<String> all = warnings.map(AdmissionWarning::message).toList();
+    int omitted = all.size() - MAX_WARNINGS;
+    return omitted <= 0
+        ? all
+        : Stream.concat(
+                all.stream().limit(MAX_WARNINGS), Stream.of("warnings not shown: " + omitted))
+            .toList();
+  }
+
+  /** Predicts which tasks a request starts, stops or moves. */
+  static CompletionStage<ChangeReport.Tasks> previewTasks(
+      ClusterState state, AdmittedRequest admitted, Instant now) {
+    if (admitted.changesNothing()) {
+      return CompletableFuture.completedStage(new ChangeReport.Tasks(List.of(), 0, true));
+    }
+    long start = System.nanoTime();
+    AtomicInteger steps = new AtomicInteger();
+    BooleanSupplier hasTime =
+        () ->
+            System.nanoTime() - start
+                < (steps.incrementAndGet() <= MIN_PREVIEW_STEPS
+                        ? MAX_PREVIEW_TIME
+                        : PREVIEW_TIMEOUT)
+                    .toNanos();
+    return CompletableFuture.supplyAsync(
+        () -> toView(TaskPreview.of(state, admitted.transaction(), now, hasTime)), PREVIEW_THREAD);
+  }
+
+  private static ChangeReport.Tasks toView(TaskPreview preview) {
+    List<ChangeReport.TaskChange> listed =
+        preview.changes().stream()
+            .limit(MAX_TASK_CHANGES)
+            .map(change ->
+                new ChangeReport.TaskChange(
+                    change.action().name().toLowerCase(Locale.ROOT),
+                    change.service(),
+                    change.slot(),
+                    change.from(),
+                    change.to(),
+                    change.reason()))
+            .toList();
+    return new ChangeReport.Tasks(
+        listed, preview.changes().size() - listed.size(), preview.complete());
+  }
+}

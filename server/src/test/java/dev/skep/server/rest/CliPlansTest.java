@@ -1,0 +1,204 @@
+package dev.skep.server.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.server.rest.CliFixture.CliResult;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that commands show their impact on tasks, and reject harmful changes unless forced. */
+class CliPlansTest {
+  private static final String NO_NODE = "running service shop_db would have no eligible node";
+
+  @TempDir private Path directory;
+  private CliFixture cli;
+
+  @BeforeEach
+  void deployDatabaseOnLabeledNode() throws IOException {
+    cli = new CliFixture(directory);
+    Files.createDirectories(directory.resolve("cluster/shop"));
+    writeNode("{zone: a}");
+    writeStack("node.labels.zone == a");
+    cli.runOk("apply", "-R", "-f", "cluster");
+    awaitRunningOn("node-1");
+  }
+
+  @AfterEach
+  void stop() {
+    cli.close();
+  }
+
+  private void writeNode(String labels) throws IOException {
+    cli.write(
+        "cluster/nodes.yml",
+        "apiVersion: skep.dev/v1\nkind: Node\nmetadata: {name: node-1, labels: " + labels + "}\n");
+  }
+
+  private void writeStack(String constraint) throws IOException {
+    cli.write(
+        "cluster/shop/stack.yml",
+        "services: {db: {image: db:1, deploy: {placement: {constraints: [%s]}}}}\n"
+            .formatted(constraint));
+  }
+
+  private void awaitRunningOn(String node) {
+    Polling.until(() ->
+        cli.runOk("service", "ps", "shop_db").matches("(?s).*" + node + " +Running +Running.*"));
+  }
+
+  private void assertRequiresForce(String message, String... command) {
+    CliResult rejected = cli.skep(command);
+    assertThat(rejected.code()).as(rejected.out()).isEqualTo(1);
+    assertThat(rejected.err()).contains(message, "Nothing was changed", "use --force");
+
+    CliResult forced =
+        cli.skep(Stream.concat(Stream.of(command), Stream.of("--force")).toArray(String[]::new));
+    assertThat(forced.code()).as(forced.err()).isZero();
+    assertThat(forced.err()).contains("warning: " + message).doesNotContain("requires --force");
+  }
+
+  @Test
+  void diffListsTasksThatMoveAndStart() throws IOException {
+    cli.write("cluster/shop/key.txt", "secret");
+    cli.write(
+        "cluster/shop/stack.yml",
+        """
+        services:
+          db: {image: db:1, deploy: {placement: {constraints: [node.hostname == node-2]}}}
+          web: {image: web:1, secrets: [key], deploy: {placement: {constraints: [node.role == manager]}}}
+        secrets: {key: {file: key.txt}}
+        """);
+
+    CliResult diff = cli.skep("diff", "-R", "-f", "cluster");
+
+    assertThat(diff.err()).isEmpty();
+    assertThat(diff.out())
+        .contains(
+            """
+            Tasks:
+                move     shop_db.1   node-1 → node-2
+                start    shop_web.1  node-1
+            """);
+  }
+
+  @Test
+  void nodeDryRunListsTasksAndChangesNothing() {
+    CliResult plan = cli.skep("node", "update", "--dry-run", "--label-rm", "zone", "node-1");
+
+    assertThat(plan.code()).isZero();
+    assertThat(plan.err()).contains(NO_NODE, "this change requires --force");
+    assertThat(plan.out())
+        .startsWith("~ node node-1\n    labels.zone: a → (not set)\nTasks:\n")
+        .contains("stop     shop_db.1  node-1; then pending: no suitable node")
+        .endsWith("Node node-1: 1 to change in place.\n");
+    assertThat(cli.runOk("node", "inspect", "node-1")).contains("zone");
+  }
+
+  @Test
+  void longTaskListIsTruncated() throws IOException {
+    cli.write("big.yml", "services: {web: {image: web:1, deploy: {replicas: 103}}}\n");
+
+    assertThat(cli.runOk("apply", "--dry-run", "-f", "big.yml", "-s", "big"))
+        .contains("big_web.100 ", "    and 3 more\n")
+        .doesNotContain("big_web.101");
+  }
+
+  @Test
+  void newServiceWithoutEligibleNodeIsOnlyAWarning() throws IOException {
+    cli.write(
+        "new.yml",
+        "services: {a: {image: a:1, deploy: {placement: {constraints: [node.labels.x == y]}}}}\n");
+
+    assertThat(cli.skep("apply", "-f", "new.yml", "-s", "new", "--warnings-as-errors").code())
+        .isEqualTo(1);
+    assertThat(cli.manager().store().state().serviceByName("new_a")).isEmpty();
+
+    CliResult applied = cli.skep("apply", "-f", "new.yml", "-s", "new");
+    assertThat(applied.code()).isZero();
+    assertThat(applied.err()).startsWith("warning: service new_a would have no eligible node");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "node update --label-rm zone node-1",
+        "node update --availability drain node-1",
+        "service update -d shop_db --constraint-add node.labels.zone==b",
+        "service update -d shop_db --reserve-memory 1000g",
+        "delete -f cluster/nodes.yml"
+      })
+  void commandThatLeavesRunningServiceWithoutNodeRequiresForce(String command) {
+    assertRequiresForce(NO_NODE, command.split(" "));
+  }
+
+  @Test
+  void constraintTypoRequiresForce() throws IOException {
+    writeStack("node.labels.zone == typo");
+
+    assertThat(cli.skep("stack", "deploy", "-c", "cluster/shop/stack.yml", "shop").err())
+        .contains(NO_NODE, "use --force");
+    assertRequiresForce(NO_NODE, "apply", "-R", "-f", "cluster");
+  }
+
+  @Test
+  void nodeManifestThatDropsTheLabelRequiresForce() throws IOException {
+    writeNode("{rack: one}");
+
+    assertRequiresForce(NO_NODE, "apply", "-R", "-f", "cluster");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "rollback stack shop",
+        "service rollback -d shop_db",
+        "service update -d shop_db --rollback"
+      })
+  void rollbackToConstraintThatNoLongerMatchesRequiresForce(String command) throws IOException {
+    writeNode("{zone: b}");
+    writeStack("node.hostname == node-2");
+    cli.runOk("apply", "-R", "-f", "cluster");
+    awaitRunningOn("node-2");
+
+    assertRequiresForce(NO_NODE, command.split(" "));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"apply --prune", "apply --prune --force", "diff --prune"})
+  void pruneRejectsRemovalOfStacksInUnreadSubdirectories(String command) {
+    CliResult result = cli.skep((command + " -f cluster").split(" "));
+
+    assertThat(result.code()).isEqualTo(command.startsWith("diff") ? 2 : 1);
+    assertThat(result.err()).contains("stack shop (cluster/shop/stack.yml)", "Use -R");
+    assertThat(cli.runOk("stack", "ls")).contains("shop");
+  }
+
+  @Test
+  void pruneIgnoresUnreadSubdirectoriesThatItDoesNotAffect() throws IOException {
+    Files.move(directory.resolve("cluster/shop/stack.yml"), directory.resolve("cluster/shop.txt"));
+    cli.write(
+        "cluster/shop.yml",
+        "apiVersion: skep.dev/v1\nkind: Stack\nmetadata: {name: shop}\nspec: {services: {web: {image: web:1}}}\n");
+    cli.write("cluster/shop/prometheus.yml", "scrape_configs: []\n");
+
+    assertThat(cli.runOk("apply", "--prune", "-f", "cluster")).contains("Removing service shop_db");
+  }
+
+  @Test
+  void pruningEveryStackRequiresForce() {
+    assertRequiresForce(
+        "--prune would remove every stack of set default (shop)",
+        "apply",
+        "--prune",
+        "-f",
+        "cluster/nodes.yml");
+  }
+}
