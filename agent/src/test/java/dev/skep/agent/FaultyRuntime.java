@@ -143,6 +143,11 @@ final class FaultyRuntime implements ContainerRuntime {
   }
 
   @Override
+  public void ping() throws RuntimeFailure {
+    available().ping();
+  }
+
+  @Override
   public List<String> foreignClusterAddresses() {
     return delegate.foreignClusterAddresses();
   }

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable snapshot of the non-replicated node information that the leader collects from agent
@@ -19,15 +20,19 @@ import java.util.TreeMap;
  *     nodes; set by the driver
  * @param until the last time a quorum confirmed this node's leadership; set by the driver
  * @param nodes the latest observation of each node, by node ID
+ * @param probes the latest probe of each node that sends no heartbeats, by node ID
  */
 @Withers
-public record Observations(Instant since, Instant until, Map<Id, NodeObservation> nodes)
+public record Observations(
+    Instant since, Instant until, Map<Id, NodeObservation> nodes, Map<Id, HostProbe> probes)
     implements ObservationsBuilder.With {
-  private static final Observations NONE = new Observations(Instant.EPOCH, Instant.MAX, Map.of());
+  private static final Observations NONE =
+      new Observations(Instant.EPOCH, Instant.MAX, Map.of(), Map.of());
 
   public Observations {
     // Sort the nodes so that iteration order, and therefore planning, is deterministic.
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
+    probes = Collections.unmodifiableSortedMap(new TreeMap<>(probes));
   }
 
   /** Returns the observations of a leader that has no sessions yet. */
@@ -37,12 +42,17 @@ public record Observations(Instant since, Instant until, Map<Id, NodeObservation
 
   /** Creates a snapshot from the given node observations. */
   public static Observations of(Map<Id, NodeObservation> nodes) {
-    return new Observations(Instant.EPOCH, Instant.MAX, nodes);
+    return new Observations(Instant.EPOCH, Instant.MAX, nodes, Map.of());
   }
 
   /** Returns the observation of a node, or empty if the node has not contacted this leader. */
   public Optional<NodeObservation> node(Id id) {
     return Optional.ofNullable(nodes.get(id));
+  }
+
+  /** Returns the latest probe of a node's host, or empty if there is none. */
+  public Optional<HostProbe> probe(Id id) {
+    return Optional.ofNullable(probes.get(id));
   }
 
   /** Returns a copy with the observation of one node replaced. */
@@ -62,6 +72,9 @@ public record Observations(Instant since, Instant until, Map<Id, NodeObservation
    * @param description the host description that the agent reported
    * @param networkRevision the latest network state revision that the node has applied, or 0 if
    *     none
+   * @param engineOutage the current outage of the node's container engine, or null if it responds
+   * @param clockSkewSeconds how far the host's clock is ahead of the cluster's time, negative if it
+   *     is behind, or 0 if the two agree
    */
   @Withers
   public record NodeObservation(
@@ -69,6 +82,49 @@ public record Observations(Instant since, Instant until, Map<Id, NodeObservation
       boolean connected,
       String address,
       Node.Description description,
-      long networkRevision)
-      implements ObservationsNodeObservationBuilder.With {}
+      long networkRevision,
+      @Nullable EngineOutage engineOutage,
+      long clockSkewSeconds)
+      implements ObservationsNodeObservationBuilder.With {
+    /** Creates the observation of a node that reports no problems. */
+    public NodeObservation(
+        Instant leaseExpiry,
+        boolean connected,
+        String address,
+        Node.Description description,
+        long networkRevision) {
+      this(leaseExpiry, connected, address, description, networkRevision, null, 0);
+    }
+
+    /**
+     * Returns a copy with the engine status that the node reported. A continuing outage keeps its
+     * start time.
+     *
+     * @param error why the engine does not respond, or an empty string if it does
+     */
+    public NodeObservation withEngineError(String error, Instant now) {
+      return withEngineOutage(
+          error.isEmpty()
+              ? null
+              : new EngineOutage(engineOutage == null ? now : engineOutage.since(), error));
+    }
+  }
+
+  /**
+   * An outage of a node's container engine.
+   *
+   * @param since the time at which the node first reported the outage to this leader
+   * @param error the latest error, including a suggested fix
+   */
+  public record EngineOutage(Instant since, String error) {}
+
+  /**
+   * The result of pinging a host whose node sends no heartbeats. A result exists only if the host
+   * has replied at least once since its last heartbeat, because a firewall may block all pings.
+   *
+   * @param silentSince the time of the node's last heartbeat, or the start of this leader's term if
+   *     it has sent none
+   * @param reachable whether the host replied to the latest ping
+   */
+  public record HostProbe(Instant silentSince, boolean reachable) {}
 }

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.regex.MatchResult;
@@ -290,6 +291,12 @@ public final class ClusterFixture {
    */
   public ClusterFixture newLeader() {
     observations = Observations.none().withSince(now);
+    return this;
+  }
+
+  /** Records the result of pinging a node's host. */
+  public ClusterFixture probeHost(String node, Observations.HostProbe probe) {
+    observations = observations.withProbes(Map.of(Samples.id(node), probe));
     return this;
   }
 

@@ -57,7 +57,11 @@ public final class Ping {
     }
   }
 
-  private static boolean isReachable(String host) {
+  /**
+   * Returns whether a host, given as an address or a hostname, replies to a ping. This method
+   * blocks for up to two seconds.
+   */
+  public static boolean isReachable(String host) {
     try {
       InetAddress address = InetAddress.getByName(host);
       for (int i = 0; i < MAX_ATTEMPTS; i++) {

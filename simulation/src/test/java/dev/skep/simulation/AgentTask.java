@@ -89,6 +89,9 @@ final class AgentTask {
 
   /** Performs the next step of the task's lifecycle, if there is one. */
   void advance() {
+    if (!engine.isAvailable()) {
+      return;
+    }
     Optional<Container> container = engine.container(assigned.id());
     if (container.isEmpty()) {
       onNoContainer();

@@ -52,7 +52,8 @@ final class DispatcherSession {
   }
 
   void welcome(Cluster.Spec spec) {
-    connection.send(new SessionMessage.Welcome(spec.heartbeatPeriod(), spec.lease(), List.of()));
+    connection.send(
+        new SessionMessage.Welcome(spec.heartbeatPeriod(), spec.lease(), List.of(), null));
     List<AssignedTask> all = assigned(store.state(), node);
     all.forEach(task -> sent.add(task.id()));
     connection.send(new Assignments(++sequence, true, all, List.of(), List.of()));

@@ -11,7 +11,7 @@ import java.time.Duration;
  * Checks failure detection. A node may be marked down only if the leader has received no heartbeat
  * from it for a full lease on the simulation's reference clock, with a tolerance for clock jumps
  * that are too short to detect. Conversely, a node that stays unresponsive under a stable leader
- * must be marked down.
+ * must be marked down. {@link GracePeriodInvariant} covers engine outages.
  */
 final class FailureDetectionInvariant implements Invariant {
   /**
@@ -31,6 +31,7 @@ final class FailureDetectionInvariant implements Invariant {
         long heartbeatAge =
             manager
                 .dispatcher()
+                .filter(dispatcher -> dispatcher.engineOutageAge(node).isEmpty())
                 .map(dispatcher -> dispatcher.heartbeatAge(node))
                 .orElse(minHeartbeatAge);
         if (heartbeatAge < minHeartbeatAge) {

@@ -18,6 +18,7 @@ final class FaultInjector {
           new Fault(2, this::crashAgent),
           new Fault(1, this::shrink),
           new Fault(2, this::crashHost),
+          new Fault(2, this::stopEngine),
           new Fault(2, this::crashManager),
           new Fault(2, this::freeze),
           new Fault(2, this::changeLeader),
@@ -96,6 +97,16 @@ final class FaultInjector {
     }
   }
 
+  private void stopEngine() {
+    SimHost host = world.random().pick(world.hosts());
+    if (host.engine().isAvailable()) {
+      boolean liveRestore = world.random().withProbability(0.5);
+      note(host.name(), "engine stops" + (liveRestore ? " with live restore" : ""));
+      host.engine().beginOutage(liveRestore);
+      after(500, world.random().withProbability(0.5) ? 8_000 : 70_000, host.engine()::endOutage);
+    }
+  }
+
   private void crashManager() {
     SimManager manager = world.random().pick(world.managers());
     note(manager.host().name(), "manager crashes");
@@ -109,6 +120,7 @@ final class FaultInjector {
       SimManager manager = world.random().pick(world.managers());
       note(manager.host().name(), "manager freezes for " + millis + " ms");
       manager.freeze(millis);
+      disturbLeader(millis);
     } else {
       SimHost host = world.random().pick(world.hosts());
       note(host.name(), "agent freezes for " + millis + " ms");
@@ -145,6 +157,7 @@ final class FaultInjector {
     settings.latency = world.random().between(5, 2_000);
     note("network", "degraded; messages take up to " + settings.latency + " ms");
     after(2_000, 30_000, settings::resetNetwork);
+    disturbLeader(30_000);
   }
 
   private void degradeStore() {
@@ -155,6 +168,7 @@ final class FaultInjector {
     settings.commitTime = world.random().between(5, 1_500);
     note("managers", "store degraded; commits take up to " + settings.commitTime + " ms");
     after(2_000, 40_000, settings::resetStore);
+    disturbLeader(40_000);
   }
 
   /** Moves a manager's clock forward, as if its machine had been suspended. */
@@ -169,6 +183,7 @@ final class FaultInjector {
     long millis = world.random().between(100, 120_000);
     note(manager.host().name(), "clock jumps forward by " + millis + " ms");
     manager.clock().jump(millis);
+    disturbLeader(0);
     world.reachability().reset();
   }
 
@@ -179,6 +194,12 @@ final class FaultInjector {
     SimHost host = world.random().pick(world.hosts());
     host.setClockOffset(world.random().between(-MAX_CLOCK_SKEW, MAX_CLOCK_SKEW));
     note(host.name(), "clock offset set to " + host.clockOffset() + " ms");
+  }
+
+  private void disturbLeader(long millis) {
+    FaultSettings settings = world.faultSettings();
+    settings.leaderDisturbedUntil =
+        Math.max(settings.leaderDisturbedUntil, world.eventQueue().millis() + millis);
   }
 
   private void after(long minDelay, long maxDelay, Runnable repair) {

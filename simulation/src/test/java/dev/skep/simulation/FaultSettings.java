@@ -48,6 +48,12 @@ final class FaultSettings {
    */
   private static final long NORMAL_COMMIT_TIME = 20;
 
+  /**
+   * The time until which a fault may delay the leader's decisions without interrupting its quorum,
+   * in milliseconds on the simulation's reference clock.
+   */
+  long leaderDisturbedUntil;
+
   boolean isNetworkHealthy() {
     return messageLossRate == 0 && latency == NORMAL_LATENCY;
   }

@@ -43,6 +43,7 @@ final class Invariants {
             new ConstraintEnforcementInvariant(eventQueue),
             new StartDeadlineInvariant(eventQueue),
             new FailureDetectionInvariant(),
+            new GracePeriodInvariant(),
             new ManagerOutageInvariant(),
             new FlapDampingInvariant(),
             new DependencyInvariant(),

@@ -40,6 +40,7 @@ final class ReachabilityTracker {
   private void update(SimHost host, SimHost leader) {
     boolean reachable =
         host.isAgentResponsive()
+            && host.engine().isAvailable()
             && world.network().areConnected(host, leader)
             && world.faultSettings().isNetworkHealthy();
     if (reachable) {

@@ -63,6 +63,9 @@ final class SimAgent {
     lastConfirmedAt = host.watchdog().clock();
     process.schedule(HEARTBEAT_INTERVAL, this::stopDisconnectedTasks);
     host.engine().listener(task -> process.run(() -> advanceTask(task)));
+    host.engine()
+        .recoveryListener(
+            () -> process.run(() -> List.copyOf(tasks.keySet()).forEach(this::advanceTask)));
     adopt();
     scheduleWithJitter(this::connect);
   }
@@ -103,7 +106,7 @@ final class SimAgent {
     outbox.newSession();
     end.open(process, message -> onMessage(end, message), () -> onDisconnected(end));
     target.get().accept(connection.manager());
-    end.send(new SessionMessage.Hello(node, host.description(), null));
+    end.send(new SessionMessage.Hello(node, host.description(), null, host.engine().error()));
     process.schedule(
         WELCOME_TIMEOUT,
         () -> {
@@ -177,7 +180,7 @@ final class SimAgent {
         onDisconnected(endpoint);
         return;
       }
-      endpoint.send(new SessionMessage.Heartbeat(0));
+      endpoint.send(new SessionMessage.Heartbeat(0, List.of(), host.engine().error(), 0));
       requestLeases(endpoint);
       process.schedule(HEARTBEAT_INTERVAL, () -> sendHeartbeat(endpoint));
     }

@@ -10,6 +10,7 @@ import dev.skep.api.store.Leadership;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Hello;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.Observations.HostProbe;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.slots.SingletonFence;
 import java.time.Duration;
@@ -31,6 +32,12 @@ final class SimDispatcher {
    */
   private static final long PUBLISH_INTERVAL = 800;
 
+  /**
+   * Interval between pings, and the time without a heartbeat after which they start, in
+   * milliseconds.
+   */
+  private static final long PROBE_INTERVAL = 1_200;
+
   private static final Duration RESTART_GRACE = Duration.ofSeconds(10);
 
   private final SimWorld world;
@@ -41,6 +48,14 @@ final class SimDispatcher {
   private final TreeMap<Id, NodeObservation> nodeObservations = new TreeMap<>();
   private final TreeMap<Id, Long> lastHeartbeatAt = new TreeMap<>();
   private final TreeMap<Id, Long> publishedHeartbeatAt = new TreeMap<>();
+  private final TreeMap<Id, HostProbe> probes = new TreeMap<>();
+  private final TreeMap<Id, Long> lastReplyAt = new TreeMap<>();
+  private final TreeMap<Id, Long> engineOutageSince = new TreeMap<>();
+  private final TreeMap<Id, Long> publishedEngineOutageSince = new TreeMap<>();
+  private final TreeMap<Id, Instant> silentSince = new TreeMap<>();
+  private final TreeMap<Id, Long> heartbeatsResumedAt = new TreeMap<>();
+  private Observations published = Observations.none();
+  private Instant termStart = Instant.EPOCH;
   private final ReportQueue reports;
   private Leadership.View view = Leadership.View.none();
   private boolean publishScheduled;
@@ -63,6 +78,37 @@ final class SimDispatcher {
     return world.eventQueue().millis() - publishedHeartbeatAt.getOrDefault(node, leadingSince);
   }
 
+  /**
+   * Returns for how many milliseconds the node has been reporting an engine outage, or empty if
+   * this leader's driver knows of none.
+   */
+  Optional<Long> engineOutageAge(Id node) {
+    return Optional.ofNullable(publishedEngineOutageSince.get(node))
+        .map(since -> world.eventQueue().millis() - since);
+  }
+
+  /** Returns whether this leader's driver knows that the host of a silent node replies to pings. */
+  boolean isKnownReachable(Id node) {
+    return published.probe(node).filter(HostProbe::reachable).isPresent();
+  }
+
+  /**
+   * Returns whether the node has been sending heartbeats without a gap for the given milliseconds.
+   */
+  boolean hasSentHeartbeatsFor(Id node, long millis) {
+    return sessions.containsKey(node)
+        && heartbeatAge(node) < 2 * PROBE_INTERVAL
+        && world.eventQueue().millis() - heartbeatsResumedAt.getOrDefault(node, leadingSince)
+            > millis;
+  }
+
+  /**
+   * Returns the time since the node's host last replied to this leader's pings, in milliseconds.
+   */
+  long replyAge(Id node) {
+    return world.eventQueue().millis() - lastReplyAt.getOrDefault(node, leadingSince);
+  }
+
   /** Returns the current time on the manager's clock. */
   Instant now() {
     return manager.clock().instant();
@@ -72,11 +118,14 @@ final class SimDispatcher {
   Observations publishObservations() {
     publishedHeartbeatAt.clear();
     publishedHeartbeatAt.putAll(lastHeartbeatAt);
-    return observations();
+    publishedEngineOutageSince.clear();
+    publishedEngineOutageSince.putAll(engineOutageSince);
+    published = observations();
+    return published;
   }
 
   Observations observations() {
-    return Observations.of(nodeObservations);
+    return Observations.of(nodeObservations).withProbes(probes);
   }
 
   void onLeadershipChange(Leadership.View changed) {
@@ -86,10 +135,47 @@ final class SimDispatcher {
       closeAllSessions();
       nodeObservations.clear();
       lastHeartbeatAt.clear();
+      probes.clear();
+      lastReplyAt.clear();
+      silentSince.clear();
+      engineOutageSince.clear();
+      termStart = now();
       leadingSince = world.eventQueue().millis();
       reports.clear();
       onObservationsChanged.run();
+      probeHosts(changed);
     }
+  }
+
+  /** Pings the hosts of silent nodes periodically, for as long as this manager leads the term. */
+  private void probeHosts(Leadership.View term) {
+    if (!view.isSelf() || view.term() != term.term()) {
+      return;
+    }
+    boolean changed = false;
+    for (SimHost host : world.hosts()) {
+      long silentMillis =
+          world.eventQueue().millis() - lastHeartbeatAt.getOrDefault(host.node(), leadingSince);
+      if (silentMillis > PROBE_INTERVAL) {
+        changed |= probe(host);
+      }
+    }
+    if (changed) {
+      onObservationsChanged.run();
+    }
+    process.schedule(PROBE_INTERVAL, () -> probeHosts(term));
+  }
+
+  private boolean probe(SimHost host) {
+    Id node = host.node();
+    boolean reachable = world.network().areConnected(manager.host(), host);
+    if (reachable) {
+      lastReplyAt.put(node, world.eventQueue().millis());
+    } else if (!probes.containsKey(node)) {
+      return false;
+    }
+    HostProbe probe = new HostProbe(silentSince.getOrDefault(node, termStart), reachable);
+    return !probe.equals(probes.put(node, probe));
   }
 
   private void closeAllSessions() {
@@ -152,7 +238,7 @@ final class SimDispatcher {
     sessions.put(hello.node(), session);
     connection.open(
         process, message -> onMessage(session, message), () -> onSessionClosed(session));
-    recordHeartbeat(hello.node(), true, hello.description());
+    recordHeartbeat(hello.node(), hello.engineError(), hello.description());
     onObservationsChanged.run();
     session.welcome(spec());
   }
@@ -166,10 +252,10 @@ final class SimDispatcher {
       return;
     }
     switch (message) {
-      case SessionMessage.Heartbeat ignored -> {
+      case SessionMessage.Heartbeat heartbeat -> {
         @Nullable NodeObservation known = nodeObservations.get(session.node());
         if (known != null) {
-          recordHeartbeat(session.node(), true, known.description());
+          recordHeartbeat(session.node(), heartbeat.engineError(), known.description());
           schedulePublish();
         }
       }
@@ -197,12 +283,27 @@ final class SimDispatcher {
         });
   }
 
-  private void recordHeartbeat(Id node, boolean connected, Node.Description description) {
+  private void recordHeartbeat(Id node, String engineError, Node.Description description) {
     Instant leaseExpiry = now().plus(spec().lease());
     String address = world.hostOf(node).map(SimHost::name).orElse("");
-    lastHeartbeatAt.put(node, world.eventQueue().millis());
+    long now = world.eventQueue().millis();
+    @Nullable Long previous = lastHeartbeatAt.put(node, now);
+    if (previous == null || now - previous > PROBE_INTERVAL) {
+      heartbeatsResumedAt.put(node, now);
+    }
+    silentSince.put(node, now());
+    probes.remove(node);
+    if (engineError.isEmpty()) {
+      engineOutageSince.remove(node);
+    } else {
+      engineOutageSince.putIfAbsent(node, world.eventQueue().millis());
+    }
+    @Nullable NodeObservation before = nodeObservations.get(node);
     nodeObservations.put(
-        node, new NodeObservation(leaseExpiry, connected, address, description, 0));
+        node,
+        new NodeObservation(leaseExpiry, true, address, description, 0)
+            .withEngineOutage(before == null ? null : before.engineOutage())
+            .withEngineError(engineError, now()));
   }
 
   private void schedulePublish() {
@@ -222,12 +323,7 @@ final class SimDispatcher {
       nodeObservations.computeIfPresent(
           session.node(),
           (node, o) ->
-              new NodeObservation(
-                  leaseExpiryAfterClose(o.leaseExpiry()),
-                  false,
-                  o.address(),
-                  o.description(),
-                  o.networkRevision()));
+              o.withLeaseExpiry(leaseExpiryAfterClose(o.leaseExpiry())).withConnected(false));
       onObservationsChanged.run();
     }
   }

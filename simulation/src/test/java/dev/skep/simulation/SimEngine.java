@@ -6,6 +6,7 @@ import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -31,6 +32,8 @@ final class SimEngine {
   private final Set<Id> stalledPulls = new HashSet<>();
   private Consumer<Id> listener = task -> {};
   private int boots;
+  private boolean available = true;
+  private Runnable recoveryListener = () -> {};
 
   SimEngine(SimWorld world) {
     this.world = world;
@@ -72,6 +75,43 @@ final class SimEngine {
   /** Sets the listener that is notified of every container change, replacing the previous one. */
   void listener(Consumer<Id> changed) {
     listener = changed;
+  }
+
+  /** Sets the listener that is notified when an outage ends, replacing the previous one. */
+  void recoveryListener(Runnable recovered) {
+    recoveryListener = recovered;
+  }
+
+  /** Returns whether the agent can reach the engine. The watchdog does not depend on it. */
+  boolean isAvailable() {
+    return available;
+  }
+
+  /** Returns the engine error that the agent reports, or an empty string if there is none. */
+  String error() {
+    return available ? "" : "engine unavailable";
+  }
+
+  /**
+   * Starts an outage.
+   *
+   * @param liveRestore whether the containers keep running
+   */
+  void beginOutage(boolean liveRestore) {
+    available = false;
+    if (!liveRestore) {
+      List.copyOf(containers.values()).stream()
+          .filter(
+              container -> container.phase == Phase.RUNNING || container.phase == Phase.STARTING)
+          .forEach(container -> exit(container, 143));
+    }
+  }
+
+  void endOutage() {
+    if (!available) {
+      available = true;
+      recoveryListener.run();
+    }
   }
 
   Collection<Container> containers() {

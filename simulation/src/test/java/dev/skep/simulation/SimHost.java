@@ -142,7 +142,7 @@ final class SimHost {
    */
   void boot(boolean restoreTasks) {
     up = true;
-    if (restoreTasks) {
+    if (restoreTasks && engine.isAvailable()) {
       cache.values().stream()
           .filter(task -> task.desired() == TaskState.RUNNING && watchdog.mayStart(task))
           .forEach(task -> engine.restartAfterCrash(task.id()));

@@ -183,6 +183,7 @@ final class SimWorld {
     faultSettings.reset();
     network.healAll();
     consensus.freeDisks();
+    hosts.forEach(host -> host.engine().endOutage());
     hosts.forEach(this::boot);
     managers.forEach(SimManager::start);
   }

@@ -26,9 +26,47 @@ import java.util.function.Predicate;
 public final class ObjectLookup {
   private ObjectLookup() {}
 
-  /** Returns the node with the given ID, hostname or unique ID prefix. */
+  /**
+   * Returns the node with the given ID, hostname or unique ID prefix. If a host has joined again
+   * with a new ID, its hostname refers to the new node.
+   */
   public static Node node(ClusterState state, String reference) {
-    return require(state.nodes().toList(), Kind.NODE, reference);
+    return require(withoutReplaced(state.nodes().toList(), reference), Kind.NODE, reference);
+  }
+
+  /**
+   * Returns the node to remove. If a host has joined again with a new ID, its hostname refers to
+   * the old node. A forced removal rejects that hostname as ambiguous, as Swarm does, because it
+   * could remove the wrong node while that is running.
+   */
+  public static Node nodeToRemove(ClusterState state, String reference, boolean force) {
+    List<Node> nodes = state.nodes().toList();
+    List<Node> replaced = replaced(nodes, reference);
+    return require(force || replaced.isEmpty() ? nodes : replaced, Kind.NODE, reference);
+  }
+
+  private static List<Node> withoutReplaced(List<Node> nodes, String hostname) {
+    List<Node> replaced = replaced(nodes, hostname);
+    return nodes.stream().filter(node -> !replaced.contains(node)).toList();
+  }
+
+  /** Returns the nodes with the given hostname whose host has since joined with another ID. */
+  private static List<Node> replaced(List<Node> nodes, String hostname) {
+    List<Node> named = nodes.stream().filter(node -> node.meta().name().equals(hostname)).toList();
+    return named.stream()
+        .filter(old -> named.stream().anyMatch(node -> replaces(node, old)))
+        .toList();
+  }
+
+  /**
+   * The hostname alone does not identify a host. Otherwise any worker could claim the name of a
+   * node, and receive the role and labels that a manifest assigns to it.
+   */
+  private static boolean replaces(Node node, Node old) {
+    String address = old.status().address();
+    return node.meta().createdAt().isAfter(old.meta().createdAt())
+        && !address.isEmpty()
+        && address.equals(node.status().address());
   }
 
   /**
@@ -46,7 +84,7 @@ public final class ObjectLookup {
                 node.meta().name().equals(reference)
                     || node.id().toString().equalsIgnoreCase(reference))
             .toList();
-    return find(matches, Kind.NODE, reference);
+    return find(withoutReplaced(matches, reference), Kind.NODE, reference);
   }
 
   /**

@@ -82,6 +82,14 @@ public final class NodeAdmission {
     return tx.event(node, "NodeJoined", "joined as " + role).build();
   }
 
+  /** Returns the hostname of a node, or its ID if another node has the same hostname. */
+  private static String unambiguousName(ClusterState state, Node node) {
+    String name = node.meta().name();
+    return state.nodes().filter(other -> other.meta().name().equals(name)).count() == 1
+        ? name
+        : node.id().toString();
+  }
+
   /** Returns the node object for a joining host. */
   public static Node nodeOf(NewNode desired) {
     return new Node(
@@ -153,13 +161,13 @@ public final class NodeAdmission {
    */
   public static AdmittedRequest remove(
       ClusterState state, Request request, String reference, boolean force) {
-    Node node = ObjectLookup.node(state, reference);
+    Node node = ObjectLookup.nodeToRemove(state, reference, force);
     if (node.role() == Node.Role.MANAGER) {
       throw Rejection.failedPrecondition(
           ("node %s is a cluster manager and is a member of the raft cluster. It must be demoted"
                   + " to worker before removal")
               .formatted(node.id()),
-          "Run 'skep node demote %s' first.".formatted(node.meta().name()));
+          "Run 'skep node demote %s' first.".formatted(unambiguousName(state, node)));
     }
     if (node.status().state() != Node.State.DOWN && !force) {
       throw Rejection.failedPrecondition(

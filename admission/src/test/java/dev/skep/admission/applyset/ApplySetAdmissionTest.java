@@ -422,7 +422,9 @@ class ApplySetAdmissionTest {
   @Test
   void rejectsRemovalByAmbiguousHostname() {
     Node duplicate =
-        Samples.node("twin").withMeta(Metadata.of(Samples.id("twin"), "host1", Map.of()));
+        Samples.node("twin")
+            .withMeta(Metadata.of(Samples.id("twin"), "host1", Map.of()))
+            .withStatus(new Node.Status(Node.State.READY, "", "10.0.0.2"));
     fixture.and(List.of(new Mutation.Put(duplicate)));
     assertThat(
             fixture.rejection((state, request) ->

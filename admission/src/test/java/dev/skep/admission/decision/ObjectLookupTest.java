@@ -34,7 +34,9 @@ class ObjectLookupTest {
   }
 
   private static Node node(Id id, String name) {
-    return Samples.node(name).withMeta(Metadata.of(id, name, Map.of()));
+    return Samples.node(name)
+        .withMeta(Metadata.of(id, name, Map.of()))
+        .withStatus(new Node.Status(Node.State.READY, "", "address of " + id));
   }
 
   private static Id findNodeId(ClusterState state, String reference) {
@@ -76,6 +78,26 @@ class ObjectLookupTest {
     assertThat(nodeLookupRejection(state, FIRST + "0")).isInstanceOf(Rejection.NotFound.class);
     assertThat(rejectionOf(() -> ObjectLookup.service(state, "web")))
         .isEqualTo(new Rejection.NotFound("service web not found"));
+  }
+
+  private static ClusterState afterRejoin() {
+    Node old = node(SECOND, "host");
+    return nodes(old, node(FIRST, "host").withStatus(old.status()));
+  }
+
+  @Test
+  void hostnameOfRejoinedHostRefersToNewNode() {
+    assertThat(findNodeId(afterRejoin(), "host")).isEqualTo(FIRST);
+    assertThat(ObjectLookup.findNodeForManifest(afterRejoin(), "host").map(Node::id))
+        .contains(FIRST);
+    assertThat(findNodeId(afterRejoin(), SECOND.toString())).isEqualTo(SECOND);
+  }
+
+  @Test
+  void removalByHostnameNeverSelectsNewNodeOfRejoinedHost() {
+    assertThat(ObjectLookup.nodeToRemove(afterRejoin(), "host", false).id()).isEqualTo(SECOND);
+    assertThat(rejectionOf(() -> ObjectLookup.nodeToRemove(afterRejoin(), "host", true)))
+        .isInstanceOf(Rejection.Ambiguous.class);
   }
 
   @Test

@@ -57,7 +57,7 @@ public final class DockerEngine implements AutoCloseable {
   private static final int MAX_ITEM_BYTES = 8 * 1024 * 1024;
 
   /** Timeout for a ping. A healthy engine responds in about a millisecond. */
-  private static final Duration PING_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration PING_TIMEOUT = Duration.ofSeconds(3);
 
   private static final String START_ENGINE_HINT = "start the Docker Engine";
 
@@ -93,6 +93,16 @@ public final class DockerEngine implements AutoCloseable {
             .dockerHost(config.getDockerHost())
             .maxConnections(MAX_CONNECTIONS)
             .build();
+  }
+
+  /** Checks that the engine responds within three seconds. */
+  public void ping() throws RuntimeFailure {
+    call(
+        PING_TIMEOUT,
+        exchange -> {
+          exchange.client().pingCmd().exec();
+          return true;
+        });
   }
 
   /** Runs a read-only command and returns its response. */

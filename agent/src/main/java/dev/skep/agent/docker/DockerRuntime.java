@@ -58,6 +58,7 @@ public final class DockerRuntime implements ContainerRuntime {
   private final DockerEngine engine;
   private final TaskFiles files;
   private final OverlayNetworks networks;
+  private final PreviousIdentityCleaner previousIdentities;
   private final String epoch;
   private volatile Node.@Nullable Description host;
 
@@ -98,6 +99,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.settings = settings;
     this.engine = new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
     this.networks = new OverlayNetworks(engine, settings.node(), mtu, settings.procRoot());
+    this.previousIdentities = new PreviousIdentityCleaner(engine, settings.node());
     this.files = new TaskFiles(settings.directory().resolve("task-files"));
     this.epoch = BootEpoch.of(settings.directory());
   }
@@ -122,6 +124,11 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public Node.Description describeHost() {
     return HostInfo.describe(settings.skepVersion());
+  }
+
+  @Override
+  public void ping() throws RuntimeFailure {
+    engine.ping();
   }
 
   @Override
@@ -171,6 +178,7 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public NetworkResult ensureNetworks(List<Overlay> desired) throws RuntimeFailure {
+    previousIdentities.ensureRemoved();
     return networks.reconcile(desired);
   }
 
@@ -194,6 +202,7 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public ObservedContainer create(AssignedTask task, Map<String, Bytes> payloads)
       throws RuntimeFailure {
+    previousIdentities.ensureRemoved();
     validate(task);
     Endpoints endpoints = Endpoints.of(task, networks.ensureForTask(task), networks::nameOf);
     List<TaskFile> written = writeFiles(task, payloads, endpoints);
@@ -435,7 +444,7 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   /** Strips the leading slash that the engine adds to container names. */
-  private static String stripLeadingSlash(String name) {
+  static String stripLeadingSlash(String name) {
     return name.startsWith("/") ? name.substring(1) : name;
   }
 }

@@ -18,7 +18,7 @@ final class Labels {
 
   /**
    * The label that holds the ID of the owning node. The agent never modifies a container without
-   * it.
+   * it. An engine belongs to one node, so another value is a previous ID of the same host.
    */
   static final String NODE = "dev.skep.node";
 

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages the engine bridge networks that implement the cluster's networks on this node. Only
- * networks with this node's label are modified. Calls are serialized, so that no network is created
- * twice.
+ * networks that skep created are modified, including those of a previous node ID of this host.
+ * Calls are serialized, so that no network is created twice.
  *
  * <p>The engine creates each bridge and attaches containers to it. The data plane looks up the
  * bridge by name and connects it to the other hosts through a VXLAN tunnel.
@@ -73,15 +73,18 @@ final class OverlayNetworks implements AutoCloseable {
 
   /**
    * Creates missing networks and removes obsolete ones that have no containers attached. A network
-   * is recreated if its address range for standalone containers has changed.
+   * is recreated if its address range for standalone containers has changed, or if a previous node
+   * ID created it.
    */
   synchronized NetworkResult reconcile(List<Overlay> desired) throws RuntimeFailure {
     known = desired.stream().collect(Collectors.toMap(Overlay::id, Function.identity()));
     lastErrors.keySet().retainAll(known.keySet());
     Map<String, Network> existing = existing();
     for (Map.Entry<String, Network> entry : List.copyOf(existing.entrySet())) {
-      if (desired.stream().noneMatch(overlay -> isUpToDate(overlay, entry.getValue()))
-          && removeUnused(entry.getValue())) {
+      Network network = entry.getValue();
+      boolean current =
+          isOwn(network) && desired.stream().anyMatch(overlay -> isUpToDate(overlay, network));
+      if (!current && removeUnused(network)) {
         existing.remove(entry.getKey());
       }
     }
@@ -139,15 +142,18 @@ final class OverlayNetworks implements AutoCloseable {
     return names.nameOf(overlay);
   }
 
-  /** Returns this node's engine networks, keyed by cluster network ID. */
+  /** Returns the engine networks that skep created, keyed by cluster network ID. */
   private Map<String, Network> existing() throws RuntimeFailure {
     List<Network> found =
-        engine.query(docker ->
-            docker.listNetworksCmd().withFilter("label", List.of(Labels.NODE + "=" + node)));
+        engine.query(docker -> docker.listNetworksCmd().withFilter("label", List.of(Labels.NODE)));
     Map<String, Network> existing = new HashMap<>();
     found.forEach(network -> existing.put(clusterNetworkId(network), network));
     names.update(existing);
     return existing;
+  }
+
+  private boolean isOwn(Network network) {
+    return node.toString().equals(orEmpty(network.getLabels()).get(Labels.NODE));
   }
 
   private static String clusterNetworkId(Network network) {

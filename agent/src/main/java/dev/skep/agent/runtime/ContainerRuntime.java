@@ -15,6 +15,13 @@ public interface ContainerRuntime extends AutoCloseable {
   /** Returns a description of the host and the engine. */
   Node.Description describe() throws RuntimeFailure;
 
+  /**
+   * Checks that the engine responds. This method blocks for at most a few seconds.
+   *
+   * @throws RuntimeFailure.Unavailable if the engine is unreachable or does not respond
+   */
+  void ping() throws RuntimeFailure;
+
   /** Returns the parts of the node description that are available without the engine. */
   Node.Description describeHost();
 

@@ -56,6 +56,11 @@ public final class SimulatedRuntime implements ContainerRuntime {
   }
 
   @Override
+  public void ping() {
+    // A simulated runtime has no engine that could fail.
+  }
+
+  @Override
   public List<String> foreignClusterAddresses() {
     return List.of();
   }

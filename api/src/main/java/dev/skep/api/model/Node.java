@@ -76,11 +76,11 @@ public record Node(
   public enum State {
     /** The node has not contacted the current leader yet. */
     UNKNOWN,
-    /** The node's heartbeat lease has expired. */
+    /** The node stopped sending heartbeats, or its engine has been unavailable for too long. */
     DOWN,
     /** The node has sent a heartbeat within the lease period. */
     READY,
-    /** The node was instructed to connect to another manager. */
+    /** The node's agent or engine is unavailable, but its tasks are not replaced yet. */
     DISCONNECTED
   }
 

@@ -6,6 +6,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
+import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -99,6 +100,20 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
               + "; check that the hosts' clocks are in sync",
           e);
     }
+  }
+
+  /**
+   * Returns the error message if a connection failed because a certificate has expired or is not
+   * yet valid, or empty if it failed for another reason.
+   */
+  public static Optional<String> findValidityError(Throwable failure) {
+    for (Throwable error = failure; error != null; error = error.getCause()) {
+      if (error.getCause() instanceof CertificateExpiredException
+          || error.getCause() instanceof CertificateNotYetValidException) {
+        return Optional.ofNullable(error.getMessage());
+      }
+    }
+    return Optional.empty();
   }
 
   private static NodeIdentity verifyManager(X509Certificate leaf, X509Certificate root)

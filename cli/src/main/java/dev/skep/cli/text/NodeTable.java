@@ -23,17 +23,19 @@ public final class NodeTable {
       List.of(
           new Column<>("TASKS", node -> String.valueOf(node.tasks())),
           new Column<>("ADDRESS", NodeView::address),
-          new Column<>("LABELS", node -> ObjectTables.labels(node.labels())),
-          new Column<>("MESSAGE", NodeView::message));
+          new Column<>("LABELS", node -> ObjectTables.labels(node.labels())));
 
   /**
    * Builds the table, sorted by hostname. The node that served the request is marked with an
-   * asterisk. An alarm column is added only if a manager has an alarm.
+   * asterisk. The message and alarm columns are added if any node has a message or an alarm.
    */
   public static TextTable of(List<NodeView> nodes, boolean wide) {
     List<Column<NodeView>> columns = new ArrayList<>(DEFAULT_COLUMNS);
     if (wide) {
       columns.addAll(WIDE_COLUMNS);
+    }
+    if (wide || nodes.stream().anyMatch(node -> !node.message().isEmpty())) {
+      columns.add(new Column<>("MESSAGE", NodeView::message));
     }
     if (nodes.stream().anyMatch(node -> !alarm(node).isEmpty())) {
       columns.add(new Column<>("ALARM", NodeTable::alarm));

@@ -45,7 +45,7 @@ class TablesTest {
         manager == null ? "worker" : "manager",
         "active",
         state,
-        "",
+        state.equals("disconnected") ? "engine unavailable" : "",
         "10.0.0.1",
         manager,
         Map.of("disk", "ssd"),
@@ -129,6 +129,14 @@ class TablesTest {
             9k73v1zdza1m2kk68sxdfdv1x     node-2     Unknown   Active                          simulated
             iyx6ltb7er731t6tykhu5lndw     node-010   Down      Active         Unreachable      20.10.24
             """);
+  }
+
+  @Test
+  void showsWhyNodeIsNotReady() {
+    NodeView node =
+        node("frgnbfjsv0bl996k7etnusp12", "node-2", false, "disconnected", null, "docker");
+    assertThat(NodeTable.of(List.of(node), false).toString())
+        .contains("MESSAGE", "engine unavailable");
   }
 
   @Test

@@ -5,13 +5,17 @@ import dev.skep.api.model.Node;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.value.ClusterTime;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.Observations.EngineOutage;
+import dev.skep.controllers.Observations.HostProbe;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.Plan;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -30,6 +34,18 @@ public final class NodeAvailabilityController
    */
   public static final int GRACE_LEASES = 3;
 
+  /**
+   * How long a node can send no heartbeats before it is marked down, if its host replies to pings.
+   * Its containers are probably still running, and skepd is restarting or stalled.
+   */
+  public static final Duration REACHABLE_HOST_GRACE = Duration.ofSeconds(15);
+
+  /**
+   * How long a node's engine can be unavailable before the node is marked down. It allows for an
+   * engine restart with live restore, during which the containers keep running.
+   */
+  public static final Duration ENGINE_GRACE = Duration.ofSeconds(10);
+
   /** How often to check whether the quorum has been restored, in checks per lease period. */
   private static final int QUORUM_CHECKS_PER_LEASE = 10;
 
@@ -37,8 +53,10 @@ public final class NodeAvailabilityController
       "Node moved to \"unknown\" state due to leadership change in cluster";
   private static final String LEASE_EXPIRED = "heartbeat failure";
   private static final String SESSION_ENDED = "node is currently trying to find new manager";
+  private static final String DAEMON_SILENT = "skepd is not responding, but its host is reachable";
   private static final String FLAPPING =
       "node is flapping; no new tasks until its connection is stable";
+  private static final String CLOCK_SKEW = "clock is ";
   private static final String GRACE_PERIOD_EXPIRED =
       "heartbeat failure for node in \"unknown\" state";
 
@@ -47,6 +65,7 @@ public final class NodeAvailabilityController
    *
    * @param node the stored node
    * @param observation this leader's latest observation of the node, if any
+   * @param probe the latest probe of the node's host, if the node sends no heartbeats
    * @param observingSince the time when this leader began observing nodes
    * @param confirmedUntil the last time this leader is known to have been able to accept the node's
    *     session
@@ -55,6 +74,7 @@ public final class NodeAvailabilityController
   public record View(
       Node node,
       Optional<NodeObservation> observation,
+      Optional<HostProbe> probe,
       Instant observingSince,
       Instant confirmedUntil,
       Duration lease) {}
@@ -81,11 +101,27 @@ public final class NodeAvailabilityController
   @Override
   public Optional<View> observe(ClusterState state, Observations observations, Id key) {
     Duration lease = state.settings().lease();
+    Optional<HostProbe> probe = observations.probe(key);
+    Optional<NodeObservation> observation =
+        observations.node(key).map(seen -> endLeaseIfUnreachable(seen, probe, lease));
     return state
         .node(key)
         .map(node ->
-            new View(
-                node, observations.node(key), observations.since(), observations.until(), lease));
+            new View(node, observation, probe, observations.since(), observations.until(), lease));
+  }
+
+  /**
+   * Removes the extra time that a closed session gets for a restart of skepd if the host has since
+   * stopped replying to pings, as it does during a shutdown.
+   */
+  private static NodeObservation endLeaseIfUnreachable(
+      NodeObservation observation, Optional<HostProbe> probe, Duration lease) {
+    return probe
+        .filter(latest -> !latest.reachable())
+        .map(latest -> latest.silentSince().plus(lease))
+        .filter(expiry -> expiry.isBefore(observation.leaseExpiry()))
+        .map(observation::withLeaseExpiry)
+        .orElse(observation);
   }
 
   @Override
@@ -97,12 +133,15 @@ public final class NodeAvailabilityController
   }
 
   private Plan planWithValidLease(View view, NodeObservation observation, Instant now) {
+    @Nullable EngineOutage outage = observation.engineOutage();
     if (observation.connected()) {
-      return planReady(view.node(), observation, now);
+      return outage == null
+          ? planReady(view.node(), observation, now)
+          : planEngineOutage(view, observation, outage, now);
     }
     // Most agents reconnect immediately, so wait half a lease before writing a state change.
     Instant disconnectAt = observation.leaseExpiry().minus(view.lease().dividedBy(2));
-    if (now.isBefore(disconnectAt)) {
+    if (outage == null && now.isBefore(disconnectAt)) {
       return planReady(view.node(), observation, now).withRequeueAt(Optional.of(disconnectAt));
     }
     // A node that was down and lost its session again stays down.
@@ -113,6 +152,42 @@ public final class NodeAvailabilityController
               transition(view.node(), Node.State.DISCONNECTED, "NodeDisconnected", SESSION_ENDED);
         };
     return plan.withRequeueAt(Optional.of(observation.leaseExpiry()));
+  }
+
+  /**
+   * Stops scheduling on a node whose engine is unavailable, and marks it down if the outage lasts.
+   * The description is not stored, because the agent cannot complete it without the engine.
+   */
+  private Plan planEngineOutage(
+      View view, NodeObservation observation, EngineOutage outage, Instant now) {
+    Node node = view.node();
+    Instant deadline =
+        latest(outage.since(), view.observingSince())
+            .plus(Collections.max(List.of(ENGINE_GRACE, view.lease())));
+    boolean down =
+        node.status().state() == Node.State.DOWN
+            || (!now.isBefore(deadline) && hadQuorumAt(view, deadline));
+    Node.Status status =
+        down
+            ? new Node.Status(Node.State.DOWN, outage.error(), observation.address())
+            : new Node.Status(
+                Node.State.DISCONNECTED,
+                outage.error(),
+                observation.address(),
+                node.status().heldUntil(),
+                List.of());
+    List<Mutation> mutations = new ArrayList<>();
+    if (!node.status().equalsIgnoringHistory(status)) {
+      mutations.add(new Mutation.ReportNode(node.id(), status));
+    }
+    if (node.status().state() != status.state()) {
+      mutations.add(event(node, down ? "NodeDown" : "NodeDisconnected", outage.error()));
+    }
+    // Every heartbeat triggers a reconciliation, which repeats the quorum check.
+    Instant expiry = observation.leaseExpiry();
+    return Plan.of(mutations)
+        .withRequeueAt(
+            Optional.of(now.isBefore(deadline) && deadline.isBefore(expiry) ? deadline : expiry));
   }
 
   private Plan planReady(Node node, NodeObservation observation, Instant now) {
@@ -144,6 +219,9 @@ public final class NodeAvailabilityController
               node,
               "NodeReady",
               "node is ready, connected from " + observation.address() + suffix));
+    } else if (readyStatus.message().startsWith(CLOCK_SKEW)
+        && !node.status().message().startsWith(CLOCK_SKEW)) {
+      mutations.add(event(node, "ClockSkew", readyStatus.message()));
     }
     Instant next =
         Stream.of(observation.leaseExpiry(), readyStatus.heldUntil())
@@ -166,7 +244,10 @@ public final class NodeAvailabilityController
     @Nullable Instant heldUntil =
         flapping.map(f -> now.plus(f.holdDown())).orElse(previous.heldUntil());
     if (heldUntil == null || !heldUntil.isAfter(now)) {
-      return new Node.Status(Node.State.READY, "", observation.address());
+      long skew = observation.clockSkewSeconds();
+      String message =
+          skew == 0 ? "" : CLOCK_SKEW + ClusterTime.describeSkew(skew) + "; check NTP on this host";
+      return new Node.Status(Node.State.READY, message, observation.address());
     }
     String holdDownMessage = previous.state() == Node.State.READY ? previous.message() : FLAPPING;
     return new Node.Status(
@@ -182,10 +263,7 @@ public final class NodeAvailabilityController
     if (node.status().state() == Node.State.DOWN) {
       return Plan.empty();
     }
-    Instant graceStart =
-        node.meta().createdAt().isAfter(view.observingSince())
-            ? node.meta().createdAt()
-            : view.observingSince();
+    Instant graceStart = latest(node.meta().createdAt(), view.observingSince());
     Instant graceDeadline = graceStart.plus(view.lease().multipliedBy(GRACE_LEASES));
     Optional<Instant> leaseExpiredAt =
         view.observation().flatMap(observation -> leaseExpiredAt(view, observation, graceDeadline));
@@ -197,12 +275,35 @@ public final class NodeAvailabilityController
               : transition(node, Node.State.UNKNOWN, "NodeUnknown", LEADER_CHANGED);
       return interim.withRequeueAt(Optional.of(end));
     }
-    // A leader without a quorum cannot accept sessions, so it must not mark the node down.
-    if (view.confirmedUntil().isBefore(end.minus(view.lease().dividedBy(2)))) {
+    Optional<HostProbe> reachable = view.probe().filter(HostProbe::reachable);
+    if (reachable.isPresent()) {
+      end =
+          latest(end, latest(reachable.get().silentSince(), graceStart).plus(REACHABLE_HOST_GRACE));
+    }
+    if (now.isBefore(end)) {
+      Plan interim =
+          node.status().message().equals(DAEMON_SILENT)
+              ? Plan.empty()
+              : transition(node, Node.State.DISCONNECTED, "NodeDisconnected", DAEMON_SILENT);
+      return interim.withRequeueAt(Optional.of(end));
+    }
+    if (!hadQuorumAt(view, end)) {
       return Plan.requeueAt(now.plus(view.lease().dividedBy(QUORUM_CHECKS_PER_LEASE)));
     }
     String reason = leaseExpiredAt.isPresent() ? LEASE_EXPIRED : GRACE_PERIOD_EXPIRED;
     return transition(node, Node.State.DOWN, "NodeDown", reason);
+  }
+
+  /**
+   * Returns whether the leader had a quorum shortly before the given time. A leader without a
+   * quorum cannot accept sessions or commit in time, so it must not mark a node down.
+   */
+  private static boolean hadQuorumAt(View view, Instant time) {
+    return !view.confirmedUntil().isBefore(time.minus(view.lease().dividedBy(2)));
+  }
+
+  private static Instant latest(Instant first, Instant second) {
+    return first.isAfter(second) ? first : second;
   }
 
   /**

@@ -141,13 +141,16 @@ public final class ControllerDriver {
   /** Replaces the node observations and queues the reconciliation keys affected by any changes. */
   public void onObservations(Observations latest) {
     Observations before = observations;
-    observations = before.withNodes(latest.nodes());
+    observations = latest.withSince(before.since()).withUntil(before.until());
     if (leadingSince == null) {
       return;
     }
-    Stream.concat(latest.nodes().keySet().stream(), before.nodes().keySet().stream())
+    Stream.of(latest.nodes(), before.nodes(), latest.probes(), before.probes())
+        .flatMap(byNode -> byNode.keySet().stream())
         .distinct()
-        .filter(node -> !latest.node(node).equals(before.node(node)))
+        .filter(node ->
+            !latest.node(node).equals(before.node(node))
+                || !latest.probe(node).equals(before.probe(node)))
         .forEach(node -> forEachController(controller -> enqueueAffected(controller, node)));
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.controllers.nodeavailability;
 
+import dev.skep.api.model.VolumeInventory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -149,7 +150,7 @@ class NodeAvailabilityControllerTest {
 
   @Test
   void storesChangedNodeDescriptionAndAddress() {
-    Node.Description description = Node.Description.unknown("renamed");
+    Node.Description description = Node.Description.unknown("renamed").withVolumes(VolumeInventory.EMPTY);
     ClusterFixture fixture = withNewLeader();
     fixture.observeNode("a", observation(fixture.now().plus(LEASE), "10.0.0.9", description));
 

@@ -2,6 +2,7 @@ package dev.skep.server.daemon;
 
 import dev.skep.agent.Agent;
 import dev.skep.agent.AssignmentCache;
+import dev.skep.agent.EngineProbe;
 import dev.skep.agent.StatusOutbox;
 import dev.skep.agent.Timers;
 import dev.skep.agent.fencing.LeaseManager;
@@ -76,6 +77,7 @@ final class LocalAgent implements NodeAgent {
   private final AgentMetrics metrics;
   private final Agent agent;
   private final UsageMeter usage;
+  private final EngineProbe engineProbe;
   private final ScheduledExecutorService timers =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("skep-agent-timers").daemon().factory());
@@ -122,12 +124,16 @@ final class LocalAgent implements NodeAgent {
             dataPlane);
     network.nameservers().accept(agent::hasNameservers);
     agent.start();
+    this.engineProbe = new EngineProbe(runtime, reportsAvailable);
+    // The first session must not report an unavailable engine as healthy.
+    engineProbe.check();
     this.usage = new UsageMeter(new CgroupUsageSource(), agent::statuses, clock);
     metrics.attach(agent, usage, network.connections());
     long period = UsageMeter.SAMPLE_INTERVAL.toMillis();
     timers.scheduleAtFixedRate(
         () -> executor.execute(usage::tick), 0, period, TimeUnit.MILLISECONDS);
     executor.execute(this::probePeers);
+    executor.execute(this::probeEngine);
   }
 
   @Override
@@ -150,14 +156,32 @@ final class LocalAgent implements NodeAgent {
     }
   }
 
+  private void probeEngine() {
+    try {
+      while (!executor.isShutdown()) {
+        Thread.sleep(engineProbe.nextCheckDelay());
+        try {
+          engineProbe.check();
+        } catch (RuntimeException e) {
+          // The runtime is closed when the agent stops, so errors are expected at that point.
+          if (!executor.isShutdown()) {
+            LOG.error("failed to ping the container engine; will retry", e);
+          }
+        }
+      }
+    } catch (InterruptedException e) {
+      // The agent was closed.
+    }
+  }
+
   private boolean isIsolated() {
     return !sessionOpen && System.nanoTime() - sessionEndNanos > ISOLATION_TIMEOUT.toNanos();
   }
 
   @Override
   public Node.Description describe() {
-    return agent
-        .describe()
+    // A request to an engine that hangs would outlast the manager's timeout for a new session.
+    return (engineProbe.error().isEmpty() ? agent.describe() : runtime.describeHost())
         .withDataPathAddress(dataPath.explicit() ? dataPath.address() : "")
         .withConflictingPorts(network.portsInUse().get());
   }
@@ -175,7 +199,9 @@ final class LocalAgent implements NodeAgent {
   public Heartbeat heartbeat() {
     return new Heartbeat(
         network.enabled() ? agent.networkRevision() : ignoredNetworkRevision,
-        network.portsInUse().get());
+        network.portsInUse().get(),
+        engineProbe.error(),
+        0);
   }
 
   @Override

@@ -20,6 +20,7 @@ import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.security.KeyPair;
 import java.security.cert.CertificateException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -92,6 +93,7 @@ final class SimulatedFleet implements AutoCloseable {
             new WebSocketConnector(vertx, new ClusterTls(() -> credentials)),
             new FailingMembershipListener(),
             new FailingTunnelListener(),
+            InstantSource.system(),
             random);
     session.start();
     return session;
@@ -142,6 +144,11 @@ final class SimulatedFleet implements AutoCloseable {
     @Override
     public void renewCertificate() throws IOException {
       throw new IOException("unexpected certificate renewal during a benchmark run");
+    }
+
+    @Override
+    public void onCertificateOutsideValidity(String reason) {
+      throw new IllegalStateException(reason);
     }
 
     @Override

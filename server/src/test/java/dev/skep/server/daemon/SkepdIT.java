@@ -109,7 +109,8 @@ class SkepdIT {
     assertThat(daemon.info().engineError()).contains("/nonexistent/sock");
     assertThat(daemon.log())
         .contains("tasks cannot run on this node until the engine is reachable");
-    eventually().until(() -> daemon.countNodes("ready") == 1);
+    eventually().until(() -> daemon.countNodes("disconnected") + daemon.countNodes("down") == 1);
+    assertThat(daemon.countNodes("ready")).isZero();
   }
 
   @Test

@@ -7,7 +7,9 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
+import dev.skep.api.value.ClusterTime;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 @JsonSubTypes({
   @Type(value = SessionMessage.Hello.class, name = "hello"),
   @Type(value = SessionMessage.Heartbeat.class, name = "heartbeat"),
+  @Type(value = SessionMessage.Describe.class, name = "describe"),
   @Type(value = SessionMessage.Reports.class, name = "reports"),
   @Type(value = SessionMessage.Welcome.class, name = "welcome"),
   @Type(value = SessionMessage.Redirect.class, name = "redirect"),
@@ -46,9 +49,18 @@ public sealed interface SessionMessage {
    *
    * @param process a random ID generated at each daemon start, used to detect two machines with the
    *     same identity; null for builds that do not send it
+   * @param engineError see {@link Heartbeat}
    */
-  record Hello(Id node, Node.Description description, @Nullable Id process)
-      implements SessionMessage {}
+  record Hello(Id node, Node.Description description, @Nullable Id process, String engineError)
+      implements SessionMessage {
+    /** Creates the first message of a node whose engine is available. */
+    public Hello(Id node, Node.Description description, @Nullable Id process) {
+      this(node, description, process, "");
+    }
+  }
+
+  /** Sent by the agent to replace the description from its {@link Hello}. */
+  record Describe(Node.Description description) implements SessionMessage {}
 
   /**
    * Sent by the agent once per heartbeat period.
@@ -57,16 +69,28 @@ public sealed interface SessionMessage {
    *     or 0 if it has applied none
    * @param conflictingPorts the routing mesh ports that another process on the host already uses;
    *     see {@link Node.Description}
+   * @param engineError why the container engine does not respond, or an empty string if it does
+   * @param clockSkewSeconds how far the host's clock is ahead of the cluster's time, negative if it
+   *     is behind, or 0 if the difference is within {@link ClusterTime#TOLERANCE}
    */
-  record Heartbeat(long networkRevision, List<Node.Port> conflictingPorts)
+  record Heartbeat(
+      long networkRevision,
+      List<Node.Port> conflictingPorts,
+      String engineError,
+      long clockSkewSeconds)
       implements SessionMessage {
     public Heartbeat {
       conflictingPorts = List.copyOf(conflictingPorts);
     }
 
-    /** Creates a heartbeat that reports no port conflicts. */
+    /** Creates a heartbeat that reports no problems. */
     public Heartbeat(long networkRevision) {
-      this(networkRevision, List.of());
+      this(networkRevision, List.of(), "", 0);
+    }
+
+    /** Returns a copy with the given clock skew, in seconds. */
+    public Heartbeat withClockSkewSeconds(long seconds) {
+      return new Heartbeat(networkRevision, conflictingPorts, engineError, seconds);
     }
   }
 
@@ -90,8 +114,16 @@ public sealed interface SessionMessage {
   /** The status of one task, as observed by its node. */
   record TaskReport(Id task, Task.Status status) {}
 
-  /** The leader's response to a {@link Hello}. */
-  record Welcome(Duration heartbeatPeriod, Duration lease, List<ManagerAddress> managers)
+  /**
+   * The leader's response to a {@link Hello}.
+   *
+   * @param time the cluster's time when the message was sent; null for builds that do not send it
+   */
+  record Welcome(
+      Duration heartbeatPeriod,
+      Duration lease,
+      List<ManagerAddress> managers,
+      @Nullable Instant time)
       implements SessionMessage {
     public Welcome {
       managers = List.copyOf(managers);

@@ -39,6 +39,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,7 +76,9 @@ public final class Dispatcher implements AutoCloseable {
   private final Store store;
   private final Function<PayloadVersion, Bytes> decryptPayload;
   private final ScheduledExecutorService executor;
+  private final InstantSource clock;
   private final ObservedNodes observed;
+  private final HostProber prober;
   private final DrainTracker drainTracker;
   private final ReportBatcher reports;
   private final RenewalRateLimiter renewals;
@@ -98,6 +101,7 @@ public final class Dispatcher implements AutoCloseable {
    * @param store this manager's store
    * @param decryptPayload decrypts the content of secrets and configs
    * @param observer receives the observed state of the sessions, in order, on a single thread
+   * @param ping returns whether the host with the given address replies to a ping; may block
    * @param clock the clock for leases; must be the one that the controller driver uses
    * @param random a thread-safe generator for transaction IDs
    */
@@ -106,6 +110,7 @@ public final class Dispatcher implements AutoCloseable {
       Store store,
       Function<PayloadVersion, Bytes> decryptPayload,
       Consumer<Observations> observer,
+      Predicate<String> ping,
       InstantSource clock,
       RandomGenerator random) {
     this.self = self;
@@ -114,6 +119,7 @@ public final class Dispatcher implements AutoCloseable {
     this.executor =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("skep-dispatcher").daemon().factory());
+    this.clock = clock;
     this.observed = new ObservedNodes(clock);
     this.drainTracker =
         new DrainTracker(
@@ -134,6 +140,10 @@ public final class Dispatcher implements AutoCloseable {
             () -> observer.accept(observed.observations()));
     executor.scheduleWithFixedDelay(
         this::check, CHECK_INTERVAL.toMillis(), CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    this.prober = new HostProber(observed, ping, observeTask::request);
+    long probeMillis = HostProber.INTERVAL.toMillis();
+    executor.scheduleWithFixedDelay(
+        this::probeHosts, probeMillis, probeMillis, TimeUnit.MILLISECONDS);
     this.leadershipListener =
         store.leadership().listen(view -> executor.execute(() -> onLeadershipChange(view)));
   }
@@ -207,7 +217,7 @@ public final class Dispatcher implements AutoCloseable {
           onNodeChange(Optional.of(before), Optional.of(after), state);
       case Change.Deleted(Node node) -> onNodeChange(Optional.of(node), Optional.empty(), state);
       case Change.Updated(Cluster before, Cluster after) when !before.spec().equals(after.spec()) ->
-          sessions.broadcast(InitialMessages.welcome(state));
+          sessions.broadcast(InitialMessages.welcome(state, clock.instant()));
       default -> {
         // Other changes do not affect assignments.
       }
@@ -254,6 +264,17 @@ public final class Dispatcher implements AutoCloseable {
       // next check retries.
       LOG.error("internal dispatcher error while sending updates to nodes", e);
       sessions.markAll(store.state().revision());
+    }
+  }
+
+  private void probeHosts() {
+    try {
+      if (isLeader) {
+        prober.probe(store.state());
+      }
+    } catch (RuntimeException e) {
+      // Catch everything, because a scheduled task that throws is never run again.
+      LOG.error("failed to probe the hosts of unresponsive nodes", e);
     }
   }
 
@@ -328,13 +349,11 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private void open(SessionConnection connection, Hello hello, ClusterState state) {
-    Id node = hello.node();
     sessions.open(connection).ifPresent(previous -> previous.close(SessionCloseCode.REPLACED));
-    observed.onSessionOpened(
-        node, connection.channel().remoteAddress(), hello.description(), state.settings().lease());
+    observed.onSessionOpened(hello, connection.channel().remoteAddress(), state.settings().lease());
     connection.open(
         new NodeSession(connection.channel(), this::effectiveAssignment, decryptPayload));
-    connection.channel().send(InitialMessages.welcome(state));
+    connection.channel().send(InitialMessages.welcome(state, clock.instant()));
     sessions.mark(connection);
     sendTask.request();
     observeTask.request();
@@ -347,6 +366,11 @@ public final class Dispatcher implements AutoCloseable {
       }
       observeTask.request();
     }
+  }
+
+  void onDescribed(Id node, Node.Description description) {
+    observed.recordDescription(node, description);
+    observeTask.request();
   }
 
   void onReports(SessionConnection connection, Reports message) {
@@ -411,6 +435,7 @@ public final class Dispatcher implements AutoCloseable {
       throw new IllegalStateException("failed to close the leadership listener", e);
     }
     stopFeed();
+    prober.close();
     executor.shutdownNow();
     connections.forEach(connection -> connection.close(SessionCloseCode.STOPPING));
   }

@@ -7,6 +7,7 @@ import dev.skep.api.store.Leadership;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.Redirect;
 import dev.skep.api.wire.agent.SessionMessage.Welcome;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -15,9 +16,9 @@ import java.util.stream.Stream;
 public final class InitialMessages {
   private InitialMessages() {}
 
-  static Welcome welcome(ClusterState state) {
+  static Welcome welcome(ClusterState state, Instant now) {
     Cluster.Spec spec = state.settings();
-    return new Welcome(spec.heartbeatPeriod(), spec.lease(), managers(state));
+    return new Welcome(spec.heartbeatPeriod(), spec.lease(), managers(state), now);
   }
 
   static Redirect redirect(ClusterState state, Leadership.View view) {

@@ -1,15 +1,21 @@
 package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
+import dev.skep.api.wire.agent.SessionMessage.Hello;
+import dev.skep.api.wire.rest.HostView;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.Observations.HostProbe;
 import dev.skep.controllers.Observations.NodeObservation;
+import dev.skep.controllers.nodeavailability.NodeAvailabilityController;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -29,18 +35,44 @@ final class ObservedNodes {
    */
   static final Duration RESTART_GRACE = Duration.ofSeconds(10);
 
+  /** Maximum length of an engine error, in characters. The error is stored in the node's status. */
+  private static final int MAX_ERROR_LENGTH = 500;
+
   private final InstantSource clock;
   private final Map<Id, NodeObservation> nodes = new ConcurrentHashMap<>();
+  private final Map<Id, Instant> lastHeartbeats = new ConcurrentHashMap<>();
+  private final Map<Id, HostProbe> probes = new ConcurrentHashMap<>();
+  private volatile Instant termStart;
 
   ObservedNodes(InstantSource clock) {
     this.clock = clock;
+    this.termStart = clock.instant();
   }
 
-  void onSessionOpened(Id node, String address, Node.Description description, Duration lease) {
-    nodes.merge(
-        node,
-        new NodeObservation(clock.instant().plus(lease), true, address, description, 0),
-        (before, updated) -> updated.withNetworkRevision(before.networkRevision()));
+  void onSessionOpened(Hello hello, String address, Duration lease) {
+    Instant now = clock.instant();
+    lastHeartbeats.put(hello.node(), now);
+    NodeObservation opened =
+        new NodeObservation(now.plus(lease), true, address, hello.description(), 0);
+    nodes.compute(
+        hello.node(),
+        (id, before) ->
+            (before == null
+                    ? opened
+                    : opened
+                        .withNetworkRevision(before.networkRevision())
+                        .withEngineOutage(before.engineOutage())
+                        .withClockSkewSeconds(before.clockSkewSeconds()))
+                .withEngineError(truncate(hello.engineError()), now));
+  }
+
+  private static String truncate(String error) {
+    return error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH));
+  }
+
+  /** Replaces a node's description, except for its volumes, which the node reports separately. */
+  void recordDescription(Id node, Node.Description description) {
+    nodes.computeIfPresent(node, (id, before) -> before.withDescription(description.withVolumes(before.description().volumes())));
   }
 
   /**
@@ -50,15 +82,20 @@ final class ObservedNodes {
    */
   boolean recordHeartbeat(Id node, Heartbeat heartbeat, Duration lease) {
     @Nullable NodeObservation previous = nodes.get(node);
+    Instant now = clock.instant();
+    lastHeartbeats.replace(node, now);
     nodes.computeIfPresent(
         node,
         (id, before) ->
             new NodeObservation(
-                clock.instant().plus(lease),
-                before.connected(),
-                before.address(),
-                updatePorts(before.description(), heartbeat.conflictingPorts()),
-                heartbeat.networkRevision()));
+                    now.plus(lease),
+                    before.connected(),
+                    before.address(),
+                    updatePorts(before.description(), heartbeat.conflictingPorts()),
+                    heartbeat.networkRevision(),
+                    before.engineOutage(),
+                    heartbeat.clockSkewSeconds())
+                .withEngineError(truncate(heartbeat.engineError()), now));
     return previous != null && previous.networkRevision() != heartbeat.networkRevision();
   }
 
@@ -114,15 +151,67 @@ final class ObservedNodes {
     return leaseEnds.isAfter(now) && leaseEnds.isBefore(grace) ? grace : leaseEnds;
   }
 
+  /** Returns the time of a node's last heartbeat, or the start of this term if it has sent none. */
+  Instant silentSince(Id node) {
+    return lastHeartbeats.getOrDefault(node, termStart);
+  }
+
+  /**
+   * Returns the address to ping if a node's heartbeats are overdue, or empty if it needs no probe.
+   * Simulated containers end with their daemon, so it does not matter whether their host is up.
+   */
+  Optional<String> addressToProbe(Node node, Cluster.Spec settings) {
+    if (node.status().state() == Node.State.DOWN
+        || node.description().runtime().equals(HostView.SIMULATED)) {
+      return Optional.empty();
+    }
+    @Nullable NodeObservation observation = nodes.get(node.id());
+    Duration delay;
+    if (observation == null) {
+      // After an election, most nodes reconnect long before their grace period ends.
+      delay = settings.lease().multipliedBy(NodeAvailabilityController.GRACE_LEASES - 1);
+    } else {
+      delay =
+          observation.connected()
+              ? settings.heartbeatPeriod().multipliedBy(3).dividedBy(2)
+              : Duration.ZERO;
+    }
+    boolean overdue = !clock.instant().isBefore(silentSince(node.id()).plus(delay));
+    return overdue
+        ? Optional.of(node.dataPathAddress()).filter(address -> !address.isEmpty())
+        : Optional.empty();
+  }
+
+  /**
+   * Records the result of a ping. A failure is ignored unless the host has replied since its last
+   * heartbeat.
+   *
+   * @return whether the observations changed
+   */
+  boolean recordProbe(Id node, HostProbe probe) {
+    @Nullable HostProbe previous = probes.get(node);
+    boolean hasReplied = previous != null && previous.silentSince().equals(probe.silentSince());
+    return (probe.reachable() || hasReplied) && !probe.equals(probes.put(node, probe));
+  }
+
   void forget(Id node) {
     nodes.remove(node);
+    lastHeartbeats.remove(node);
+    probes.remove(node);
   }
 
   void clear() {
     nodes.clear();
+    lastHeartbeats.clear();
+    probes.clear();
+    termStart = clock.instant();
   }
 
   Observations observations() {
-    return Observations.of(nodes);
+    // A heartbeat invalidates the probes that preceded it.
+    probes
+        .entrySet()
+        .removeIf(probe -> !probe.getValue().silentSince().equals(silentSince(probe.getKey())));
+    return Observations.of(nodes).withProbes(probes);
   }
 }

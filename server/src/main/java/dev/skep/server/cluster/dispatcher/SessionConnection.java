@@ -66,6 +66,11 @@ public final class SessionConnection {
       if (session.isPresent()) {
         dispatcher.onHeartbeat(node(), heartbeat);
       }
+    } else if (message instanceof SessionMessage.Describe(var description)) {
+      // Record the description before the heartbeat that follows it.
+      if (session.isPresent()) {
+        dispatcher.onDescribed(node(), description);
+      }
     } else if (message instanceof SessionMessage.TunnelRequest request) {
       // Tunnel requests can arrive in bursts and must not wait behind assignments.
       if (session.isPresent()) {

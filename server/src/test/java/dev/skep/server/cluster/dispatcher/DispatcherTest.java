@@ -72,6 +72,7 @@ class DispatcherTest {
           store,
           this::open,
           update -> observed = update,
+          _ -> true,
           InstantSource.system(),
           new Random(2));
 
@@ -413,6 +414,17 @@ class DispatcherTest {
     Eventually.holds(
         "the node to be observed as disconnected",
         () -> observed.node(M2).filter(node -> !node.connected()).isPresent());
+  }
+
+  @Test
+  void pingsHostAfterItsSessionCloses() {
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+
+    session.onClosed();
+
+    assertThat(Eventually.present("a probe", () -> observed.probe(M2)).reachable()).isTrue();
   }
 
   @Test

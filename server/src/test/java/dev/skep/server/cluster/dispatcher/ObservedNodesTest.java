@@ -3,10 +3,13 @@ package dev.skep.server.cluster.dispatcher;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
+import dev.skep.api.wire.agent.SessionMessage.Hello;
+import dev.skep.controllers.Observations.HostProbe;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -26,7 +29,8 @@ class ObservedNodesTest {
   }
 
   private void open() {
-    observed.onSessionOpened(NODE, "10.0.0.1", Node.Description.unknown("n"), LEASE);
+    observed.onSessionOpened(
+        new Hello(NODE, Node.Description.unknown("n"), null), "10.0.0.1", LEASE);
   }
 
   @Test
@@ -41,7 +45,7 @@ class ObservedNodesTest {
   void heartbeatReportsConflictingPorts() {
     open();
     List<Node.Port> conflicting = List.of(new Node.Port(Protocol.TCP, 80));
-    observed.recordHeartbeat(NODE, new Heartbeat(0, conflicting), LEASE);
+    observed.recordHeartbeat(NODE, new Heartbeat(0, conflicting, "", 0), LEASE);
     assertThat(observed.observations().node(NODE).orElseThrow().description().conflictingPorts())
         .isEqualTo(conflicting);
   }
@@ -61,6 +65,39 @@ class ObservedNodesTest {
     now = NOON.plus(LEASE);
     observed.onSessionClosed(NODE);
     assertThat(leaseExpiry()).isEqualTo(NOON.plus(LEASE));
+  }
+
+  private boolean needsProbe(Node node) {
+    return observed.addressToProbe(node, Cluster.Spec.defaults()).isPresent();
+  }
+
+  @Test
+  void probesHostOnlyWhileHeartbeatIsOverdue() {
+    Node node = Samples.node("n");
+    open();
+    now = NOON.plusMillis(1_499);
+    assertThat(needsProbe(node)).isFalse();
+    now = NOON.plusMillis(1_500);
+    assertThat(needsProbe(node)).isTrue();
+    assertThat(needsProbe(node.withStatus(node.status().withState(Node.State.DOWN)))).isFalse();
+    assertThat(needsProbe(node.withDescription(node.description().withRuntime("simulated"))))
+        .isFalse();
+    observed.recordHeartbeat(NODE, new Heartbeat(0), LEASE);
+    assertThat(needsProbe(node)).isFalse();
+  }
+
+  @Test
+  void failedPingCountsOnlyAfterReplySinceLastHeartbeat() {
+    open();
+    HostProbe failed = new HostProbe(NOON, false);
+    observed.recordProbe(NODE, failed);
+    assertThat(observed.observations().probe(NODE)).isEmpty();
+    observed.recordProbe(NODE, new HostProbe(NOON, true));
+    observed.recordProbe(NODE, failed);
+    assertThat(observed.observations().probe(NODE)).contains(failed);
+    now = NOON.plusSeconds(2);
+    observed.recordHeartbeat(NODE, new Heartbeat(0), LEASE);
+    assertThat(observed.observations().probe(NODE)).isEmpty();
   }
 
   private long appliedRevision(Node.State state) {

@@ -46,6 +46,8 @@ import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,8 +66,7 @@ class SessionTlsTest {
   private static final long BUSY_MILLIS = 1_500;
 
   private final Vertx vertx = Vertx.vertx();
-  private final TestCertificateAuthority authority =
-      new TestCertificateAuthority(Samples.id("cluster"));
+  private TestCertificateAuthority authority = new TestCertificateAuthority(Samples.id("cluster"));
   private final ClusterFixture fixture = new ClusterFixture();
   private final ControllableStore store =
       new ControllableStore(fixture.store, ControllableStore.leaderView(M1));
@@ -76,6 +77,7 @@ class SessionTlsTest {
           store,
           version -> Bytes.utf8("hello"),
           update -> observed = update,
+          _ -> false,
           InstantSource.system(),
           new Random(2));
   private final FakeAgent agent = new FakeAgent();
@@ -96,12 +98,50 @@ class SessionTlsTest {
           "ISO-8859-1");
 
   private volatile boolean managerIsNewer;
+  private volatile Duration clockSkew = Duration.ZERO;
 
   @AfterEach
   void close() throws Exception {
     client.ifPresent(SessionClient::close);
     dispatcher.close();
     vertx.close().toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void reportsEngineOutageAndDescribesHostAfterRecovery() throws Exception {
+    agent.engineError = "engine unavailable";
+    connect(serve());
+    assertThat(Eventually.present("a session", () -> observed.node(M2)).engineOutage()).isNotNull();
+
+    agent.engineError = "";
+    agent.available.run();
+
+    var recovered =
+        Eventually.present(
+            "the recovery", () -> observed.node(M2).filter(node -> node.engineOutage() == null));
+    assertThat(recovered.description().engineVersion()).isEqualTo("28");
+  }
+
+  @Test
+  void reportsClockThatIsSetDuringSession() throws Exception {
+    connect(serve());
+    Eventually.holds("the complete assignments", () -> !agent.assigned.isEmpty());
+
+    clockSkew = Duration.ofHours(3);
+    agent.available.run();
+
+    Eventually.holds(
+        "the skew",
+        () -> observed.node(M2).filter(node -> node.clockSkewSeconds() > 10_000).isPresent());
+  }
+
+  @Test
+  void reportsCertificateThatIsNotValidYet() throws Exception {
+    authority =
+        new TestCertificateAuthority(Samples.id("cluster"), Instant.now().plus(Duration.ofDays(3)));
+    connect(serve());
+    Eventually.holds(
+        "the error", () -> events.stream().anyMatch(event -> event.contains("is only valid from")));
   }
 
   @Test
@@ -332,6 +372,7 @@ class SessionTlsTest {
             new WebSocketConnector(vertx, authority.tls(M2, role)),
             new RecordingMembershipListener(),
             new NoTunnels(),
+            () -> Instant.now().plus(clockSkew),
             random);
     agent.available = sessionClient::reportsAvailable;
     client = Optional.of(sessionClient);
@@ -351,6 +392,11 @@ class SessionTlsTest {
     @Override
     public void onDuplicateIdentity() {
       throw new AssertionError("unexpected duplicate identity");
+    }
+
+    @Override
+    public void onCertificateOutsideValidity(String reason) {
+      events.add(reason);
     }
 
     @Override
@@ -383,6 +429,7 @@ class SessionTlsTest {
     final AtomicInteger rejections = new AtomicInteger();
     final AtomicInteger acknowledged = new AtomicInteger();
     volatile Runnable available = () -> {};
+    volatile String engineError = "";
     private final List<TaskReport> pending = new ArrayList<>();
     private final List<TaskReport> sent = new ArrayList<>();
     private long number;
@@ -396,7 +443,7 @@ class SessionTlsTest {
 
     @Override
     public Node.Description describe() {
-      return Node.Description.unknown("m2");
+      return Node.Description.unknown("m2").withEngineVersion(engineError.isEmpty() ? "28" : "");
     }
 
     @Override
@@ -406,7 +453,7 @@ class SessionTlsTest {
 
     @Override
     public Heartbeat heartbeat() {
-      return new Heartbeat(0);
+      return new Heartbeat(0, List.of(), engineError, 0);
     }
 
     @Override

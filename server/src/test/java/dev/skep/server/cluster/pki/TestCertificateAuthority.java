@@ -14,10 +14,16 @@ import java.util.List;
 public final class TestCertificateAuthority {
   private final SecureRandom random = new SecureRandom();
   private final Id cluster;
-  private final ClusterCa ca = ClusterCa.create(Instant.now(), random);
+  private final ClusterCa ca;
 
   public TestCertificateAuthority(Id cluster) {
+    this(cluster, Instant.now());
+  }
+
+  /** Creates a CA whose root certificate is issued at the given time. */
+  public TestCertificateAuthority(Id cluster, Instant issuedAt) {
     this.cluster = cluster;
+    this.ca = ClusterCa.create(issuedAt, random);
   }
 
   public Credentials credentials(Id node, Node.Role role) {

@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.dispatcher.client;
 
 import dev.skep.api.Id;
+import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
@@ -21,6 +22,7 @@ import dev.skep.server.cluster.dispatcher.SessionCloseCode;
 import dev.skep.server.cluster.dispatcher.client.ManagerLink.Event;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -63,6 +65,7 @@ public final class SessionClient implements AutoCloseable {
   private final ManagerLink.Connector connector;
   private final MembershipListener membership;
   private final TunnelRequestListener tunnels;
+  private final InstantSource clock;
   private final RandomGenerator random;
   private long failures;
   private final AtomicReference<@Nullable ManagerLink> current = new AtomicReference<>();
@@ -83,6 +86,13 @@ public final class SessionClient implements AutoCloseable {
     /** Called when another machine was already using this node's identity. */
     void onDuplicateIdentity();
 
+    /**
+     * Called when a manager's certificate is not valid at this host's current time.
+     *
+     * @param reason the certificate's validity period
+     */
+    void onCertificateOutsideValidity(String reason);
+
     /** Called when the leader has accepted a session, which clears any earlier membership error. */
     void onSessionEstablished();
   }
@@ -93,6 +103,7 @@ public final class SessionClient implements AutoCloseable {
    * @param node this node's ID
    * @param managers the managers to connect to
    * @param connector opens connections to managers
+   * @param clock this host's wall clock, which is compared with the cluster's time
    * @param random the source of backoff jitter
    */
   public SessionClient(
@@ -102,6 +113,7 @@ public final class SessionClient implements AutoCloseable {
       ManagerLink.Connector connector,
       MembershipListener membership,
       TunnelRequestListener tunnels,
+      InstantSource clock,
       RandomGenerator random) {
     this.node = node;
     this.agent = agent;
@@ -109,6 +121,7 @@ public final class SessionClient implements AutoCloseable {
     this.connector = connector;
     this.membership = membership;
     this.tunnels = tunnels;
+    this.clock = clock;
     this.random = random;
     this.process = Id.random(random);
     this.thread = Thread.ofVirtual().name("skep-session").unstarted(this::run);
@@ -161,6 +174,7 @@ public final class SessionClient implements AutoCloseable {
       LOG.atDebug()
           .addKeyValue("manager", address)
           .log("cannot establish a session: {}", e.getMessage());
+      ClusterTrustManager.findValidityError(e).ifPresent(membership::onCertificateOutsideValidity);
     } catch (RuntimeException e) {
       if (closed) {
         // The agent may have converted the interrupt from close() into another exception.
@@ -180,12 +194,13 @@ public final class SessionClient implements AutoCloseable {
 
   private Duration runSession(ManagerLink link, String address)
       throws IOException, InterruptedException {
-    link.send(new Hello(node, agent.describe(), process));
+    String engineError = agent.heartbeat().engineError();
+    link.send(new Hello(node, agent.describe(), process, engineError));
     Event response = awaitHelloResponse(link);
     return switch (response) {
       case Event.Received(Welcome welcome) -> {
         LOG.atInfo().addKeyValue("manager", address).log("session opened");
-        yield serve(link, welcome, address);
+        yield serve(new ActiveSession(link, welcome, engineError), welcome, address);
       }
       case Event.Received(Redirect redirect) -> followRedirect(redirect);
       case Event.Closed closedByManager -> handleClose(closedByManager);
@@ -213,7 +228,7 @@ public final class SessionClient implements AutoCloseable {
         : BACKOFF.jitteredDelayAfter(++failures, random);
   }
 
-  private Duration serve(ManagerLink link, Welcome welcome, String address)
+  private Duration serve(ActiveSession session, Welcome welcome, String address)
       throws IOException, InterruptedException {
     managers.update(welcome.managers());
     membership.onSessionEstablished();
@@ -222,7 +237,7 @@ public final class SessionClient implements AutoCloseable {
     redirects = 0;
     agent.onSessionStart();
     established = true;
-    ActiveSession session = new ActiveSession(link, welcome);
+
     while (!closed) {
       Event event = session.next();
       switch (event) {
@@ -278,9 +293,15 @@ public final class SessionClient implements AutoCloseable {
     private Duration lease;
     private long nextHeartbeatNanos = System.nanoTime();
     private long unacknowledgedReport;
-    private Heartbeat lastHeartbeat = new Heartbeat(0);
+    private Heartbeat lastHeartbeat;
+    private final ClockSkewMeter clockSkew;
 
-    ActiveSession(ManagerLink link, Welcome welcome) {
+    /**
+     * @param engineError the engine error that the hello message reported
+     */
+    ActiveSession(ManagerLink link, Welcome welcome, String engineError) {
+      this.lastHeartbeat = new Heartbeat(0, List.of(), engineError, 0);
+      this.clockSkew = new ClockSkewMeter(clock, System::nanoTime, welcome.time());
       this.link = link;
       this.period = welcome.heartbeatPeriod();
       this.lease = welcome.lease();
@@ -293,7 +314,11 @@ public final class SessionClient implements AutoCloseable {
         long now = System.nanoTime();
         boolean due = now - nextHeartbeatNanos >= 0;
         agent.pendingRequests(due).forEach(link::send);
-        Heartbeat heartbeat = agent.heartbeat();
+        Heartbeat heartbeat = agent.heartbeat().withClockSkewSeconds(clockSkew.measure());
+        if (heartbeat.engineError().isEmpty() && !lastHeartbeat.engineError().isEmpty()) {
+          // The previous description is incomplete, or the engine may have been reconfigured.
+          link.send(new SessionMessage.Describe(agent.describe()));
+        }
         // Send a changed heartbeat immediately, because draining tasks wait until every node has
         // confirmed the network update.
         if (due || !heartbeat.equals(lastHeartbeat)) {

@@ -41,6 +41,7 @@ import java.security.KeyPair;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -140,6 +141,7 @@ public final class Member implements AutoCloseable {
             connector,
             new MembershipHandler(),
             new TunnelRequestHandler(),
+            environment.clock(),
             environment.random());
     this.metrics =
         new CertificateMetrics(
@@ -251,7 +253,9 @@ public final class Member implements AutoCloseable {
   String error() {
     Instant expiry = credentials.certificate().getNotAfter().toInstant();
     if (environment.clock().instant().isAfter(expiry)) {
-      return "This node's certificate expired at " + expiry + ". Leave the swarm and rejoin it.";
+      return "This node's certificate expired at "
+          + expiry
+          + ". If this host's clock is correct, leave the swarm and rejoin it.";
     }
     return error.isEmpty() ? role.error() : error;
   }
@@ -431,6 +435,21 @@ public final class Member implements AutoCloseable {
           "Another machine was already running with this node's identity, so this machine is a"
               + " clone. Run 'skep swarm leave --force' on this machine and rejoin the swarm. This"
               + " does not affect the other machine.";
+    }
+
+    @Override
+    public void onCertificateOutsideValidity(String reason) {
+      // Keep the first error, because each manager has a different certificate.
+      if (error.isEmpty()) {
+        Instant now = environment.clock().instant().truncatedTo(ChronoUnit.SECONDS);
+        error =
+            "Cannot connect to a manager: this host's clock showed "
+                + now
+                + ", but "
+                + reason
+                + ".";
+        LOG.warn("cannot connect to a manager: this host's clock shows {}, but {}", now, reason);
+      }
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.skep.server.cluster.membership.manager;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.store.Store;
 import dev.skep.api.util.Futures;
+import dev.skep.net.Ping;
 import dev.skep.server.cluster.dispatcher.Dispatcher;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.LifecycleException;
@@ -162,6 +163,7 @@ public final class ManagerRole implements AutoCloseable {
                 instrumentedStore,
                 access::decrypt,
                 driver::observe,
+                Ping::isReachable,
                 clock,
                 environment.random()));
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));

@@ -1,0 +1,28 @@
+package dev.skep.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class EngineProbeTest {
+  @Test
+  void reportsStartAndEndOfOutageOnce() {
+    FaultyRuntime runtime = new FaultyRuntime(_ -> FaultyRuntime.Behavior.DEFAULT);
+    AtomicInteger changes = new AtomicInteger();
+    EngineProbe probe = new EngineProbe(runtime, changes::incrementAndGet);
+    probe.check();
+    assertThat(changes).hasValue(0);
+
+    runtime.setOutage(true);
+    probe.check();
+    probe.check();
+    assertThat(probe.error()).startsWith("engine unavailable");
+    assertThat(changes).hasValue(1);
+
+    runtime.setOutage(false);
+    probe.check();
+    assertThat(probe.error()).isEmpty();
+    assertThat(changes).hasValue(2);
+  }
+}

@@ -1,0 +1,137 @@
+package dev.skep.controllers.nodeavailability;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.Samples;
+import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.Observations.HostProbe;
+import dev.skep.controllers.Observations.NodeObservation;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+/** Tests how engine outages, silent daemons and clock skew affect the status of a node. */
+class NodeGracePeriodsTest {
+  private static final NodeAvailabilityController AVAILABILITY = new NodeAvailabilityController();
+  private static final Id NODE = Samples.id("a");
+  private static final Duration LEASE = Duration.ofSeconds(3);
+  private static final String ENGINE_ERROR = "engine unavailable: start the Docker Engine";
+
+  private final ClusterFixture fixture =
+      ClusterFixture.nodes("a").newLeader().advanceTime(Duration.ofMinutes(1));
+  private final Instant start = fixture.now();
+  private NodeObservation observation =
+      new NodeObservation(start.plus(LEASE), true, "10.0.0.1", fixture.node("a").description(), 0);
+
+  /** Records a heartbeat at the given second, and returns the resulting state. */
+  private Node.State heartbeatAt(int second, String engineError) {
+    Instant time = start.plusSeconds(second);
+    observation = observation.withLeaseExpiry(time.plus(LEASE)).withEngineError(engineError, time);
+    return stateAt(second);
+  }
+
+  private Node.State stateAt(int second) {
+    fixture.advanceTime(Duration.between(fixture.now(), start.plusSeconds(second)));
+    fixture.observeNode("a", observation).reconcile(AVAILABILITY, NODE);
+    fixture.assertSettled(AVAILABILITY, NODE);
+    return fixture.node("a").status().state();
+  }
+
+  private String message() {
+    return fixture.node("a").status().message();
+  }
+
+  private void probe(boolean reachable) {
+    fixture.probeHost("a", new HostProbe(start, reachable));
+  }
+
+  @Test
+  void nodeWithoutEngineGetsNoTasksAndIsDownAfterTenSeconds() {
+    assertThat(heartbeatAt(0, ENGINE_ERROR)).isEqualTo(Node.State.DISCONNECTED);
+    assertThat(heartbeatAt(9, ENGINE_ERROR)).isEqualTo(Node.State.DISCONNECTED);
+    assertThat(stateAt(10)).isEqualTo(Node.State.DOWN);
+    assertThat(message()).isEqualTo(ENGINE_ERROR);
+    assertThat(fixture.events())
+        .containsExactly("NodeDisconnected a: " + ENGINE_ERROR, "NodeDown a: " + ENGINE_ERROR);
+    assertThat(heartbeatAt(60, "")).isEqualTo(Node.State.READY);
+    assertThat(message()).isEmpty();
+  }
+
+  @Test
+  void separateEngineRestartsDoNotAddUp() {
+    heartbeatAt(0, ENGINE_ERROR);
+    assertThat(heartbeatAt(9, "")).isEqualTo(Node.State.READY);
+    heartbeatAt(10, ENGINE_ERROR);
+    assertThat(heartbeatAt(19, ENGINE_ERROR)).isEqualTo(Node.State.DISCONNECTED);
+  }
+
+  @Test
+  void downNodeStaysDownUntilItsEngineResponds() {
+    fixture.node("a", Node.State.DOWN);
+    assertThat(heartbeatAt(0, ENGINE_ERROR)).isEqualTo(Node.State.DOWN);
+    assertThat(message()).isEqualTo(ENGINE_ERROR);
+    observation = observation.withConnected(false);
+    assertThat(stateAt(1)).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
+  void keepsStoredDescriptionDuringEngineOutage() {
+    Node.Description stored = fixture.node("a").description();
+    observation = observation.withDescription(Node.Description.unknown("a"));
+    heartbeatAt(0, ENGINE_ERROR);
+    assertThat(fixture.node("a").description()).isEqualTo(stored);
+  }
+
+  @Test
+  void reachableHostGetsFifteenSeconds() {
+    probe(true);
+    assertThat(stateAt(3)).isEqualTo(Node.State.DISCONNECTED);
+    assertThat(message()).isEqualTo("skepd is not responding, but its host is reachable");
+    assertThat(stateAt(14)).isEqualTo(Node.State.DISCONNECTED);
+    assertThat(stateAt(15)).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
+  void gracePeriodEndsWhenHostStopsReplying() {
+    probe(true);
+    assertThat(stateAt(5)).isEqualTo(Node.State.DISCONNECTED);
+    probe(false);
+    assertThat(stateAt(5)).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
+  void hostThatShutsDownGetsNoTimeForDaemonRestart() {
+    observation = observation.withConnected(false).withLeaseExpiry(start.plusSeconds(10));
+    assertThat(stateAt(3)).isEqualTo(Node.State.READY);
+    probe(false);
+    assertThat(stateAt(3)).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
+  void reachableHostGetsFifteenSecondsToFindNewLeader() {
+    fixture.newLeader();
+    probe(true);
+    fixture.advanceTime(Duration.ofSeconds(14)).reconcile(AVAILABILITY, NODE);
+    assertThat(fixture.node("a").evictsTasks()).isFalse();
+    fixture.advanceTime(Duration.ofSeconds(1)).reconcile(AVAILABILITY, NODE);
+    assertThat(fixture.node("a").evictsTasks()).isTrue();
+  }
+
+  @Test
+  void reportsClockSkewOnceAndKeepsNodeSchedulable() {
+    observation = observation.withClockSkewSeconds(-10_799);
+    heartbeatAt(0, "");
+    assertThat(message())
+        .isEqualTo("clock is 3 h behind the cluster's time; check NTP on this host");
+    assertThat(fixture.node("a").acceptsTasks()).isTrue();
+    observation = observation.withClockSkewSeconds(45);
+    heartbeatAt(1, "");
+    assertThat(message()).startsWith("clock is 45 s ahead of");
+    assertThat(fixture.events()).singleElement().asString().startsWith("ClockSkew a: ");
+    observation = observation.withClockSkewSeconds(0);
+    heartbeatAt(2, "");
+    assertThat(message()).isEmpty();
+  }
+}
