@@ -30,6 +30,11 @@ final class FlapDampingInvariant implements Invariant {
   @Override
   public void check(Commit commit) {
     Instant now = commit.committed().at();
+    if (now.isBefore(commit.before().time())) {
+      // The cluster's time was set back, so the recorded times are no longer comparable.
+      outages.clear();
+      return;
+    }
     for (Change change : commit.committed().changes()) {
       if (change instanceof Change.Updated(Node before, Node after)) {
         checkTransition(before, after, now);

@@ -44,6 +44,7 @@ final class Invariants {
             new StartDeadlineInvariant(eventQueue),
             new FailureDetectionInvariant(),
             new GracePeriodInvariant(),
+            new ClusterTimeInvariant(),
             new ManagerOutageInvariant(),
             new FlapDampingInvariant(),
             new DependencyInvariant(),

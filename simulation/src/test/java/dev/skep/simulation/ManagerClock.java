@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.state.ClusterState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -7,34 +8,48 @@ import java.util.function.Supplier;
 
 /**
  * A simulated manager's clock, which also timestamps its commits. It reads the host clock once at
- * process start and advances from there. It never moves backward within one process and is never
- * earlier than the time of the cluster state.
+ * process start and at the start of each term, and advances from there. Within a term, it never
+ * moves backward and is never earlier than the time of the cluster state.
  */
 final class ManagerClock implements InstantSource {
   private final EventQueue eventQueue;
-  private final Supplier<Instant> floor;
+  private final Supplier<ClusterState> state;
+  private final SimHost host;
+  private long term;
   private long offsetMillis;
 
   /**
    * Creates a clock.
    *
-   * @param floor supplies the commit time of the manager's current state
+   * @param state supplies the manager's current state
    */
-  ManagerClock(EventQueue eventQueue, Supplier<Instant> floor) {
+  ManagerClock(EventQueue eventQueue, SimHost host, Supplier<ClusterState> state) {
     this.eventQueue = eventQueue;
-    this.floor = floor;
+    this.host = host;
+    this.state = state;
   }
 
   /** Initializes the clock from the host clock when the process starts. */
-  void start(long hostOffsetMillis) {
-    offsetMillis = hostOffsetMillis;
+  void start() {
+    offsetMillis = host.clockOffset();
+  }
+
+  /** Sets the clock for a term that this manager leads. Its state may not include that term yet. */
+  void startTerm(long newTerm, Instant time) {
+    term = newTerm;
+    offsetMillis = Duration.between(eventQueue.now(), time).toMillis();
   }
 
   @Override
   public Instant instant() {
+    ClusterState current = state.get();
+    if (current.term() > term) {
+      term = current.term();
+      start();
+    }
     Instant time = eventQueue.now().plusMillis(offsetMillis);
-    Instant earliest = floor.get();
-    if (time.isBefore(earliest)) {
+    Instant earliest = current.time();
+    if (current.term() == term && time.isBefore(earliest)) {
       // Continue from the state's time. Otherwise, all timers would stall until the clock caught
       // up.
       offsetMillis = Duration.between(eventQueue.now(), earliest).toMillis();

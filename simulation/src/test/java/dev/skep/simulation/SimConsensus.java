@@ -2,6 +2,7 @@ package dev.skep.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ManagerClocks;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
@@ -10,6 +11,7 @@ import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.value.Kind;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -20,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimConsensus {
   private static final long POLL_INTERVAL = 200;
+  private static final long CLOCK_CHECK_INTERVAL = 5_000;
   private static final long MAX_FAILURE_DELAY = 3_000;
   private static final long MAX_STEP_DOWN_DELAY = 6_000;
   private static final long MAX_LATE_APPLY_DELAY = 8_000;
@@ -52,6 +56,7 @@ final class SimConsensus {
   private long term = 1;
   private long electionAt = -1;
   private long stableSince;
+  private long clocksCheckedAt;
 
   SimConsensus(SimWorld world, Id first, Consumer<CommitResult> listener) {
     this.world = world;
@@ -60,7 +65,7 @@ final class SimConsensus {
   }
 
   /** Returns the commit timestamp, which comes from the leader's clock. */
-  private java.time.Instant time() {
+  Instant time() {
     FaultyStore proposer = leader;
     return proposer == null
         ? world.eventQueue().now()
@@ -181,11 +186,39 @@ final class SimConsensus {
   void watchLeader() {
     if (canCommit()) {
       electionAt = -1;
+      checkClocks();
     } else {
       stableSince = world.eventQueue().millis();
       runElectionTimer();
     }
     world.eventQueue().schedule(POLL_INTERVAL, this::watchLeader);
+  }
+
+  private void checkClocks() {
+    if (world.eventQueue().millis() - clocksCheckedAt >= CLOCK_CHECK_INTERVAL) {
+      clocksCheckedAt = world.eventQueue().millis();
+      if (needsTimeCorrection()) {
+        world.trace().log("managers", "the leader steps down to correct the cluster's time");
+        elect();
+      }
+    }
+  }
+
+  /** Returns whether a majority of the managers' clocks contradicts the leader's time. */
+  boolean needsTimeCorrection() {
+    return leader != null && readClocks(leader).contradict(time(), state());
+  }
+
+  private ManagerClocks readClocks(FaultyStore reader) {
+    return new ManagerClocks(
+        Stream.concat(
+                Stream.of(reader),
+                members.stream()
+                    .filter(member ->
+                        member != reader && member.isResponsive() && areConnected(reader, member)))
+            .map(member -> world.eventQueue().now().plusMillis(member.host().clockOffset()))
+            .toList(),
+        members.size());
   }
 
   private void runElectionTimer() {
@@ -226,8 +259,10 @@ final class SimConsensus {
     leader = next;
     stableSince = world.eventQueue().millis();
     Id node = next.host().node();
-    Transaction first =
-        Transaction.of(Id.derive(node, "term", term), List.of(new Mutation.StartTerm(term, node)));
+    Instant time = readClocks(next).termStartTime(state());
+    world.managerAt(next.host().name()).orElseThrow().clock().startTerm(term, time);
+    Mutation start = new Mutation.StartTerm(term, node, time.isBefore(state().time()));
+    Transaction first = Transaction.of(Id.derive(node, "term", term), List.of(start));
     write(first.withTerm(term));
   }
 

@@ -31,7 +31,7 @@ final class SimManager {
     this.world = world;
     this.host = host;
     this.store = store;
-    clock = new ManagerClock(world.eventQueue(), () -> store.state().time());
+    clock = new ManagerClock(world.eventQueue(), host, store::state);
   }
 
   SimHost host() {
@@ -58,7 +58,7 @@ final class SimManager {
   void start() {
     if (current == null && host.isUp() && !removed) {
       SimProcess process = new SimProcess(world.eventQueue());
-      clock.start(host.clockOffset());
+      clock.start();
       store.open(process);
       ManagerProcess started = new ManagerProcess(process);
       current = started;

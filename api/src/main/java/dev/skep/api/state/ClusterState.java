@@ -110,7 +110,7 @@ public final class ClusterState {
     return Optional.ofNullable(tables.leader());
   }
 
-  /** Returns the commit time of this state. Commit times never decrease. */
+  /** Returns the commit time of this state. Commit times never decrease within a term. */
   public Instant time() {
     return tables.time();
   }

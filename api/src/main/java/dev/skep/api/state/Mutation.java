@@ -159,8 +159,16 @@ public sealed interface Mutation {
   /**
    * Starts a term. This is a new leader's first write, after which transactions bound to an earlier
    * term are rejected.
+   *
+   * @param rewindsTime whether the cluster's time is set back to the proposal time of this entry;
+   *     see {@link TimeRewind}
    */
-  record StartTerm(long term, Id leader) implements Mutation {}
+  record StartTerm(long term, Id leader, boolean rewindsTime) implements Mutation {
+    /** Creates the start of a term that does not set the cluster's time back. */
+    public StartTerm(long term, Id leader) {
+      this(term, leader, false);
+    }
+  }
 
   /**
    * Raises the cluster's feature level once all managers support it. Leaders may then use the

@@ -15,6 +15,7 @@ import dev.skep.api.state.index.NetworkAllocations;
 import dev.skep.api.state.index.NetworkIndex;
 import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.state.index.PersistentIterators;
+import dev.skep.api.value.ClusterTime;
 import dev.skep.api.value.Kind;
 import io.vavr.collection.Map;
 import io.vavr.collection.Queue;
@@ -43,6 +44,7 @@ final class StateDraft {
   private int featureLevel;
   private Revision revision;
   private Instant time;
+  private Instant proposedAt = Instant.EPOCH;
 
   StateDraft(ClusterState before) {
     this.before = before;
@@ -63,6 +65,7 @@ final class StateDraft {
    * previous one.
    */
   void begin(Instant proposedAt) {
+    this.proposedAt = proposedAt;
     revision = revision.next();
     time = proposedAt.isAfter(time) ? proposedAt : time;
   }
@@ -246,7 +249,38 @@ final class StateDraft {
     term = start.term();
     leader = start.leader();
     changes.add(new Change.TermStarted(term, start.leader()));
+    if (start.rewindsTime() && proposedAt.isBefore(time)) {
+      rewindTime();
+    }
     return null;
+  }
+
+  private void rewindTime() {
+    List<Resource> all = Snapshot.resources(before).toList();
+    TimeRewind rewind =
+        TimeRewind.of(time, proposedAt, Stream.concat(all.stream(), events.toJavaStream()));
+    for (Resource resource : all) {
+      Resource corrected = rewind.apply(resource);
+      if (!corrected.equals(resource)) {
+        replace(resource, corrected);
+      }
+    }
+    events = events.map(rewind::apply);
+    String message =
+        "set back the time of the cluster, because the managers' clocks were "
+            + ClusterTime.describeSkew(ClusterTime.skewSeconds(proposedAt, time));
+    time = proposedAt;
+    before
+        .cluster()
+        .ifPresent(cluster ->
+            emit(
+                Event.of(
+                    "managers",
+                    Kind.CLUSTER,
+                    cluster.id(),
+                    cluster.meta().name(),
+                    "TimeCorrected",
+                    message)));
   }
 
   @Nullable String raiseFeatureLevel(int level) {

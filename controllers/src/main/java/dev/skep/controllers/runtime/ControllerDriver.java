@@ -191,8 +191,8 @@ public final class ControllerDriver {
   /**
    * Reconciles the queued keys and submits the resulting transaction.
    *
-   * @param now the current time, which must be monotonic within this process and never earlier than
-   *     the commit time of the state
+   * @param now the current time, which must be monotonic within a term and never earlier than the
+   *     commit time of the state
    * @return the deadline for the next call, which can be {@code now}; empty if only an external
    *     event can produce more work
    */

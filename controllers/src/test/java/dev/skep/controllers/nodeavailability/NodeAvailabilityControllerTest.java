@@ -1,11 +1,11 @@
 package dev.skep.controllers.nodeavailability;
 
-import dev.skep.api.model.VolumeInventory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -150,7 +150,8 @@ class NodeAvailabilityControllerTest {
 
   @Test
   void storesChangedNodeDescriptionAndAddress() {
-    Node.Description description = Node.Description.unknown("renamed").withVolumes(VolumeInventory.EMPTY);
+    Node.Description description =
+        Node.Description.unknown("renamed").withVolumes(VolumeInventory.EMPTY);
     ClusterFixture fixture = withNewLeader();
     fixture.observeNode("a", observation(fixture.now().plus(LEASE), "10.0.0.9", description));
 

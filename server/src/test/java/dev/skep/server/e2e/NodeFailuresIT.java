@@ -64,7 +64,9 @@ class NodeFailuresIT {
   @BeforeEach
   void awaitHealthyCluster() {
     cluster().await("both nodes to be ready", () -> countNodes(manager(), "Ready") == 2);
-    cluster().await("both tasks to run", () -> skep(manager(), "service", "ls").stdout().contains("2/2"));
+    cluster()
+        .await(
+            "both tasks to run", () -> skep(manager(), "service", "ls").stdout().contains("2/2"));
   }
 
   private static void awaitMessage(String message) {
@@ -111,17 +113,24 @@ class NodeFailuresIT {
   }
 
   private static void awaitNewContainer(List<String> before) {
-    cluster().await("a new container to replace " + before, () -> {
-      List<String> now = containers(worker(), SERVICE);
-      return now.size() == 1 && !before.contains(now.getFirst());
-    });
+    cluster()
+        .await(
+            "a new container to replace " + before,
+            () -> {
+              List<String> now = containers(worker(), SERVICE);
+              return now.size() == 1 && !before.contains(now.getFirst());
+            });
   }
 
   @Test
   @Order(4)
   void hostThatRejoinsRemovesOldContainersAndNetworksButKeepsVolumes() {
     List<String> before = containers(worker(), SERVICE);
-    String volume = worker().docker("inspect", "-f", "{{(index .Mounts 0).Name}}", before.getFirst()).orThrow().text();
+    String volume =
+        worker()
+            .docker("inspect", "-f", "{{(index .Mounts 0).Name}}", before.getFirst())
+            .orThrow()
+            .text();
     String oldNode = nodeId();
     cluster().daemon(worker()).kill();
     worker().exec("rm", "-r", worker().directory().resolve("skep/member").toString()).orThrow();
@@ -139,6 +148,8 @@ class NodeFailuresIT {
   }
 
   private static String nodeId() {
-    return skep(manager(), "node", "inspect", "--format", "{{.ID}}", worker().name()).orThrow().text();
+    return skep(manager(), "node", "inspect", "--format", "{{.ID}}", worker().name())
+        .orThrow()
+        .text();
   }
 }

@@ -52,8 +52,11 @@ public final class AtomixStore implements Store {
   /** Interval between checks for raised and cleared alarms. */
   private static final Duration ALARM_CHECK_INTERVAL = Duration.ofMillis(500);
 
+  /** Interval at which the leader compares the cluster's time with the managers' clocks. */
+  private static final Duration CLOCK_CHECK_INTERVAL = Duration.ofSeconds(5);
+
   private final StoreSettings settings;
-  private final InstantSource clock;
+  private final ClusterClock clock;
   private final Executor callbacks;
   private final Set<CompletableFuture<ClusterState>> pendingReads = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService serialExecutor;
@@ -69,10 +72,10 @@ public final class AtomixStore implements Store {
   private volatile boolean closed;
 
   private AtomixStore(
-      StoreSettings settings, InstantSource clock, Executor callbacks, MemberListener listener)
+      StoreSettings settings, InstantSource hostClock, Executor callbacks, MemberListener listener)
       throws IOException {
     this.settings = settings;
-    this.clock = clock;
+
     this.callbacks = callbacks;
     this.serialExecutor =
         Executors.newSingleThreadScheduledExecutor(
@@ -81,6 +84,7 @@ public final class AtomixStore implements Store {
     LocalEntryCache localEntries = new LocalEntryCache();
     this.pending = new PendingCommits(callbacks);
     this.machine = new StoreStateMachine(callbacks, localEntries, pending);
+    this.clock = new ClusterClock(hostClock, System::nanoTime, machine::state);
     this.transport = PeerTransport.open(settings.peers());
     try {
       this.raft =
@@ -90,7 +94,15 @@ public final class AtomixStore implements Store {
       serialExecutor.shutdown();
       throw e;
     }
-    this.terms = new TermTracker(settings.self(), clock, serialExecutor, raft::propose, leadership);
+    this.terms =
+        new TermTracker(
+            settings.self(),
+            clock,
+            new PeerClockReader(transport, raft::members, hostClock),
+            machine::state,
+            serialExecutor,
+            raft::propose,
+            leadership);
     this.leader =
         new LeaderRpc(
             settings.self(),
@@ -118,7 +130,8 @@ public final class AtomixStore implements Store {
   /**
    * Opens a manager's store.
    *
-   * @param clock the clock that timestamps commits while this manager is the leader
+   * @param clock the host's wall clock, from which the managers derive the {@linkplain #clock
+   *     cluster's time}
    * @param callbacks the executor that notifies watchers and completes the futures returned by this
    *     store; callbacks must not block unless it has more than one thread
    * @param listener notified when the manager is removed or the store fails
@@ -148,7 +161,21 @@ public final class AtomixStore implements Store {
   public CompletionStage<Void> start(StartMode mode) {
     serialExecutor.scheduleWithFixedDelay(
         healthExchange::checkAlarms, 0, ALARM_CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    long clockCheckMillis = CLOCK_CHECK_INTERVAL.toMillis();
+    serialExecutor.scheduleWithFixedDelay(
+        () -> terms.checkClocks(raft::stepDown),
+        clockCheckMillis,
+        clockCheckMillis,
+        TimeUnit.MILLISECONDS);
     return raft.start(mode).minimalCompletionStage();
+  }
+
+  /**
+   * Returns the cluster's time, which timestamps commits while this manager is the leader. It is
+   * never behind the last commit, and it can move backward only when a new term starts.
+   */
+  public InstantSource clock() {
+    return clock;
   }
 
   /** Allows a node to join as a manager. Must be called on the leader. */

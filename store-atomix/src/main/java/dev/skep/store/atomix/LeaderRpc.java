@@ -107,9 +107,13 @@ final class LeaderRpc {
    * @param encoded the encoded form of the entry
    */
   CompletableFuture<Response> commit(LogEntry entry, byte[] encoded) {
-    return view.get().isSelf()
-        ? propose(entry, encoded)
-        : sendToLeader(PeerRequest.COMMIT, encoded);
+    if (!view.get().isSelf()) {
+      return sendToLeader(PeerRequest.COMMIT, encoded);
+    }
+    // An entry from before this term may be ahead of the cluster's time, and would advance it.
+    return entry.proposedAt().isAfter(clock.instant())
+        ? commitForwarded(encoded)
+        : propose(entry, encoded);
   }
 
   /**

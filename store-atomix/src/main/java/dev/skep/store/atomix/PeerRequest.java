@@ -21,6 +21,11 @@ final class PeerRequest {
    */
   static final byte HEALTH_CHECK = 34;
 
+  /**
+   * Reads another manager's host clock. The response is the time in milliseconds since the epoch.
+   */
+  static final byte CLOCK = 35;
+
   private PeerRequest() {}
 
   /** The status code in the first byte of a response. */

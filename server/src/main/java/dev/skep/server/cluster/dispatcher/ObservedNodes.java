@@ -72,7 +72,10 @@ final class ObservedNodes {
 
   /** Replaces a node's description, except for its volumes, which the node reports separately. */
   void recordDescription(Id node, Node.Description description) {
-    nodes.computeIfPresent(node, (id, before) -> before.withDescription(description.withVolumes(before.description().volumes())));
+    nodes.computeIfPresent(
+        node,
+        (id, before) ->
+            before.withDescription(description.withVolumes(before.description().volumes())));
   }
 
   /**

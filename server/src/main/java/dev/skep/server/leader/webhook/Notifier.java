@@ -58,6 +58,7 @@ public final class Notifier implements AutoCloseable {
   private final Set<Id> inFlight = new HashSet<>();
   private Instant lastWriteAt = Instant.EPOCH;
   private boolean writing;
+  private Instant lastPollAt = Instant.MIN;
 
   /**
    * @param isLeader returns whether this manager is the leader
@@ -95,6 +96,13 @@ public final class Notifier implements AutoCloseable {
         deliveries.clear();
         return;
       }
+      Instant now = clock.instant();
+      if (now.isBefore(lastPollAt)) {
+        // A new term has set the cluster's time back, so the retry times are invalid.
+        deliveries.clear();
+        lastWriteAt = now;
+      }
+      lastPollAt = now;
       ClusterState state = access.store().state();
       Map<Id, Notification> stored =
           state

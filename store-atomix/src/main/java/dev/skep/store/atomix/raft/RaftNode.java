@@ -417,6 +417,15 @@ public final class RaftNode implements AutoCloseable {
     return view.ready() && view.term() == raft.getTerm();
   }
 
+  /** Gives up leadership, which starts an election. This member may be elected again. */
+  public void stepDown() {
+    thread.execute(() -> {
+      if (raft.getRole() == RaftServer.Role.LEADER) {
+        raft.transition(RaftServer.Role.FOLLOWER);
+      }
+    });
+  }
+
   /** Returns this member's view of the current leader and term. */
   public LeaderView leader() {
     return leaderTracker.view();

@@ -61,7 +61,7 @@ final class DriverLoop implements AutoCloseable {
    * Creates the loop.
    *
    * @param store the store, whose callbacks may block briefly while the event queue is full
-   * @param clock a monotonic clock that is never behind the cluster state
+   * @param clock a clock that is monotonic within a term and never behind the cluster state
    * @param metrics the controller metrics
    */
   DriverLoop(Store store, InstantSource clock, ControllerMetrics metrics) {

@@ -29,6 +29,7 @@ import dev.skep.store.atomix.StoreSettings;
 import dev.skep.store.atomix.transport.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -142,14 +143,14 @@ public final class ManagerRole implements AutoCloseable {
     ExecutorService executor =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-manager-", 0).factory());
     components.push(executor::shutdownNow);
-    MonotonicClock monotonicClock = new MonotonicClock(environment.clock());
+
     ManagerPeers peers = new ManagerPeers(identity.cluster(), record);
     AtomixStore store =
         register(
             AtomixStore.open(
-                settings(identity, peers), monotonicClock, executor, new StoreListener()));
+                settings(identity, peers), environment.clock(), executor, new StoreListener()));
     peers.attachStore(store);
-    StoreClock clock = new StoreClock(store, monotonicClock);
+    InstantSource clock = store.clock();
     Store instrumentedStore =
         register(new StoreMetrics(environment.metrics(), store)).instrumentedStore();
     ClusterAccess access =
@@ -183,8 +184,7 @@ public final class ManagerRole implements AutoCloseable {
                 register(new WebhookClient(environment.vertx())),
                 clock));
     EnrollmentService enrollment =
-        new EnrollmentService(
-            access, key, cipher, store::addMember, environment.clock(), environment.random());
+        new EnrollmentService(access, key, cipher, store::addMember, clock, environment.random());
     ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
     ClusterServer server =
         register(
