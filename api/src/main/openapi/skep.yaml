@@ -50,6 +50,8 @@ tags:
   - name: sets
     description: Apply a set of manifests atomically, and inspect the cluster settings.
   - name: networks
+  - name: volumes
+    description: Manage the named local volumes of all nodes.
   - name: secrets
   - name: configs
   - name: policies
@@ -819,6 +821,120 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/ChangeReport" }
         default: { $ref: "#/components/responses/Error" }
+  /volumes:
+    get:
+      tags: [volumes]
+      operationId: listVolumes
+      summary: List volumes
+      description: >-
+        Returns the named local volumes of all nodes. A node that is down is represented by its last inventory.
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+        - $ref: "#/components/parameters/VolumeSize"
+      responses:
+        "200":
+          description: The volumes, sorted by name.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/VolumeView" } }
+        default: { $ref: "#/components/responses/Error" }
+  /volumes/{name}:
+    get:
+      tags: [volumes]
+      operationId: inspectVolume
+      summary: Inspect a volume
+      description: >-
+        Returns the binding of a volume, its move in progress, and its copies.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+        - $ref: "#/components/parameters/Fresh"
+        - $ref: "#/components/parameters/VolumeSize"
+      responses:
+        "200":
+          description: The volume.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/VolumeView" }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [volumes]
+      operationId: removeVolume
+      summary: Delete a volume
+      description: >-
+        Deletes the data of a volume that no task uses, and the stopped task containers that refer to it. Deleting the
+        bound copy also removes the binding.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+        - name: node
+          in: query
+          description: The node whose copy to delete. If several nodes have a copy, `node` or `all` is required.
+          schema: { type: string }
+        - name: all
+          in: query
+          description: Delete the copies on all nodes.
+          schema: { type: boolean, default: false }
+      responses:
+        "200":
+          description: The volume was deleted.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/VolumeViewOutcome" }
+        default: { $ref: "#/components/responses/Error" }
+  /volumes/{name}/move:
+    post:
+      tags: [volumes]
+      operationId: moveVolume
+      summary: Move a volume to another node
+      description: >-
+        Starts a move, which the leader performs in the background. Inspect the volume until `move` is null, and then
+        compare `nodeId` with the target. Repeating the request has no further effect. If the volume is not bound and
+        the node already has it, the volume is bound to that node without a copy.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/VolumeViewMoveRequest" }
+      responses:
+        "200":
+          description: The move has started, or the volume is already on the node.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/VolumeViewOutcome" }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [volumes]
+      operationId: cancelVolumeMove
+      summary: Cancel the move of a volume
+      description: >-
+        The volume stays on its node, and its tasks start again.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+      responses:
+        "200":
+          description: The move was canceled.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/VolumeViewOutcome" }
+        default: { $ref: "#/components/responses/Error" }
+  /volumes/{name}/release:
+    post:
+      tags: [volumes]
+      operationId: releaseVolume
+      summary: Give up a volume on a lost node
+      description: >-
+        Removes the binding of a volume whose node is down, has left the cluster, or no longer has the volume. No data
+        is deleted.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+      responses:
+        "200":
+          description: The volume was released.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/VolumeViewOutcome" }
+        default: { $ref: "#/components/responses/Error" }
   /secrets:
     get:
       tags: [secrets]
@@ -1261,6 +1377,17 @@ components:
       description: >-
         Commit a change that would otherwise fail with `force-required`, because it leaves a running service without an
         eligible node or prunes every stack of an apply set.
+      schema: { type: boolean, default: false }
+    VolumeName:
+      name: name
+      in: path
+      required: true
+      description: The name of the volume.
+      schema: { type: string }
+    VolumeSize:
+      name: size
+      in: query
+      description: Query the nodes for the sizes of their volumes and for incomplete copies. This can take 40 seconds.
       schema: { type: boolean, default: false }
     TaskId:
       name: ref
@@ -2250,6 +2377,102 @@ components:
           description: >-
             Registry credentials, as in `ServiceViewCreateRequest`; if there are none, the service keeps its stored
             credentials.
+    VolumeView:
+      type: object
+      description: A named local volume and its copies on the cluster's nodes.
+      required: [name, nodeId, node, moveError, startingServices, copies]
+      properties:
+        name:
+          description: The volume's name.
+          type: string
+        nodeId:
+          description: The ID of the node to which the volume is bound, or empty if it is not bound.
+          type: string
+        node:
+          description: The hostname of that node, or empty.
+          type: string
+        move:
+          description: The move in progress, or null.
+          oneOf: [{ $ref: "#/components/schemas/VolumeViewMove" }, { type: "null" }]
+        moveError:
+          description: Why the latest move failed, or empty.
+          type: string
+        startingServices:
+          description: The services that follow the binding and have a task that is not running yet.
+          type: array
+          items: { type: string }
+        copies:
+          description: The copies, starting with the bound one.
+          type: array
+          items: { $ref: "#/components/schemas/VolumeViewCopy" }
+    VolumeViewMove:
+      type: object
+      description: A move in progress.
+      required: [nodeId, node, phase]
+      properties:
+        nodeId:
+          description: The ID of the node that receives the data.
+          type: string
+        node:
+          description: The hostname of that node.
+          type: string
+        phase:
+          description: Whether the tasks are still stopping, or the data is being copied and verified.
+          type: string
+          enum: [stopping, copying]
+    VolumeViewCopy:
+      type: object
+      description: The volume on one node.
+      required: [nodeId, node, nodeState, status, sizeError, services]
+      properties:
+        nodeId:
+          description: The node's ID.
+          type: string
+        node:
+          description: The node's hostname.
+          type: string
+        nodeState:
+          description: The node's state.
+          type: string
+          enum: [ready, down, unknown, disconnected, removed]
+        status:
+          description: The copy's relation to the binding.
+          type: string
+          enum: [bound, missing, unbound, released, incomplete]
+        sizeBytes:
+          description: The total size of the files, or null if it was not requested or is unknown.
+          type: [integer, "null"]
+          format: int64
+        sizeError:
+          description: Why the node could not be queried for the size, or empty.
+          type: string
+        services:
+          description: The names of the services that use this copy.
+          type: array
+          items: { type: string }
+    VolumeViewMoveRequest:
+      type: object
+      description: A request to move a volume.
+      required: [node]
+      properties:
+        node:
+          description: The ID, ID prefix, or hostname of the node that receives the data.
+          type: string
+        replace:
+          description: Delete a volume with the same name on that node.
+          type: boolean
+    VolumeViewOutcome:
+      type: object
+      description: The result of a request that changes a volume.
+      required: [volume, warnings]
+      properties:
+        volume:
+          description: The volume after the change, without sizes.
+          $ref: "#/components/schemas/VolumeView"
+        warnings:
+          description: The consequences that the user should know about.
+          type: array
+          items: { type: string }
     RegistryView:
       description: A registry login stored in the cluster. The password is never included.
       type: object

@@ -16,6 +16,7 @@ import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
+import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
 import dev.skep.net.DataPlane;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -24,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,9 +58,10 @@ public final class Agent implements AutoCloseable {
   private final AgentScheduler scheduler;
   private final NetworkReconciler networks;
   private final Optional<ImageGarbageCollector> images;
+  private final VolumeReporter volumes;
   private final TaskExecutor taskExecutor;
   private final TaskWorkers workers;
-  private ContainerRuntime.@Nullable Watch watch;
+  private List<ContainerRuntime.Watch> watches = List.of();
 
   /** The state that the previous agent process saved in the assignment cache. */
   private volatile CachedState cachedState =
@@ -133,6 +134,7 @@ public final class Agent implements AutoCloseable {
     this.networks =
         new NetworkReconciler(
             runtime, dataPlane, scheduler, this::onNetworksChanged, outbox::wakeSender);
+    this.volumes = new VolumeReporter(runtime, scheduler, outbox::wakeSender);
     PayloadStore payloads = new PayloadStore();
     this.images =
         runtime
@@ -166,7 +168,10 @@ public final class Agent implements AutoCloseable {
       scheduler.schedule(settings.restoreDelay(), this::continueOffline);
     }
     images.ifPresent(collector -> collector.start(cachedState.images()));
-    watch = runtime.watch(new RuntimeEventHandler());
+    watches =
+        List.of(runtime.watch(new RuntimeEventHandler()), runtime.watchVolumes(volumes::refresh));
+    volumes.refresh();
+    scheduler.schedulePeriodically(settings.resyncInterval(), volumes::retryIfFailed);
     scheduler.schedulePeriodically(settings.resyncInterval(), workers::resync);
     scheduler.schedulePeriodically(LEASE_CHECK_INTERVAL, workers::checkLeases);
     scheduler.schedulePeriodically(settings.resyncInterval(), networks::resync);
@@ -295,6 +300,7 @@ public final class Agent implements AutoCloseable {
   public void onSessionStart() {
     outbox.newSession();
     leases.onSessionStart();
+    volumes.onSessionStart();
   }
 
   /**
@@ -328,6 +334,14 @@ public final class Agent implements AutoCloseable {
     images.ifPresent(collector -> collector.onUnusedImages(response.images()));
   }
 
+  /**
+   * Returns the volume inventory if it has changed or has not been reported in this session. The
+   * caller must send it immediately.
+   */
+  public Optional<VolumeReport> pollVolumeReport() {
+    return volumes.pollReport();
+  }
+
   /** Returns the queue of status reports to be sent to the managers. */
   public StatusOutbox outbox() {
     return outbox;
@@ -358,7 +372,7 @@ public final class Agent implements AutoCloseable {
    * description or one built from kernel information.
    */
   public Node.Description describe() {
-    return taskExecutor.describe();
+    return taskExecutor.describe().withVolumes(volumes.inventory());
   }
 
   /** Stops the agent. Containers keep running, and the runtime is not closed. */
@@ -369,9 +383,7 @@ public final class Agent implements AutoCloseable {
         return;
       }
       scheduler.stop();
-      if (watch != null) {
-        watch.close();
-      }
+      watches.forEach(ContainerRuntime.Watch::close);
     }
     if (workers.hasDesiredState()) {
       cache.save(this::currentState);

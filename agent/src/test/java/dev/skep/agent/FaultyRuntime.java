@@ -13,6 +13,7 @@ import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.List;
@@ -160,6 +161,16 @@ final class FaultyRuntime implements ContainerRuntime {
   @Override
   public List<ContainerSummary> list() throws RuntimeFailure {
     return available().list();
+  }
+
+  @Override
+  public VolumeInventory volumes() throws RuntimeFailure {
+    return available().volumes();
+  }
+
+  @Override
+  public Watch watchVolumes(Runnable listener) {
+    return delegate.watchVolumes(listener);
   }
 
   @Override

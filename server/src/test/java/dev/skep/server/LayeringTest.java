@@ -229,6 +229,7 @@ class LayeringTest {
         "com.github.dockerjava.api..",
         "io.vertx..",
         "io.netty..",
+        "org.apache.commons.compress.archivers.tar",
         "org.bouncycastle..",
         "org.slf4j..",
         "ch.qos.logback..",

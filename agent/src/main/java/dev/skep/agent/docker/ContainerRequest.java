@@ -100,9 +100,12 @@ final class ContainerRequest {
     return command;
   }
 
-  /** Returns the volume mounts that declare a volume configuration, with placeholders expanded. */
-  List<ContainerSpec.Mount> declaredVolumes() {
-    return container.mounts().stream().filter(ExistingVolume::isDeclared).toList();
+  /** Returns the mounts of named volumes, with placeholders expanded. */
+  List<ContainerSpec.Mount> namedVolumes() {
+    return container.mounts().stream()
+        .filter(
+            mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME && !mount.source().isEmpty())
+        .toList();
   }
 
   private List<String> environment() {

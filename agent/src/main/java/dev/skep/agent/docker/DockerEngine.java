@@ -8,11 +8,13 @@ import com.github.dockerjava.api.async.ResultCallback;
 import com.github.dockerjava.api.command.AsyncDockerCmd;
 import com.github.dockerjava.api.command.CreateContainerCmd;
 import com.github.dockerjava.api.command.SyncDockerCmd;
+import com.github.dockerjava.api.model.ResponseItem;
 import com.github.dockerjava.transport.DockerHttpClient;
 import com.github.dockerjava.zerodep.ZerodepDockerHttpClient;
 import dev.skep.agent.runtime.RuntimeFailure;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.ProtocolException;
 import java.net.URI;
@@ -21,6 +23,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -153,6 +156,46 @@ public final class DockerEngine implements AutoCloseable {
     return call(timeouts.read(), exchange -> exchange.get(path, registryAuth, type));
   }
 
+  /** Sends a GET request for a URL-encoded path and query, and returns the decoded response. */
+  <T> T get(String uri, Class<T> type) throws RuntimeFailure {
+    return call(timeouts.read(), exchange -> exchange.getEncoded(uri, "", type));
+  }
+
+  /**
+   * Sends a GET request for a URL-encoded path and query, and returns the response body. Reading
+   * has no timeout and no size limit. The caller must close the stream.
+   */
+  InputStream open(String uri) throws RuntimeFailure {
+    EngineExchange exchange = new EngineExchange(config, http, Long.MAX_VALUE);
+    try {
+      return await(timeouts.read(), exchange.start(() -> exchange.openBody(uri)));
+    } catch (RuntimeFailure | RuntimeException e) {
+      exchange.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Imports a tar archive as an image. docker-java's command cannot be used, because it serializes
+   * the archive's stream as JSON.
+   *
+   * @param repository the image name, which must not need URL encoding
+   */
+  void importImage(String repository, byte[] archive) throws RuntimeFailure {
+    String uri = "/images/create?fromSrc=-&repo=" + repository;
+    for (ResponseItem item :
+        call(timeouts.write(), exchange -> exchange.post(uri, archive, ResponseItem.class))) {
+      if (item.getErrorDetail() != null) {
+        throw new RuntimeFailure.Rejected(String.valueOf(item.getErrorDetail().getMessage()));
+      }
+    }
+  }
+
+  /** Runs a command that sends a body of any length, without a timeout. */
+  <T> void upload(Function<DockerClient, SyncDockerCmd<T>> command) throws RuntimeFailure {
+    call(NO_IDLE_TIMEOUT, exchange -> command.apply(exchange.client()).exec());
+  }
+
   /** Runs a command that changes state and returns its response. */
   public <T> T create(Function<DockerClient, SyncDockerCmd<T>> command) throws RuntimeFailure {
     return call(timeouts.write(), exchange -> command.apply(exchange.client()).exec());
@@ -269,9 +312,16 @@ public final class DockerEngine implements AutoCloseable {
     }
   }
 
+  /** Runs a call on its own thread, because the transport's timeouts ignore Unix sockets. */
   private <T> T call(Duration timeout, Function<EngineExchange, T> call) throws RuntimeFailure {
+    try (EngineExchange exchange = new EngineExchange(config, http, MAX_RESPONSE_BYTES)) {
+      return await(timeout, exchange.start(() -> call.apply(exchange)));
+    }
+  }
+
+  private <T> T await(Duration timeout, Future<T> call) throws RuntimeFailure {
     try {
-      return await(timeout, call);
+      return call.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw translateFailure(e);
     } catch (TimeoutException e) {
@@ -280,16 +330,6 @@ public final class DockerEngine implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw unavailable("interrupted", e);
-    }
-  }
-
-  /** Runs a call on its own thread, because the transport's timeouts ignore Unix sockets. */
-  private <T> T await(Duration timeout, Function<EngineExchange, T> call)
-      throws ExecutionException, InterruptedException, TimeoutException {
-    try (EngineExchange exchange = new EngineExchange(config, http, MAX_RESPONSE_BYTES)) {
-      return exchange
-          .start(() -> call.apply(exchange))
-          .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
   }
 
@@ -322,8 +362,10 @@ public final class DockerEngine implements AutoCloseable {
   }
 
   private boolean isResponsive() {
-    try {
-      await(PING_TIMEOUT, exchange -> exchange.client().pingCmd().exec());
+    try (EngineExchange exchange = new EngineExchange(config, http, MAX_RESPONSE_BYTES)) {
+      exchange
+          .start(() -> exchange.client().pingCmd().exec())
+          .get(PING_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -28,6 +28,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -59,6 +60,7 @@ public final class DockerRuntime implements ContainerRuntime {
   private final TaskFiles files;
   private final OverlayNetworks networks;
   private final PreviousIdentityCleaner previousIdentities;
+  private final LocalVolumes localVolumes;
   private final String epoch;
   private volatile Node.@Nullable Description host;
 
@@ -101,6 +103,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.networks = new OverlayNetworks(engine, settings.node(), mtu, settings.procRoot());
     this.previousIdentities = new PreviousIdentityCleaner(engine, settings.node());
     this.files = new TaskFiles(settings.directory().resolve("task-files"));
+    this.localVolumes = new LocalVolumes(engine);
     this.epoch = BootEpoch.of(settings.directory());
   }
 
@@ -167,6 +170,16 @@ public final class DockerRuntime implements ContainerRuntime {
       }
     }
     return summaries;
+  }
+
+  @Override
+  public VolumeInventory volumes() throws RuntimeFailure {
+    return localVolumes.inventory();
+  }
+
+  @Override
+  public Watch watchVolumes(Runnable listener) {
+    return EngineEvents.forVolumes(engine, listener);
   }
 
   @Override
@@ -290,11 +303,15 @@ public final class DockerRuntime implements ContainerRuntime {
       }
       volumes =
           new ContainerRequest(task, settings.node(), node, List.of(), Endpoints.none())
-              .declaredVolumes();
+              .namedVolumes();
     } catch (RuntimeFailure.Rejected e) {
       throw e.asConfigError();
     }
     for (ContainerSpec.Mount volume : volumes) {
+      localVolumes.requireComplete(volume.source(), node.hostname());
+      if (!ExistingVolume.isDeclared(volume)) {
+        continue;
+      }
       Optional<String> problem =
           ExistingVolume.find(engine, volume.source())
               .flatMap(existing -> existing.findMismatch(volume, node.hostname()));

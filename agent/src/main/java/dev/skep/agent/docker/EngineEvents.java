@@ -95,6 +95,18 @@ final class EngineEvents implements Watch {
                 attributes.get(Labels.TASK_ID)));
   }
 
+  /** Subscribes to the creation and removal of volumes. */
+  static EngineEvents forVolumes(DockerEngine engine, Runnable onChanged) {
+    return new EngineEvents(
+        engine,
+        events ->
+            events
+                .withEventTypeFilter(EventType.VOLUME)
+                .withEventFilter("create", "destroy", "prune"),
+        onChanged,
+        (_, _) -> onChanged.run());
+  }
+
   private static void notifyWatcher(Consumer<Id> watcher, @Nullable String task) {
     if (task == null) {
       return;

@@ -8,6 +8,7 @@ import com.github.dockerjava.api.command.CreateContainerResponse;
 import com.github.dockerjava.core.DefaultDockerCmdExecFactory;
 import com.github.dockerjava.core.DockerClientImpl;
 import com.github.dockerjava.transport.DockerHttpClient;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -36,7 +37,7 @@ final class EngineExchange implements DockerHttpClient {
 
   private final EngineClientConfig config;
   private final DockerHttpClient pool;
-  private final int maxBytes;
+  private final long maxBytes;
 
   /** Runs the cleanup actions on close, or immediately if they are registered later. */
   private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
@@ -44,7 +45,7 @@ final class EngineExchange implements DockerHttpClient {
   /** Only the thread that reads the response accesses this count. */
   private long bytesRead;
 
-  EngineExchange(EngineClientConfig config, DockerHttpClient pool, int maxBytes) {
+  EngineExchange(EngineClientConfig config, DockerHttpClient pool, long maxBytes) {
     this.config = config;
     this.pool = pool;
     this.maxBytes = maxBytes;
@@ -69,7 +70,11 @@ final class EngineExchange implements DockerHttpClient {
             .replace("%2F", "/")
             .replace("%3A", ":")
             .replace("%40", "@");
-    var request = Request.builder().method(Request.Method.GET).path(encoded);
+    return getEncoded(encoded, registryAuth, type);
+  }
+
+  <T> T getEncoded(String uri, String registryAuth, Class<T> type) {
+    var request = Request.builder().method(Request.Method.GET).path(uri);
     if (!registryAuth.isEmpty()) {
       request.putHeader("X-Registry-Auth", registryAuth);
     }
@@ -78,6 +83,28 @@ final class EngineExchange implements DockerHttpClient {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Sends a POST request with a tar archive, and returns the JSON objects of the response. */
+  <T> List<T> post(String uri, byte[] archive, Class<T> type) {
+    var request = Request.builder().method(Request.Method.POST).path(uri).bodyBytes(archive);
+    request.putHeader("Content-Type", "application/x-tar");
+    try (Response response = execute(request.build())) {
+      return config.getObjectMapper().readerFor(type).<T>readValues(response.getBody()).readAll();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns a response body. Closing it closes this transport and discards the unread rest. */
+  InputStream openBody(String uri) {
+    Response response = execute(Request.builder().method(Request.Method.GET).path(uri).build());
+    return new BufferedInputStream(response.getBody()) {
+      @Override
+      public void close() {
+        EngineExchange.this.close();
+      }
+    };
   }
 
   /** Passes a response body of any length to a consumer, and returns its size in bytes. */

@@ -10,7 +10,6 @@ import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
-import dev.skep.api.model.VolumeInventory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -55,7 +54,7 @@ final class EngineInfo {
         skepVersion,
         "",
         List.of(),
-        VolumeInventory.EMPTY);
+        null);
   }
 
   /** Rejects settings that an older engine would silently ignore. */

@@ -49,6 +49,11 @@ final class Labels {
     return labels;
   }
 
+  /** Returns whether skep created a container for a task, under any node identity. */
+  static boolean isTask(String containerName, Map<String, String> labels) {
+    return labels.containsKey(NODE) && containerName.equals(labels.get(TASK_NAME));
+  }
+
   /** Returns the label that selects a node's objects. */
   static Map<String, String> filter(Id node) {
     return Map.of(NODE, node.toString());

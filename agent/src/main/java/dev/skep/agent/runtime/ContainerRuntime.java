@@ -4,6 +4,7 @@ import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.List;
@@ -39,6 +40,15 @@ public interface ContainerRuntime extends AutoCloseable {
 
   /** Lists all of this node's containers, including those of unknown tasks. */
   List<ContainerSummary> list() throws RuntimeFailure;
+
+  /** Lists the engine's named volumes, except for incomplete copies (see {@link VolumeStore}). */
+  VolumeInventory volumes() throws RuntimeFailure;
+
+  /**
+   * Calls the listener, on any thread, whenever the {@link #volumes} may have changed, until the
+   * returned watch is closed.
+   */
+  Watch watchVolumes(Runnable listener);
 
   /** Returns the current state of a task's container. */
   ObservedContainer observe(ContainerHandle handle) throws RuntimeFailure;

@@ -9,8 +9,12 @@ import dev.skep.agent.task.ObservedContainer.Present;
 import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task.HostPort;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.validation.engine.PlaceholderContext;
+import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.List;
@@ -19,13 +23,15 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 
 /**
  * A runtime that simulates containers, for development and for running clusters of thousands of
  * nodes on one machine. Every operation succeeds immediately, and a container runs until it is
  * stopped.
  *
- * <p>Containers live as long as this object, even if the agent that uses it is replaced.
+ * <p>Containers and volumes live as long as this object, even if the agent that uses it is
+ * replaced.
  */
 public final class SimulatedRuntime implements ContainerRuntime {
   /** The lowest host port assigned when the published port is 0. */
@@ -38,6 +44,10 @@ public final class SimulatedRuntime implements ContainerRuntime {
   private final String epoch = UUID.randomUUID().toString();
   private final Map<Id, Container> containers = new ConcurrentHashMap<>();
   private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
+  private final List<Runnable> volumeListeners = new CopyOnWriteArrayList<>();
+
+  /** Whether each named volume stores its data on this node, by name. */
+  private final Map<String, Boolean> volumes = new ConcurrentHashMap<>();
 
   private record Container(AssignedTask task, Present state) {}
 
@@ -87,6 +97,42 @@ public final class SimulatedRuntime implements ContainerRuntime {
   }
 
   @Override
+  public VolumeInventory volumes() {
+    Map<Boolean, List<String>> byLocality =
+        volumes.keySet().stream().collect(Collectors.partitioningBy(volumes::get));
+    return VolumeInventory.of(
+        byLocality.getOrDefault(true, List.of()), byLocality.getOrDefault(false, List.of()));
+  }
+
+  @Override
+  public Watch watchVolumes(Runnable listener) {
+    volumeListeners.add(listener);
+    return () -> volumeListeners.remove(listener);
+  }
+
+  private void createVolumes(AssignedTask task) {
+    PlaceholderContext context =
+        new PlaceholderContext(
+            task.service(),
+            task.serviceName(),
+            task.serviceLabels(),
+            task.node(),
+            description,
+            task.id(),
+            task.name(),
+            task.slot());
+    for (Mount mount : task.spec().container().mounts()) {
+      String name = context.expand(mount.source()).orElse("");
+      boolean local = VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions());
+      if (mount.type() == Mount.Type.VOLUME
+          && !name.isEmpty()
+          && volumes.putIfAbsent(name, local) == null) {
+        volumeListeners.forEach(Runnable::run);
+      }
+    }
+  }
+
+  @Override
   public ObservedContainer observe(ContainerHandle handle) {
     Container container = containers.get(handle.task());
     return container == null ? new Absent() : container.state();
@@ -114,6 +160,7 @@ public final class SimulatedRuntime implements ContainerRuntime {
 
   @Override
   public ObservedContainer create(AssignedTask task, Map<String, Bytes> payloads) {
+    createVolumes(task);
     Container created = new Container(task, new Created(containerId(task), ""));
     return containers.computeIfAbsent(task.id(), ignored -> created).state();
   }
@@ -158,6 +205,7 @@ public final class SimulatedRuntime implements ContainerRuntime {
   @Override
   public void close() {
     watchers.clear();
+    volumeListeners.clear();
   }
 
   private void stop(Id task, int exitCode) {

@@ -48,11 +48,14 @@ final class RecordingEngineProxy implements AutoCloseable {
     return socket;
   }
 
-  /** Returns and clears the recorded calls, in order and formatted like {@code GET /info}. */
+  /**
+   * Returns and clears the recorded calls, in order and formatted like {@code GET /info}. Omits the
+   * listing of volumes, which runs in the background and does not delay any task.
+   */
   List<String> drainCalls() {
     List<String> taken = List.copyOf(calls);
     calls.subList(0, taken.size()).clear();
-    return taken;
+    return taken.stream().filter(call -> !call.equals("GET /volumes")).toList();
   }
 
   /**

@@ -44,8 +44,14 @@ public record Volume(
    *
    * @param target the ID of the node that receives the data
    * @param attempt a unique ID that distinguishes this move from earlier moves to the same node
+   * @param replace whether a volume with the same name on the target may be deleted
    */
-  public record Move(Id target, Id attempt) {}
+  public record Move(Id target, Id attempt, boolean replace) {
+    /** Creates a move that fails if the target already has the volume. */
+    public Move(Id target, Id attempt) {
+      this(target, attempt, false);
+    }
+  }
 
   public Volume {
     hostname = Immutable.string(hostname);

@@ -31,6 +31,7 @@ import dev.skep.cli.command.stack.DeleteCommand;
 import dev.skep.cli.command.stack.RollbackCommands;
 import dev.skep.cli.command.stack.StackCommands;
 import dev.skep.cli.command.top.TopCommand;
+import dev.skep.cli.command.volume.VolumeCommands;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -85,6 +86,7 @@ public final class RootCommand extends CommandGroup {
     add("stack", StackCommands::new);
     add("service", ServiceCommands::new);
     add("network", NetworkCommands::new);
+    add("volume", VolumeCommands::new);
     add("secret", SecretCommands::new);
     add("config", ConfigCommand::new);
     add("registry", RegistryCommands::new);

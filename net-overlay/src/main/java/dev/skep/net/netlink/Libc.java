@@ -41,6 +41,7 @@ public final class Libc {
       downcall("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
   private static final MethodHandle KILL = downcall("kill", JAVA_INT, JAVA_INT, JAVA_INT);
   private static final MethodHandle CLOSE = downcall("close", JAVA_INT, JAVA_INT);
+  private static final MethodHandle SYNCFS = downcall("syncfs", JAVA_INT, JAVA_INT);
   private static final MethodHandle SETNS = downcall("setns", JAVA_INT, JAVA_INT, JAVA_INT);
   private static final MethodHandle UNSHARE = downcall("unshare", JAVA_INT, JAVA_INT);
   private static final MethodHandle MOUNT =
@@ -148,6 +149,20 @@ public final class Libc {
       int ignored = (int) CLOSE.invokeExact(arena.allocate(STATE), fd);
     } catch (Throwable e) {
       throw new IllegalStateException("close", e);
+    }
+  }
+
+  /**
+   * Writes all cached changes of the file system that contains a path to disk (syncfs(2)).
+   *
+   * @throws KernelException if the path cannot be opened or a write fails
+   */
+  public static void syncFileSystem(String path) {
+    int fd = open(path);
+    try {
+      call("flush " + path, errno -> (int) SYNCFS.invokeExact(errno, fd));
+    } finally {
+      close(fd);
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.skep.server.daemon;
 
+import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.api.Id;
 import dev.skep.api.util.Futures;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;
@@ -64,6 +66,7 @@ final class Daemon implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
   private final Router router;
+  private final NodeEndpoints endpoints;
 
   /** Resources to close on shutdown, in reverse order of creation. */
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
@@ -109,6 +112,7 @@ final class Daemon implements AutoCloseable {
                   engineMonitor,
                   runtime.agents(),
                   new HostTunnelTarget(runtime.engineAddress(), daemonAddress),
+                  this::volumesOf,
                   this::serve,
                   rejections,
                   metrics,
@@ -134,7 +138,7 @@ final class Daemon implements AutoCloseable {
       resources.push(daemons);
 
       ClusterLogs logs = new ClusterLogs(vertx, engines, InstantSource.system());
-      NodeEndpoints endpoints = new NodeEndpoints(engines, daemons, runtime.engineAddress());
+      this.endpoints = new NodeEndpoints(engines, daemons, runtime.engineAddress());
       Operations.Factory ops =
           Operations.factory(
               vertx, node, runtime.images(), logs, endpoints, InstantSource.system());
@@ -189,6 +193,10 @@ final class Daemon implements AutoCloseable {
 
   private void serve(HttpServerRequest request) {
     router.handle(request);
+  }
+
+  private VolumeStore volumesOf(Id node) {
+    return endpoints.volumes().connect(node);
   }
 
   private static void resume(NodeDaemon node) throws StartupException {

@@ -241,7 +241,7 @@ final class LocalAgent implements NodeAgent {
   @Override
   public List<SessionMessage> pendingRequests(boolean due) {
     return Stream.<Optional<? extends SessionMessage>>of(
-            agent.pollLeaseRequest(due), agent.pollImageUsageQuery())
+            agent.pollLeaseRequest(due), agent.pollImageUsageQuery(), agent.pollVolumeReport())
         .<SessionMessage>flatMap(Optional::stream)
         .toList();
   }

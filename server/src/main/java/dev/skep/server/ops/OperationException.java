@@ -9,6 +9,7 @@ import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.leader.volume.VolumeException;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,6 +102,10 @@ public final class OperationException extends RuntimeException {
               lifecycle.dockerMessage());
       case UnreachableException unreachable ->
           withMessage(Reason.NODE_UNREACHABLE, String.valueOf(unreachable.getMessage()));
+      case VolumeException volume ->
+          withMessage(
+              volume.isUnreachable() ? Reason.NODE_UNREACHABLE : Reason.FAILED_PRECONDITION,
+              String.valueOf(volume.getMessage()));
       case Throwable unexpected -> {
         LOG.error("request failed with an internal error", unexpected);
         yield new OperationException(

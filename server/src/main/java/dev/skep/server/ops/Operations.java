@@ -19,6 +19,7 @@ public record Operations(
     ServiceOperations services,
     StackOperations stacks,
     ResourceOperations resources,
+    VolumeOperations volumes,
     ContainerOperations containers,
     UsageOperations usage) {
 
@@ -49,6 +50,7 @@ public record Operations(
           new ServiceOperations(authorizer, images),
           new StackOperations(authorizer, images),
           new ResourceOperations(authorizer),
+          new VolumeOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),
           new UsageOperations(authorizer, usage));
     };

@@ -67,6 +67,7 @@ public final class NativeApi implements AutoCloseable {
     routes.addAll(NodeRoutes.all());
     routes.addAll(ApplySetRoutes.all());
     routes.addAll(ObjectRoutes.all());
+    routes.addAll(VolumeRoutes.all());
     routes.addAll(ContainerRoutes.all());
     routes.addAll(UsageRoutes.all());
     routes.add(new Read("/events", EventViews::of));

@@ -7,6 +7,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.ClusterTime;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.Networks.class, name = "networks"),
   @Type(value = SessionMessage.ImageUsageRequest.class, name = "image-usage-request"),
   @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
+  @Type(value = SessionMessage.VolumeReport.class, name = "volume-report"),
   @Type(value = SessionMessage.EngineTunnelRequest.class, name = "engine-tunnel-request"),
   @Type(value = SessionMessage.TunnelRejected.class, name = "tunnel-rejected"),
   @Type(value = SessionMessage.ConnectEngine.class, name = "connect-engine"),
@@ -110,6 +112,9 @@ public sealed interface SessionMessage {
       tasks = List.copyOf(tasks);
     }
   }
+
+  /** Sent by the agent at the start of a session and whenever the node's volumes change. */
+  record VolumeReport(VolumeInventory volumes) implements SessionMessage {}
 
   /** The status of one task, as observed by its node. */
   record TaskReport(Id task, Task.Status status) {}

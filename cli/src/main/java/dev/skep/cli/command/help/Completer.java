@@ -146,7 +146,7 @@ public final class Completer {
     return switch (label) {
       case "KIND" -> Listing.kindNames().stream();
       case "NAME" -> names(kindOfName(argument));
-      case "NODE", "SERVICE", "STACK", "NETWORK", "SECRET", "CONFIG" ->
+      case "NODE", "SERVICE", "STACK", "NETWORK", "SECRET", "CONFIG", "VOLUME" ->
           names(label.toLowerCase(Locale.ROOT));
       case "SERVICE=REPLICAS" -> names("service").map(name -> name + "=");
       // A service name also selects one of the service's tasks.
@@ -174,7 +174,10 @@ public final class Completer {
   }
 
   private Stream<String> names(String kind) {
-    return Listing.findByName(kind).stream().flatMap(this::names);
+    // Volumes have their own commands, and are not a kind that "get" and "describe" accept.
+    return kind.equals(Listing.VOLUMES.kind())
+        ? names(Listing.VOLUMES)
+        : Listing.findByName(kind).stream().flatMap(this::names);
   }
 
   private Stream<String> names(Listing<?> listing) {

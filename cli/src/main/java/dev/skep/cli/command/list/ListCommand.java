@@ -71,6 +71,11 @@ public abstract class ListCommand extends ClientCommand {
     }
   }
 
+  /** Returns whether the output consists only of names or IDs. */
+  protected boolean listsOnlyNames() {
+    return !template.isSpecified() && (quiet || format == Listing.Format.name);
+  }
+
   /** Lists the objects at a path that match the filter. */
   protected int list(Listing<?> listing, String path, Predicate<Tree> filter) {
     print(listing, Tree.of(read(path).items().stream().filter(filter).toList()));

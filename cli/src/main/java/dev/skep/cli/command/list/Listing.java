@@ -14,6 +14,7 @@ import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.api.wire.rest.TaskView;
+import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.text.HistoryTable;
 import dev.skep.cli.text.ListFields;
@@ -23,6 +24,7 @@ import dev.skep.cli.text.ServiceTable;
 import dev.skep.cli.text.StackTable;
 import dev.skep.cli.text.TaskTable;
 import dev.skep.cli.text.TextTable;
+import dev.skep.cli.text.VolumeTable;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.time.Instant;
 import java.util.List;
@@ -138,6 +140,14 @@ public record Listing<T extends Record>(
           (logins, wide, now) -> ObjectTables.logins(logins, now),
           RegistryView::registry,
           RegistryView::registry);
+
+  public static final Listing<VolumeView> VOLUMES =
+      ofTable(
+          "volume",
+          VolumeView.class,
+          (volumes, wide, now) -> VolumeTable.of(volumes),
+          VolumeView::name,
+          VolumeView::name);
 
   public static final Listing<ApplySetView> SETS =
       ofTable(

@@ -373,6 +373,13 @@ public final class Dispatcher implements AutoCloseable {
     observeTask.request();
   }
 
+  void onVolumes(Id node, SessionMessage.VolumeReport report) {
+    if (isLeader) {
+      observed.recordVolumes(node, report.volumes());
+      observeTask.request();
+    }
+  }
+
   void onReports(SessionConnection connection, Reports message) {
     Id node = connection.node();
     Runnable acknowledge =

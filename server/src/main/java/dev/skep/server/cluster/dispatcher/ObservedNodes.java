@@ -3,6 +3,7 @@ package dev.skep.server.cluster.dispatcher;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
 import dev.skep.api.wire.agent.SessionMessage.Hello;
 import dev.skep.api.wire.rest.HostView;
@@ -100,6 +101,11 @@ final class ObservedNodes {
                     heartbeat.clockSkewSeconds())
                 .withEngineError(truncate(heartbeat.engineError()), now));
     return previous != null && previous.networkRevision() != heartbeat.networkRevision();
+  }
+
+  void recordVolumes(Id node, VolumeInventory volumes) {
+    nodes.computeIfPresent(
+        node, (_, before) -> before.withDescription(before.description().withVolumes(volumes)));
   }
 
   /**

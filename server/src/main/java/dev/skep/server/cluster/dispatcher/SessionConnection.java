@@ -95,6 +95,8 @@ public final class SessionConnection {
           dispatcher.onRequest(this, request);
       case SessionMessage.ImageUsageRequest request when session.isPresent() ->
           dispatcher.onRequest(this, request);
+      case SessionMessage.VolumeReport report when session.isPresent() ->
+          dispatcher.onVolumes(node(), report);
       default -> close(SessionCloseCode.MALFORMED);
     }
   }

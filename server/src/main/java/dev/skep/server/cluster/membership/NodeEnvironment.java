@@ -2,6 +2,7 @@ package dev.skep.server.cluster.membership;
 
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.tunnel.TunnelTarget;
+import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Handler;
@@ -21,6 +22,7 @@ import java.time.InstantSource;
  * @param host information about the local host
  * @param agents the factory for the agent
  * @param tunnelTarget the local endpoints that managers can reach through tunnels
+ * @param volumes connects a manager to the volumes of any node
  * @param api the handler that serves the native API to other managers
  * @param rejections logs rejected connections on all ports
  * @param metrics the metrics registry for all components
@@ -35,6 +37,7 @@ public record NodeEnvironment(
     LocalHost host,
     NodeAgent.Factory agents,
     TunnelTarget tunnelTarget,
+    NodeVolumes.Connector volumes,
     Handler<HttpServerRequest> api,
     RejectionLogger rejections,
     PrometheusRegistry metrics,

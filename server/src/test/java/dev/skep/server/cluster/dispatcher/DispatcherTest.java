@@ -10,6 +10,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.store.Leadership;
@@ -45,6 +46,7 @@ import dev.skep.api.wire.agent.SessionMessage.ReportsAck;
 import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
+import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
 import dev.skep.api.wire.agent.SessionMessage.Welcome;
 import dev.skep.controllers.Observations;
 import java.time.InstantSource;
@@ -207,6 +209,23 @@ class DispatcherTest {
     connection.onMessage(new ImageUsageRequest(List.of("web:1", "old:1")));
 
     assertThat(channel.awaitMessage(UnusedImages.class, 0).images()).containsExactly("old:1");
+  }
+
+  @Test
+  void volumeReportUpdatesTheObservedDescription() {
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection connection = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+
+    connection.onMessage(new VolumeReport(VolumeInventory.of(List.of("data"), List.of())));
+
+    Eventually.holds(
+        "the inventory",
+        () ->
+            observed
+                .node(M2)
+                .filter(node -> node.description().hasLocalVolume("data"))
+                .isPresent());
   }
 
   @Test

@@ -19,6 +19,7 @@ import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.server.leader.volume.VolumeMover;
 import dev.skep.server.leader.webhook.Notifier;
 import dev.skep.server.leader.webhook.WebhookClient;
 import dev.skep.server.metrics.ControllerMetrics;
@@ -168,14 +169,20 @@ public final class ManagerRole implements AutoCloseable {
                 clock,
                 environment.random()));
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
+    VolumeMover mover = register(new VolumeMover(access, environment.volumes()));
     register(
         new ChangeFeed(
             store,
             committed -> {
               peers.committed(committed);
               reconciler.committed(committed);
+              mover.committed(committed);
             },
-            peers::savePeers));
+            () -> {
+              peers.savePeers();
+              mover.reconcile();
+            }));
+    register(store.leadership().listen(_ -> mover.reconcile()));
     Notifier notifier =
         register(
             new Notifier(

@@ -67,6 +67,9 @@ final class TestNode implements AutoCloseable {
                 (port, loop) ->
                     CompletableFuture.failedStage(
                         new UnreachableException("nothing runs on " + data.getFileName())),
+                _ -> {
+                  throw new UnreachableException("test nodes have no volumes");
+                },
                 request -> request.response().end("api"),
                 rejections,
                 new PrometheusRegistry(),

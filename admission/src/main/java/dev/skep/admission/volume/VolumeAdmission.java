@@ -1,0 +1,155 @@
+package dev.skep.admission.volume;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Releases and removes volumes. The methods throw {@link
+ * dev.skep.admission.decision.RejectedException} if a request is not allowed.
+ */
+public final class VolumeAdmission {
+  private VolumeAdmission() {}
+
+  /**
+   * Gives up a volume whose node is down, has left the cluster, or no longer has the volume. Its
+   * tasks can then start on another node. No data is deleted.
+   */
+  public static AdmittedRequest release(ClusterState state, Request request, String name) {
+    TransactionBuilder tx = new TransactionBuilder(request, "volume release");
+    Volume volume = VolumeLookup.storedOrNew(state, tx, name);
+    VolumeLookup.requireNoMove(state, volume);
+    @Nullable Id bound = volume.node();
+    if (bound != null) {
+      Optional<Node> live = state.node(bound).filter(node -> !VolumeLookup.isDown(node));
+      live.ifPresent(node -> requireLost(state, node, name));
+      tx.update(volume, volume.released(live.isPresent() ? List.of() : List.of(bound)));
+      return tx.event(volume, "VolumeReleased", "released on node " + volume.hostname()).build();
+    }
+    List<Node> holders = VolumeLookup.holders(state, name);
+    List<Node> lost = holders.stream().filter(VolumeLookup::isDown).toList();
+    if (lost.isEmpty()) {
+      holders.forEach(node -> requireLost(state, node, name));
+      if (state.volumeByName(name).isEmpty()) {
+        throw VolumeLookup.notFound(name);
+      }
+    }
+    Volume released = volume.released(lost.stream().map(Node::id).toList());
+    if (!released.equals(volume)) {
+      VolumeLookup.store(state, tx, released);
+      tx.event(volume, "VolumeReleased", "released on node " + VolumeLookup.hostnames(lost));
+    }
+    return tx.build();
+  }
+
+  private static void requireLost(ClusterState state, Node node, String name) {
+    String host = node.meta().name();
+    String hint =
+        "Only a volume on a lost node can be released. Use 'skep volume move' or 'skep volume rm'.";
+    List<Task> users = VolumeLookup.usersOn(state, node.id(), name);
+    if (!users.isEmpty()) {
+      throw Rejection.failedPrecondition(
+          "volume %s on node %s is in use by service %s"
+              .formatted(name, host, VolumeLookup.serviceOf(state, users.getFirst())),
+          hint);
+    }
+    if (!VolumeLookup.isMissing(node, name)) {
+      throw Rejection.failedPrecondition(
+          "volume %s is on node %s, which is not down".formatted(name, host), hint);
+    }
+  }
+
+  /**
+   * Selects the nodes on which to delete a volume, and checks that no task needs those copies. The
+   * caller deletes the data and then calls {@link #recordRemoval}.
+   *
+   * @param node the node that has the copy, or an empty string if only one node has the volume
+   * @param all whether to select all nodes that have the volume
+   */
+  public static List<Node> selectForRemoval(
+      ClusterState state, String name, String node, boolean all) {
+    Optional<Volume> stored = state.volumeByName(name);
+    stored.ifPresent(volume -> VolumeLookup.requireNoMove(state, volume));
+    Optional<Id> bound = stored.map(Volume::node);
+    List<Node> nodes =
+        node.isEmpty() ? locations(state, name) : List.of(ObjectLookup.node(state, node));
+    if (nodes.size() > 1 && !all) {
+      throw Rejection.ambiguous(
+          "volume %s exists on several nodes: %s".formatted(name, VolumeLookup.hostnames(nodes)),
+          "Choose a copy with --node, or delete all copies with --all-nodes.");
+    }
+    for (Node selected : nodes) {
+      if (VolumeLookup.isDown(selected)) {
+        throw VolumeLookup.unreachable(name, selected.meta().name());
+      }
+      VolumeLookup.requireUnused(state, selected, name);
+      if (bound.equals(Optional.of(selected.id()))) {
+        requireNoFollower(state, name);
+      }
+    }
+    if (node.isEmpty()) {
+      // The tasks of an unbound volume can be waiting for the user to choose a copy.
+      requireNoFollower(state, name);
+    }
+    return nodes;
+  }
+
+  private static List<Node> locations(ClusterState state, String name) {
+    Optional<Volume> bound = state.volumeByName(name).filter(volume -> volume.node() != null);
+    Optional<Id> boundNode = bound.map(Volume::node);
+    if (bound.isPresent() && boundNode.flatMap(state::node).isEmpty()) {
+      throw VolumeLookup.unreachable(name, bound.get().hostname());
+    }
+    List<Node> nodes =
+        state
+            .nodes()
+            .filter(node ->
+                node.description().hasLocalVolume(name) || boundNode.equals(Optional.of(node.id())))
+            .sorted(Comparator.comparing(node -> node.meta().name()))
+            .toList();
+    if (nodes.isEmpty()) {
+      throw VolumeLookup.notFound(name);
+    }
+    return nodes;
+  }
+
+  private static void requireNoFollower(ClusterState state, String name) {
+    VolumeLookup.followers(state, name)
+        .findFirst()
+        .ifPresent(task -> {
+          throw Rejection.failedPrecondition(
+              "volume %s is needed by service %s"
+                  .formatted(name, VolumeLookup.serviceOf(state, task)),
+              "Remove the service or scale it to 0 first.");
+        });
+  }
+
+  /** Records that a node's copy of a volume was deleted, and removes the binding to that copy. */
+  public static AdmittedRequest recordRemoval(
+      ClusterState state, Request request, String name, Node node) {
+    TransactionBuilder tx = new TransactionBuilder(request, "volume rm");
+    Volume volume = VolumeLookup.storedOrNew(state, tx, name);
+    // A task that was assigned in the meantime creates the volume again and needs the binding.
+    if (node.id().equals(volume.node())
+        && volume.move() == null
+        && VolumeLookup.usersOn(state, node.id(), name).isEmpty()) {
+      if (volume.releasedNodes().stream().noneMatch(id -> state.node(id).isPresent())) {
+        tx.delete(volume);
+      } else {
+        tx.update(volume, volume.released(List.of()));
+      }
+    }
+    return tx.event(volume, "VolumeRemoved", "deleted on node " + node.meta().name()).build();
+  }
+}

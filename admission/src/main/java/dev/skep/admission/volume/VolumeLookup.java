@@ -1,0 +1,133 @@
+package dev.skep.admission.volume;
+
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.Kind;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the copies and the users of a volume in the cluster state. */
+public final class VolumeLookup {
+  /** Maximum number of nodes that an error message lists. */
+  private static final int MAX_LISTED_NODES = 10;
+
+  private VolumeLookup() {}
+
+  /** Returns the nodes that last reported a local volume with this name, sorted by hostname. */
+  public static List<Node> holders(ClusterState state, String name) {
+    return state
+        .nodes()
+        .filter(node -> node.description().hasLocalVolume(name))
+        .sorted(Comparator.comparing(node -> node.meta().name()))
+        .toList();
+  }
+
+  /** Returns whether a node's inventory is complete and lacks the volume. */
+  public static boolean isMissing(Node node, String name) {
+    @Nullable VolumeInventory inventory = node.description().volumes();
+    return inventory != null && !inventory.truncated() && !inventory.local().contains(name);
+  }
+
+  /** Returns the tasks on a node that mount a volume and have not terminated. */
+  public static List<Task> usersOn(ClusterState state, Id node, String name) {
+    return state
+        .tasksOnNode(node)
+        .filter(task -> !task.state().isTerminal())
+        .filter(task -> VolumeUse.of(state, task).stream().anyMatch(use -> use.name().equals(name)))
+        .toList();
+  }
+
+  /** Returns the tasks, assigned or not, that should run and that follow a volume's binding. */
+  public static Stream<Task> followers(ClusterState state, String name) {
+    return state
+        .tasks()
+        .filter(task -> task.shouldRun() && !task.state().isTerminal())
+        .filter(task -> follows(state, task, name));
+  }
+
+  /** Returns the name of a task's service, or its ID if the service no longer exists. */
+  public static String serviceOf(ClusterState state, Task task) {
+    return state.spec(task.service()).map(ServiceSpec::name).orElse(task.service().toString());
+  }
+
+  static boolean follows(ClusterState state, Task task, String name) {
+    return VolumeUse.of(state, task).stream()
+        .anyMatch(use -> use.name().equals(name) && use.followsBinding());
+  }
+
+  /** Returns the stored volume, or an unbound one that is not stored yet. */
+  static Volume storedOrNew(ClusterState state, TransactionBuilder tx, String name) {
+    return state
+        .volumeByName(name)
+        .orElseGet(() -> Volume.unbound(tx.newMetadata(Kind.VOLUME, name, Map.of())));
+  }
+
+  /** Creates or replaces a volume. */
+  static void store(ClusterState state, TransactionBuilder tx, Volume volume) {
+    state
+        .volumeByName(volume.name())
+        .ifPresentOrElse(before -> tx.update(before, volume), () -> tx.create(volume));
+  }
+
+  static void requireNoMove(ClusterState state, Volume volume) {
+    if (volume.move() != null) {
+      throw Rejection.failedPrecondition(
+          "volume %s is being moved to node %s"
+              .formatted(volume.name(), hostname(state, volume.move().target())),
+          "Wait until the move has ended, or run 'skep volume move --cancel %s'."
+              .formatted(volume.name()));
+    }
+  }
+
+  static void requireUnused(ClusterState state, Node node, String name) {
+    List<Task> users = usersOn(state, node.id(), name);
+    if (!users.isEmpty()) {
+      throw Rejection.failedPrecondition(
+          "volume %s on node %s is in use by service %s"
+              .formatted(name, node.meta().name(), serviceOf(state, users.getFirst())),
+          "Remove the service or scale it to 0, and wait until its tasks have stopped.");
+    }
+  }
+
+  /** Returns a node's hostname, or its ID if the node has left the cluster. */
+  public static String hostname(ClusterState state, Id node) {
+    return state.node(node).map(found -> found.meta().name()).orElse(node.toString());
+  }
+
+  static String hostnames(List<Node> nodes) {
+    return nodes.stream()
+            .limit(MAX_LISTED_NODES)
+            .map(node -> node.meta().name())
+            .collect(Collectors.joining(", "))
+        + (nodes.size() > MAX_LISTED_NODES ? ", ..." : "");
+  }
+
+  static boolean isDown(Node node) {
+    return node.status().state() == Node.State.DOWN;
+  }
+
+  /** Returns the rejection for a volume that no node has. */
+  public static RejectedException notFound(String name) {
+    return Rejection.notFound("volume " + name + " not found on any node");
+  }
+
+  /** Returns the rejection for a volume whose node is down or has left the cluster. */
+  static RejectedException unreachable(String name, String hostname) {
+    return Rejection.failedPrecondition(
+        "volume %s is on node %s, which is down or has left the cluster".formatted(name, hostname),
+        "Bring the node back, or give up its data with 'skep volume release %s'.".formatted(name));
+  }
+}

@@ -1,0 +1,253 @@
+package dev.skep.admission.volume;
+
+import static dev.skep.api.state.Samples.id;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.skep.admission.AdmissionFixture;
+import dev.skep.admission.AdmissionFixture.Operation;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the requests for a volume named {@code data}, which initially exists on node a. */
+class VolumeAdmissionTest {
+  private static final Operation RELEASE =
+      (state, request) -> VolumeAdmission.release(state, request, "data");
+
+  private final AdmissionFixture cluster = AdmissionFixture.empty();
+
+  @BeforeEach
+  void createNodes() {
+    for (String node : List.of("a", "b", "c")) {
+      apply(new Mutation.Put(Samples.node(node)));
+      report(node, Node.State.READY);
+      hold(node);
+    }
+    hold("a", "data");
+  }
+
+  private void apply(Mutation... mutations) {
+    cluster.and(List.of(mutations));
+  }
+
+  private void report(String node, Node.State state) {
+    apply(new Mutation.ReportNode(id(node), new Node.Status(state, "", "")));
+  }
+
+  private void hold(String node, String... volumes) {
+    VolumeInventory inventory = VolumeInventory.of(List.of(volumes), List.of());
+    apply(
+        new Mutation.DescribeNode(
+            id(node), Samples.node(node).description().withVolumes(inventory)));
+  }
+
+  /** Runs a task that mounts the volume. A single replica binds the volume to the node. */
+  private void run(String service, int replicas, String node) {
+    cluster.and(Samples.create(SpecModifier.volume("data").apply(Samples.spec(service, replicas))));
+    Task task = Samples.task(service, 1);
+    apply(
+        new Mutation.Put(task),
+        new Mutation.AssignTask(
+            task.id(), id(node), "", replicas == 1 ? List.of("data") : List.of()),
+        new Mutation.ReportTask(task.id(), id(node), Task.Status.of(TaskState.RUNNING, "")));
+  }
+
+  private void stop(String service, String node) {
+    apply(
+        new Mutation.ReportTask(
+            id(service + ".1"), id(node), Task.Status.of(TaskState.SHUTDOWN, "")));
+  }
+
+  private static Operation move(String node, boolean replace) {
+    return (state, request) -> MoveAdmission.start(state, request, "data", node, replace);
+  }
+
+  private String rejection(Operation operation) {
+    return cluster.rejection(operation).message();
+  }
+
+  private Volume data() {
+    return cluster.state().volumeByName("data").orElseThrow();
+  }
+
+  private Volume.Move startMove(String node) {
+    cluster.request(move(node, false));
+    return Objects.requireNonNull(data().move());
+  }
+
+  private List<Node> select(String node, boolean all) {
+    return VolumeAdmission.selectForRemoval(cluster.state(), "data", node, all);
+  }
+
+  @Test
+  void bindingChangesOnlyWhenTheMoveCompletes() {
+    run("db", 1, "a");
+    Volume.Move move = startMove("b");
+    assertThat(data().node()).isEqualTo(id("a"));
+
+    cluster.request((state, request) -> MoveAdmission.complete(state, request, "data", move));
+
+    assertThat(data().node()).isEqualTo(id("b"));
+    assertThat(data().move()).isNull();
+    assertThat(cluster.evaluate(move("b", false)).changesNothing()).isTrue();
+  }
+
+  @Test
+  void canceledMoveCannotCompleteALaterMoveToTheSameNode() {
+    Volume.Move canceled = startMove("b");
+    cluster.request((state, request) -> MoveAdmission.cancel(state, request, "data"));
+    assertThat(MoveAdmission.lastFailure(cluster.state(), data()).orElseThrow())
+        .endsWith("the move to node b failed: it was canceled");
+    startMove("b");
+
+    cluster.request((state, request) -> MoveAdmission.complete(state, request, "data", canceled));
+
+    assertThat(data().node()).isEqualTo(id("a"));
+    assertThat(MoveAdmission.lastFailure(cluster.state(), data())).isEmpty();
+  }
+
+  @Test
+  void moveInProgressCanBeRepeatedAndBlocksOtherChanges() {
+    startMove("b");
+    String moving = "volume data is being moved to node b";
+
+    assertThat(cluster.evaluate(move("b", false)).changesNothing()).isTrue();
+    assertThat(rejection(move("c", false))).isEqualTo(moving);
+    assertThat(rejection(move("a", false))).isEqualTo(moving);
+    assertThat(rejection(RELEASE)).isEqualTo(moving);
+    assertThatThrownBy(() -> select("a", false)).hasMessage(moving);
+  }
+
+  @Test
+  void moveRequiresTwoUsableNodes() {
+    run("db", 1, "a");
+    assertThat(rejection(move("nowhere", false))).contains("nowhere", "not found");
+
+    report("b", Node.State.DOWN);
+    assertThat(rejection(move("b", false))).endsWith("node b: its status is down");
+
+    Node paused = cluster.state().node(id("c")).orElseThrow();
+    apply(new Mutation.Put(paused.withAvailability(Node.Availability.PAUSE)));
+    assertThat(rejection(move("c", false))).endsWith("node c: it does not accept tasks");
+
+    report("b", Node.State.READY);
+    hold("a");
+    assertThat(rejection(move("b", false))).endsWith("but does not exist there");
+
+    report("a", Node.State.DOWN);
+    assertThat(cluster.rejection(move("b", false)).hint()).contains("skep volume release data");
+  }
+
+  @Test
+  void moveReplacesAnExistingCopyOnlyOnRequestAndIfItIsUnused() {
+    run("db", 1, "a");
+    hold("b", "data");
+    assertThat(cluster.rejection(move("b", false)).hint()).contains("--replace");
+    assertThat(cluster.admits(move("b", true))).isTrue();
+
+    run("cache", 2, "b");
+
+    assertThat(rejection(move("b", true))).endsWith("on node b is in use by service cache");
+  }
+
+  @Test
+  void moveIsRejectedWhileAnUnpinnedTaskUsesTheSource() {
+    run("cache", 2, "a");
+
+    assertThat(rejection(move("b", false))).contains("service cache, which is not pinned");
+  }
+
+  @Test
+  void moveOfAnUnboundVolumeChoosesOneOfItsCopies() {
+    hold("b", "data");
+    assertThat(rejection(move("c", false))).endsWith("several nodes have a copy: a, b");
+
+    cluster.request(move("b", false));
+
+    assertThat(data().node()).isEqualTo(id("b"));
+    assertThat(data().move()).isNull();
+  }
+
+  @Test
+  void releaseRequiresALostNode() {
+    run("db", 1, "a");
+    assertThat(rejection(RELEASE)).isEqualTo("volume data on node a is in use by service db");
+
+    report("a", Node.State.DOWN);
+    cluster.request(RELEASE);
+
+    assertThat(data().node()).isNull();
+    assertThat(data().releasedNodes()).containsExactly(id("a"));
+    assertThat(cluster.evaluate(RELEASE).changesNothing()).isTrue();
+  }
+
+  @Test
+  void releaseOnALiveNodeRequiresThatTheVolumeIsGone() {
+    run("db", 1, "a");
+    stop("db", "a");
+    assertThat(rejection(RELEASE)).isEqualTo("volume data is on node a, which is not down");
+
+    hold("a");
+    cluster.request(RELEASE);
+
+    assertThat(data().node()).isNull();
+  }
+
+  @Test
+  void releaseGivesUpAnUnboundCopyOnADownNode() {
+    report("a", Node.State.DOWN);
+
+    cluster.request(RELEASE);
+
+    assertThat(data().releasedNodes()).containsExactly(id("a"));
+  }
+
+  @Test
+  void removalNeedsAnUnambiguousUnusedCopyOnALiveNode() {
+    run("db", 1, "a");
+    hold("b", "data");
+
+    assertThatThrownBy(() -> select("", false)).hasMessageEndingWith("several nodes: a, b");
+    assertThatThrownBy(() -> select("", true)).hasMessageEndingWith("in use by service db");
+    assertThat(select("b", false)).extracting(Node::id).containsExactly(id("b"));
+
+    stop("db", "a");
+    report("b", Node.State.DOWN);
+    assertThatThrownBy(() -> select("", true)).hasMessageContaining("node b, which is down");
+  }
+
+  @Test
+  void removalIsRejectedWhileATaskWaitsForTheVolume() {
+    run("db", 1, "a");
+    stop("db", "a");
+    apply(new Mutation.Delete(Kind.TASK, id("db.1")));
+    apply(new Mutation.Put(Samples.task("db", 1)));
+
+    assertThatThrownBy(() -> select("a", false)).hasMessageEndingWith("needed by service db");
+  }
+
+  @Test
+  void onlyTheRemovalOfTheBoundCopyDeletesTheBinding() {
+    run("db", 1, "a");
+    stop("db", "a");
+
+    cluster.request((state, request) ->
+        VolumeAdmission.recordRemoval(state, request, "data", Samples.node("b")));
+    assertThat(data().node()).isEqualTo(id("a"));
+
+    cluster.request((state, request) ->
+        VolumeAdmission.recordRemoval(state, request, "data", Samples.node("a")));
+    assertThat(cluster.state().volumes()).isEmpty();
+  }
+}

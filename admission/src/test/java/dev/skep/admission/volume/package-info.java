@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.admission.volume;
+
+import org.jspecify.annotations.NullMarked;

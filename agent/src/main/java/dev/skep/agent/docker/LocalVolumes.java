@@ -1,0 +1,84 @@
+package dev.skep.agent.docker;
+
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+
+import dev.skep.agent.docker.VolumeListing.Entry;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.net.netlink.KernelException;
+import dev.skep.net.netlink.Libc;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Lists the volumes of this node's engine, and keeps tasks away from incomplete copies. */
+final class LocalVolumes {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalVolumes.class);
+
+  private final DockerEngine engine;
+
+  /** The names of the incomplete copies in the latest listing. */
+  private volatile Set<String> incomplete = Set.of();
+
+  /** The IDs of the complete copies in the latest listing, which are on disk. */
+  private volatile Set<String> flushed = Set.of();
+
+  LocalVolumes(DockerEngine engine) {
+    this.engine = engine;
+  }
+
+  /**
+   * Returns the inventory. A copy is listed only when it is complete and flushed to disk, because
+   * the manager then switches the tasks to it.
+   */
+  VolumeInventory inventory() throws RuntimeFailure {
+    VolumeListing listing = engine.get("/volumes", "", VolumeListing.class);
+    List<String> local = new ArrayList<>();
+    List<String> nonLocal = new ArrayList<>();
+    Set<String> unfinished = new HashSet<>();
+    Set<String> copies = new HashSet<>();
+    for (Entry volume : listing.named()) {
+      if (listing.isIncomplete(volume)) {
+        unfinished.add(volume.name());
+        continue;
+      }
+      (volume.isLocal() ? local : nonLocal).add(volume.name());
+      if (!volume.copy().isEmpty()
+          && copies.add(volume.copy())
+          && !flushed.contains(volume.copy())) {
+        flush(volume);
+      }
+    }
+    incomplete = unfinished;
+    flushed = copies;
+    return VolumeInventory.of(local, nonLocal);
+  }
+
+  /** Flushes on a platform thread, because a long native call blocks other virtual threads. */
+  private static void flush(Entry volume) {
+    CompletableFuture.runAsync(
+            () -> {
+              try {
+                Libc.syncFileSystem(orEmpty(volume.mountpoint()));
+              } catch (KernelException e) {
+                LOG.warn("cannot flush volume {} to disk: {}", volume.name(), e.getMessage());
+              }
+            },
+            task -> Thread.ofPlatform().daemon().name("skep-volume-flush").start(task))
+        .join();
+  }
+
+  /** Rejects the use of a volume that is an incomplete copy. */
+  void requireComplete(String name, String host) throws RuntimeFailure.Rejected {
+    if (incomplete.contains(name)) {
+      throw new RuntimeFailure.Rejected(
+          ("volume %s on %s is an incomplete copy from a volume move; if the move has ended, run"
+                  + " 'skep volume rm --node %s %s'")
+              .formatted(name, host, host, name));
+    }
+  }
+}

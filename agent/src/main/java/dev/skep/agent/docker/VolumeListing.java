@@ -1,0 +1,75 @@
+package dev.skep.agent.docker;
+
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.skep.api.validation.engine.VolumeOptions;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The volumes in a response of {@code GET /volumes} or {@code GET /system/df}.
+ *
+ * <p>The engine cannot rename a volume or change its labels. An incomplete copy is therefore marked
+ * by a second, empty volume whose name contains the ID in the copy's {@link #COPY_LABEL}.
+ *
+ * @param volumes the volumes, or null if there are none or if they are in {@code usage}
+ * @param usage the volumes in the disk usage format of API 1.52 and later
+ */
+record VolumeListing(
+    @JsonProperty("Volumes") @Nullable List<Entry> volumes,
+    @JsonProperty("VolumeUsage") @Nullable Usage usage) {
+  /** The label that holds the ID of the copy that created a volume. */
+  static final String COPY_LABEL = "dev.skep.volume-copy";
+
+  private static final String MARKER_PREFIX = "skep-incomplete-";
+
+  /** The names that the engine generates. Only version 23 and later also label such volumes. */
+  private static final Pattern ANONYMOUS = Pattern.compile("[0-9a-f]{64}");
+
+  record Usage(@JsonProperty("Items") @Nullable List<Entry> items) {}
+
+  record UsageData(@JsonProperty("Size") long size) {}
+
+  /** A volume, which is also the response of {@code GET /volumes/NAME}. */
+  record Entry(
+      @JsonProperty("Name") String name,
+      @JsonProperty("Driver") @Nullable String driver,
+      @JsonProperty("Mountpoint") @Nullable String mountpoint,
+      @JsonProperty("Labels") @Nullable Map<String, String> labels,
+      @JsonProperty("Options") @Nullable Map<String, String> options,
+      @JsonProperty("UsageData") @Nullable UsageData usageData) {
+    boolean isLocal() {
+      return VolumeOptions.storesDataOnNode(orEmpty(driver), orEmpty(options));
+    }
+
+    /** Returns the ID of the copy that created the volume, or an empty string. */
+    String copy() {
+      return orEmpty(labels).getOrDefault(COPY_LABEL, "");
+    }
+  }
+
+  /** Returns the name of the volume that marks a copy as incomplete. */
+  static String markerOf(String copy) {
+    return MARKER_PREFIX + copy;
+  }
+
+  /** Returns all volumes except for anonymous volumes and markers. */
+  List<Entry> named() {
+    return all().stream()
+        .filter(volume -> !volume.name().startsWith(MARKER_PREFIX))
+        .filter(volume -> !ANONYMOUS.matcher(volume.name()).matches())
+        .toList();
+  }
+
+  boolean isIncomplete(Entry volume) {
+    String marker = markerOf(volume.copy());
+    return !volume.copy().isEmpty() && all().stream().map(Entry::name).anyMatch(marker::equals);
+  }
+
+  private List<Entry> all() {
+    return orEmpty(usage == null || usage.items() == null ? volumes : usage.items());
+  }
+}

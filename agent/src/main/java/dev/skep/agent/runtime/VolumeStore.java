@@ -1,0 +1,88 @@
+package dev.skep.agent.runtime;
+
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The named local volumes of one container engine. Calls block, and an interrupt cancels them.
+ *
+ * <p>A volume that receives a copy of another volume is <em>incomplete</em> from {@link
+ * #createCopy} until {@link #markComplete}. The mark is stored on the engine, so it survives
+ * crashes. The node neither reports an incomplete volume nor starts tasks on it.
+ */
+public interface VolumeStore extends AutoCloseable {
+  /**
+   * A volume on the engine.
+   *
+   * @param name the volume's name
+   * @param labels the volume's labels
+   * @param options the options of the volume driver, which can contain passwords
+   * @param local whether the volume's data is stored on the node
+   * @param copy the ID of the copy that created the volume, or empty if it is not a copy
+   * @param incomplete whether the volume is an incomplete copy
+   */
+  record StoredVolume(
+      String name,
+      Map<String, String> labels,
+      Map<String, String> options,
+      boolean local,
+      String copy,
+      boolean incomplete) {}
+
+  /**
+   * The disk usage of a volume.
+   *
+   * @param name the volume's name
+   * @param bytes the total size of its files, or a negative number if the engine cannot measure it
+   * @param incomplete whether the volume is an incomplete copy
+   */
+  record VolumeSize(String name, long bytes, boolean incomplete) {}
+
+  /** Reads and writes the files of one volume as tar archives. */
+  interface Archive {
+    /** Returns an archive of all files in a fixed order. The caller must close the stream. */
+    InputStream read() throws RuntimeFailure;
+
+    /** Extracts an archive that {@link #read} returned. There is no timeout. */
+    void write(InputStream archive) throws RuntimeFailure;
+  }
+
+  /** Returns the volume with the given name, or empty if it does not exist. */
+  Optional<StoredVolume> inspect(String name) throws RuntimeFailure;
+
+  /** Measures all named local volumes. The engine visits every file, which can take seconds. */
+  List<VolumeSize> measure() throws RuntimeFailure;
+
+  /** Returns the names of the running containers that mount a volume. */
+  List<String> runningContainers(String name) throws RuntimeFailure;
+
+  /**
+   * Deletes a volume, if it exists, along with the stopped task containers that refer to it.
+   *
+   * @throws RuntimeFailure.Rejected if any other container refers to it; nothing is deleted then
+   */
+  void remove(String name) throws RuntimeFailure;
+
+  /**
+   * Creates an empty, incomplete volume with the name, labels and options of another volume.
+   *
+   * @param copy a unique ID that consists of letters, digits and hyphens
+   * @throws RuntimeFailure.Rejected if a volume with that name already exists
+   */
+  void createCopy(StoredVolume original, String copy) throws RuntimeFailure;
+
+  /** Marks the volume that was created with the given copy ID as complete. */
+  void markComplete(String copy) throws RuntimeFailure;
+
+  /** Opens the files of an existing volume. Earlier archives of that volume become unusable. */
+  Archive attach(String name, boolean writable) throws RuntimeFailure;
+
+  /** Releases the resources that {@link #attach} created for a volume, even in another process. */
+  void detach(String name) throws RuntimeFailure;
+
+  /** Closes the connections to the engine. */
+  @Override
+  void close();
+}

@@ -1,0 +1,89 @@
+package dev.skep.api.wire.rest;
+
+import dev.skep.api.value.Immutable;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A named local volume and its copies on the cluster's nodes.
+ *
+ * @param name the volume's name
+ * @param nodeId the ID of the node to which the volume is bound, or empty if it is not bound
+ * @param node the hostname of that node, or empty
+ * @param move the move in progress, or null
+ * @param moveError why the latest move failed, or empty
+ * @param startingServices the services that follow the binding and have a task that is not running
+ *     yet
+ * @param copies the copies, starting with the bound one
+ */
+public record VolumeView(
+    String name,
+    String nodeId,
+    String node,
+    @Nullable Move move,
+    String moveError,
+    List<String> startingServices,
+    List<Copy> copies) {
+  public VolumeView {
+    startingServices = Immutable.list(startingServices);
+    copies = Immutable.list(copies);
+  }
+
+  /**
+   * A move in progress.
+   *
+   * @param nodeId the ID of the node that receives the data
+   * @param node the hostname of that node
+   * @param phase {@code stopping} while tasks still use the volume, and then {@code copying}
+   */
+  public record Move(String nodeId, String node, String phase) {}
+
+  /**
+   * The volume on one node.
+   *
+   * @param nodeId the node's ID
+   * @param node the node's hostname
+   * @param nodeState the node's state, or {@code removed} if it has left the cluster
+   * @param status {@code bound}, {@code missing}, {@code unbound}, {@code released} or {@code
+   *     incomplete}
+   * @param sizeBytes the total size of the files, or null if it was not requested or is unknown
+   * @param sizeError why the node could not be queried for the size, or empty
+   * @param services the names of the services that use this copy
+   */
+  public record Copy(
+      String nodeId,
+      String node,
+      String nodeState,
+      String status,
+      @Nullable Long sizeBytes,
+      String sizeError,
+      List<String> services) {
+    public Copy {
+      services = Immutable.list(services);
+    }
+  }
+
+  /**
+   * A request to move a volume.
+   *
+   * @param node the ID, ID prefix or hostname of the node that receives the data
+   * @param replace whether to delete a volume with the same name on that node
+   */
+  public record MoveRequest(String node, boolean replace) {
+    public MoveRequest {
+      node = Immutable.string(node);
+    }
+  }
+
+  /**
+   * The result of a request that changes a volume.
+   *
+   * @param volume the volume after the change, without sizes
+   * @param warnings the consequences that the user should know about
+   */
+  public record Outcome(VolumeView volume, List<String> warnings) {
+    public Outcome {
+      warnings = Immutable.list(warnings);
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package dev.skep.cli.command.volume;
+
+import dev.skep.api.wire.rest.VolumeView;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.Reconnector;
+import dev.skep.cli.command.list.Listing;
+import java.time.Duration;
+import java.time.Instant;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Starts the move of a volume and reports its progress. The leader performs the move. */
+@Command(
+    name = "move",
+    description = "Stop a volume's tasks, copy and verify its data, and start them on another node")
+final class VolumeMoveCommand extends ClientCommand {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+  /** Maximum time to wait for the tasks after the move. It allows for pulling an image. */
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
+
+  @Option(
+      names = "--replace",
+      description = "Delete a volume with the same name on the target node, such as an old copy")
+  private boolean replace;
+
+  @Option(
+      names = {"-d", "--detach"},
+      description = "Exit as soon as the move has started")
+  private boolean detach;
+
+  @Option(names = "--cancel", description = "Cancel the move in progress")
+  private boolean cancel;
+
+  @Parameters(index = "0", paramLabel = "VOLUME", description = "Volume name")
+  private String name = "";
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "NODE",
+      description = "Node that receives the volume")
+  private String node = "";
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (cancel != node.isEmpty()) {
+      throw CliException.usage("specify either the node that receives the volume or --cancel");
+    }
+    String path = Listing.VOLUMES.path(name) + "/move";
+    if (cancel) {
+      daemon().delete(path);
+      println("Canceled the move of volume " + name);
+      return ok();
+    }
+    VolumeView.Outcome outcome =
+        daemon().post(path, new VolumeView.MoveRequest(node, replace), VolumeView.Outcome.class);
+    outcome.warnings().forEach(warning -> invocation().printNotice("warning: " + warning));
+    VolumeView volume = outcome.volume();
+    VolumeView.Move move = volume.move();
+    if (move == null) {
+      println("Volume %s is bound to node %s".formatted(name, volume.node()));
+      return ok();
+    }
+    report("Moving volume %s from %s to %s".formatted(name, volume.node(), move.node()));
+    if (!detach) {
+      Poller poller = new Poller(clusterClient());
+      VolumeView moved = awaitMove(poller, volume, move);
+      report(
+          "The previous copy remains on %s. To delete it, run: skep volume rm --node %s %s"
+              .formatted(volume.node(), volume.node(), name));
+      if (outcome.warnings().isEmpty()) {
+        awaitStart(poller, moved);
+      }
+    }
+    return ok();
+  }
+
+  private VolumeView awaitMove(Poller poller, VolumeView initial, VolumeView.Move move)
+      throws InterruptedException {
+    VolumeView volume = initial;
+    String phase = "";
+    while (volume.move() != null && volume.move().nodeId().equals(move.nodeId())) {
+      if (!phase.equals(volume.move().phase())) {
+        phase = volume.move().phase();
+        report(phase.equals("stopping") ? "Stopping its tasks" : "Copying and verifying the data");
+      }
+      volume = poller.next();
+    }
+    if (!volume.nodeId().equals(move.nodeId())) {
+      String error = volume.moveError().isEmpty() ? "the move failed" : volume.moveError();
+      throw CliException.failed(
+          "%s\nVolume %s is unchanged and stays on node %s."
+              .formatted(error, name, initial.node()));
+    }
+    report("Moved volume %s to %s".formatted(name, move.node()));
+    return volume;
+  }
+
+  private void awaitStart(Poller poller, VolumeView moved) throws InterruptedException {
+    Instant deadline = now().plus(START_TIMEOUT);
+    String services = String.join(", ", moved.startingServices());
+    if (services.isEmpty()) {
+      return;
+    }
+    report("Starting " + services + " on " + moved.node());
+    for (VolumeView volume = moved; !volume.startingServices().isEmpty(); volume = poller.next()) {
+      if (now().isAfter(deadline)) {
+        String service = volume.startingServices().getFirst();
+        throw CliException.failed(
+            "the volume was moved, but service %s has not started; run 'skep service ps %s'"
+                .formatted(service, service));
+      }
+    }
+    report("Started " + services);
+  }
+
+  private void report(String line) {
+    println(line);
+    invocation().out().flush();
+  }
+
+  /** Reads the volume periodically, and keeps trying during an election or a restart of skepd. */
+  private final class Poller {
+    private final DaemonClient client;
+    private final Reconnector reconnector;
+
+    Poller(DaemonClient client) {
+      this.client = client;
+      this.reconnector = new Reconnector(invocation(), client);
+    }
+
+    VolumeView next() throws InterruptedException {
+      reconnector.onConnected();
+      invocation().sleeper().sleep(POLL_INTERVAL);
+      while (true) {
+        try {
+          return client.get(Listing.VOLUMES.path(name) + "?fresh=true", VolumeView.class);
+        } catch (DaemonException e) {
+          if (!reconnector.isRetryable(e) || !reconnector.awaitNextAttempt()) {
+            throw e.withMessage(
+                e.getMessage() + "\nThe move continues. To follow it, repeat this command.");
+          }
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,96 @@
+package dev.skep.server.leader.volume;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares two tar archives file by file. Comparing the raw bytes would not work, because the
+ * headers depend on the engine's version and on the host's user names.
+ */
+final class ArchiveComparison {
+  private static final int CHUNK_BYTES = 64 * 1024;
+
+  /** The permission, setuid, setgid and sticky bits. Some engines add the file type to the mode. */
+  private static final int MODE_MASK = 07777;
+
+  private final TarArchiveInputStream original;
+  private final TarArchiveInputStream copy;
+  private final byte[] originalChunk = new byte[CHUNK_BYTES];
+  private final byte[] copyChunk = new byte[CHUNK_BYTES];
+
+  private ArchiveComparison(InputStream original, InputStream copy) {
+    this.original = new TarArchiveInputStream(original, StandardCharsets.UTF_8.name());
+    this.copy = new TarArchiveInputStream(copy, StandardCharsets.UTF_8.name());
+  }
+
+  /**
+   * Describes the first difference in names, types, owners, modes, modification times, link targets
+   * or contents. Returns empty if there is none. Does not close the streams.
+   *
+   * @throws IOException if an archive cannot be read or is truncated
+   */
+  static Optional<String> findDifference(InputStream original, InputStream copy)
+      throws IOException {
+    return new ArchiveComparison(original, copy).compare();
+  }
+
+  private Optional<String> compare() throws IOException {
+    @Nullable TarArchiveEntry expected = original.getNextEntry();
+    if (expected == null) {
+      // Even an empty volume has an entry for its root directory.
+      throw new IOException("the archive is empty");
+    }
+    for (; expected != null; expected = original.getNextEntry()) {
+      @Nullable TarArchiveEntry actual = copy.getNextEntry();
+      if (actual == null || !actual.getName().equals(expected.getName())) {
+        return Optional.of("the list of files differs at " + path(expected));
+      }
+      if (!attributes(expected).equals(attributes(actual))) {
+        return Optional.of("the attributes of " + path(expected) + " differ");
+      }
+      if (!hasSameContent()) {
+        return Optional.of("the content of " + path(expected) + " differs");
+      }
+    }
+    return Optional.ofNullable(copy.getNextEntry())
+        .map(extra -> "the list of files differs at " + path(extra));
+  }
+
+  private static List<Object> attributes(TarArchiveEntry entry) {
+    return List.of(
+        entry.getLinkFlag(),
+        entry.getLinkName(),
+        entry.getMode() & MODE_MASK,
+        entry.getLongUserId(),
+        entry.getLongGroupId(),
+        entry.getSize(),
+        entry.getDevMajor(),
+        entry.getDevMinor(),
+        // The engine copies whole seconds, and cannot set a time before 1970.
+        Math.max(0, entry.getLastModifiedTime().toInstant().getEpochSecond()));
+  }
+
+  private boolean hasSameContent() throws IOException {
+    int count;
+    do {
+      count = original.readNBytes(originalChunk, 0, CHUNK_BYTES);
+      int copied = copy.readNBytes(copyChunk, 0, CHUNK_BYTES);
+      if (!Arrays.equals(originalChunk, 0, count, copyChunk, 0, copied)) {
+        return false;
+      }
+    } while (count == CHUNK_BYTES);
+    return true;
+  }
+
+  /** Returns the path within the volume, without control characters that could affect terminals. */
+  private static String path(TarArchiveEntry entry) {
+    return entry.getName().replaceFirst("^[^/]*/?", "/").replaceAll("\\p{Cc}", "?");
+  }
+}

@@ -1,0 +1,282 @@
+package dev.skep.server.leader.volume;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.volume.MoveAdmission;
+import dev.skep.admission.volume.VolumeLookup;
+import dev.skep.agent.runtime.VolumeStore.StoredVolume;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.Leadership;
+import dev.skep.api.util.Futures;
+import dev.skep.server.cluster.store.ClusterAccess;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Performs one move during one leader term. A worker thread makes the copy, while the job's own
+ * thread watches for reasons to give up. If the term ends, the next leader starts the copy again.
+ */
+final class MoveJob {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+
+  /** Time that a node has to become reachable. Nodes reconnect within seconds of an election. */
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
+
+  /** Time without progress after which a move fails, so that its services resume. */
+  private static final Duration STALL_TIMEOUT = Duration.ofMinutes(10);
+
+  private static final Logger LOG = LoggerFactory.getLogger(MoveJob.class);
+
+  private final ClusterAccess access;
+  private final NodeVolumes.Connector connector;
+  private final String name;
+  private final Id source;
+  private final Volume.Move move;
+  private final long term;
+  private volatile String step = "";
+  private volatile long lastProgressNanos = System.nanoTime();
+
+  MoveJob(
+      ClusterAccess access,
+      NodeVolumes.Connector connector,
+      String name,
+      Id source,
+      Volume.Move move,
+      long term) {
+    this.access = access;
+    this.connector = connector;
+    this.name = name;
+    this.source = source;
+    this.move = move;
+    this.term = term;
+  }
+
+  /** Blocks until the move or the term has ended. */
+  void run() throws InterruptedException {
+    FutureTask<Boolean> copy = new FutureTask<>(this::copy);
+    Thread worker = Thread.ofVirtual().name("skep-volume-copy").start(copy);
+    Optional<String> failure;
+    try {
+      failure = supervise(copy);
+    } finally {
+      copy.cancel(true);
+    }
+    record(failure);
+    worker.join();
+    if (failure.isPresent()) {
+      cleanUp();
+    }
+  }
+
+  /** Waits for the copy, and returns why it did not succeed. */
+  private Optional<String> supervise(FutureTask<Boolean> copy) throws InterruptedException {
+    while (true) {
+      Optional<String> obstacle = findObstacle();
+      if (obstacle.isPresent()) {
+        return obstacle;
+      }
+      try {
+        copy.get(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        return Optional.empty();
+      } catch (TimeoutException _) {
+        // The copy is still running.
+      } catch (ExecutionException e) {
+        if (e.getCause() instanceof VolumeException expected) {
+          return Optional.of(String.valueOf(expected.getMessage()));
+        }
+        LOG.error("failed to copy volume {}", name, e);
+        return Optional.of("internal error; see the leader's skepd log for details");
+      }
+    }
+  }
+
+  private Optional<String> findObstacle() {
+    if (!isCurrent()) {
+      return Optional.of("the move has ended");
+    }
+    if (System.nanoTime() - lastProgressNanos > STALL_TIMEOUT.toNanos()) {
+      return Optional.of("no progress for " + STALL_TIMEOUT.toMinutes() + " minutes while " + step);
+    }
+    ClusterState state = state();
+    return Stream.of(source, move.target())
+        .filter(id -> state.node(id).filter(node -> !isDown(node)).isEmpty())
+        .map(id -> "node " + VolumeLookup.hostname(state, id) + " is down")
+        .findFirst();
+  }
+
+  private boolean copy() throws InterruptedException {
+    await("stopping the tasks", state -> VolumeLookup.usersOn(state, source, name).isEmpty());
+    String id = move.attempt() + "-" + term;
+    try (NodeVolumes from = connect(source);
+        NodeVolumes to = connect(move.target())) {
+      requireReplaceable(to);
+      step = "copying the files";
+      new VolumeCopy(name, from, to, this::recordProgress).run(id);
+      // The node lists the copy only after flushing it to disk. A replaced volume must disappear
+      // from the inventory first, or it would be mistaken for the copy.
+      await("waiting for the node's volume list", state -> !isListed(state));
+      to.run(volumes -> volumes.markComplete(id));
+    }
+    await("flushing the copy to disk", state -> !VolumeLookup.isMissing(node(move.target()), name));
+    return true;
+  }
+
+  private boolean isListed(ClusterState state) {
+    return state.node(move.target()).filter(n -> n.description().hasLocalVolume(name)).isPresent();
+  }
+
+  /** Checks that the volume on the target, if there is one, may be deleted. */
+  private void requireReplaceable(NodeVolumes target) throws InterruptedException {
+    Optional<StoredVolume> existing = target.get(volumes -> volumes.inspect(name));
+    if (existing.isEmpty()) {
+      return;
+    }
+    StoredVolume volume = existing.get();
+    if (!volume.local() || !(move.replace() || volume.incomplete() || isOwnCopy(volume))) {
+      throw target.failure("a volume named " + name + " already exists", false);
+    }
+    // A deposed leader must not delete a copy that its successor has put into use.
+    if (latest().flatMap(state -> MoveAdmission.moving(state, name, move)).isEmpty()) {
+      throw new VolumeException("the managers lost their quorum", true);
+    }
+  }
+
+  private boolean isOwnCopy(StoredVolume volume) {
+    return volume.copy().startsWith(move.attempt().toString());
+  }
+
+  /** Connects to a node, and retries for a while as long as no other move is waiting. */
+  private NodeVolumes connect(Id node) throws InterruptedException {
+    long start = System.nanoTime();
+    while (true) {
+      try (NodeVolumes probe = new NodeVolumes(connector, node(node))) {
+        probe.get(volumes -> volumes.inspect(name));
+        return new NodeVolumes(connector, node(node));
+      } catch (VolumeException e) {
+        boolean superseded =
+            state().volumeByName(name).map(Volume::move).filter(m -> !m.equals(move)).isPresent();
+        if (!e.isUnreachable()
+            || superseded
+            || System.nanoTime() - start > CONNECT_TIMEOUT.toNanos()) {
+          throw e;
+        }
+      }
+      Thread.sleep(RETRY_DELAY);
+    }
+  }
+
+  private void await(String description, Predicate<ClusterState> condition)
+      throws InterruptedException {
+    step = description;
+    recordProgress();
+    while (!condition.test(state())) {
+      Thread.sleep(POLL_INTERVAL);
+    }
+    recordProgress();
+  }
+
+  private void recordProgress() {
+    lastProgressNanos = System.nanoTime();
+  }
+
+  /** Commits the result, but only in this term, because the next leader replaces the copy. */
+  private void record(Optional<String> failure) throws InterruptedException {
+    while (isCurrent()) {
+      try {
+        access
+            .submit(
+                MoveAdmission.OPERATION,
+                (state, request) -> {
+                  if (state.term() != term) {
+                    throw Rejection.temporary("the leader has changed");
+                  }
+                  AdmittedRequest result =
+                      failure.isPresent()
+                          ? MoveAdmission.abort(state, request, name, move, failure.get())
+                          : MoveAdmission.complete(state, request, name, move);
+                  return result.withTransaction(result.transaction().withTerm(term));
+                })
+            .toCompletableFuture()
+            .get();
+      } catch (ExecutionException e) {
+        LOG.warn(
+            "cannot record the result of moving volume {}: {}",
+            name,
+            Futures.unwrap(e).getMessage());
+        Thread.sleep(RETRY_DELAY);
+      }
+    }
+  }
+
+  /** Deletes the copy and the helper containers of a move that has been aborted. */
+  private void cleanUp() throws InterruptedException {
+    boolean aborted =
+        isLeader()
+            && latest()
+                .flatMap(state -> state.volumeByName(name))
+                .filter(volume -> source.equals(volume.node()) && !move.equals(volume.move()))
+                .isPresent();
+    if (aborted) {
+      cleanUp(
+          move.target(),
+          volumes -> {
+            if (volumes.inspect(name).filter(this::isOwnCopy).isPresent()) {
+              volumes.remove(name);
+            }
+          });
+      cleanUp(source, volumes -> volumes.detach(name));
+    }
+  }
+
+  private void cleanUp(Id node, NodeVolumes.Action action) throws InterruptedException {
+    try (NodeVolumes volumes = connect(node)) {
+      volumes.run(action);
+    } catch (VolumeException e) {
+      LOG.warn("cannot clean up after the failed move of volume {}: {}", name, e.getMessage());
+    }
+  }
+
+  /** Returns the confirmed state, or empty if there is no quorum. */
+  private Optional<ClusterState> latest() throws InterruptedException {
+    try {
+      return Optional.of(access.store().latest().toCompletableFuture().get());
+    } catch (ExecutionException _) {
+      return Optional.empty();
+    }
+  }
+
+  private boolean isCurrent() {
+    return isLeader() && MoveAdmission.moving(state(), name, move).isPresent();
+  }
+
+  private boolean isLeader() {
+    Leadership.View view = access.store().leadership().view();
+    return view.isSelf() && view.term() == term;
+  }
+
+  private Node node(Id id) {
+    return state()
+        .node(id)
+        .orElseThrow(() -> new VolumeException("node " + id + " has left the cluster", false));
+  }
+
+  private static boolean isDown(Node node) {
+    return node.status().state() == Node.State.DOWN;
+  }
+
+  private ClusterState state() {
+    return access.store().state();
+  }
+}

@@ -1,0 +1,102 @@
+package dev.skep.server.leader.volume;
+
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
+
+import dev.skep.agent.docker.EngineApiException;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.agent.runtime.VolumeStore.StoredVolume;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.server.cluster.tunnel.UnreachableException;
+
+/**
+ * A blocking connection to the volumes of one node. It reports every failure as a {@link
+ * VolumeException} that names the node.
+ */
+public final class NodeVolumes implements AutoCloseable {
+  private final String hostname;
+  private final VolumeStore store;
+
+  /** Gives a manager access to the volumes of the cluster's nodes. */
+  @FunctionalInterface
+  public interface Connector {
+    /**
+     * Returns the volume store of a node. May block.
+     *
+     * @throws UnreachableException if the node is unknown, is down, or has no engine
+     */
+    VolumeStore connect(Id node);
+  }
+
+  /** A call that returns a result. */
+  @FunctionalInterface
+  public interface Query<T> {
+    T apply(VolumeStore store) throws RuntimeFailure;
+  }
+
+  /** A call that returns nothing. */
+  @FunctionalInterface
+  public interface Action {
+    void apply(VolumeStore store) throws RuntimeFailure;
+  }
+
+  /** Connects to a node. An unreachable engine may not be noticed until the first call. */
+  public NodeVolumes(Connector connector, Node node) {
+    this.hostname = node.meta().name();
+    try {
+      this.store = connector.connect(node.id());
+    } catch (UnreachableException e) {
+      throw failure(String.valueOf(e.getMessage()), true);
+    }
+  }
+
+  /** Runs a call and returns its result. */
+  public <T> T get(Query<T> query) {
+    try {
+      return query.apply(store);
+    } catch (RuntimeFailure e) {
+      boolean unreachable =
+          e instanceof RuntimeFailure.Unavailable
+              || EngineApiException.statusOf(e) == HTTP_UNAVAILABLE;
+      // The message of a connection failure names this manager's end of the tunnel.
+      throw failure(
+          unreachable && EngineApiException.statusOf(e) == 0
+              ? "its Docker Engine is unreachable or did not respond in time"
+              : EngineApiException.messageOf(e),
+          unreachable);
+    }
+  }
+
+  /** Runs a call. */
+  public void run(Action action) {
+    get(volumes -> {
+      action.apply(volumes);
+      return true;
+    });
+  }
+
+  /** Returns a volume that can be copied to another node, and fails for any other volume. */
+  public StoredVolume requireMovable(String name) {
+    StoredVolume volume =
+        get(volumes -> volumes.inspect(name))
+            .orElseThrow(() -> failure("volume " + name + " does not exist", false));
+    if (!volume.local() || volume.options().containsKey("device")) {
+      throw failure(
+          ("volume %s keeps its data outside of the Docker Engine; copy the data yourself, then"
+                  + " remove the volume with 'skep volume rm'")
+              .formatted(name),
+          false);
+    }
+    return volume;
+  }
+
+  VolumeException failure(String problem, boolean unreachable) {
+    return new VolumeException("node " + hostname + ": " + problem, unreachable);
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+}

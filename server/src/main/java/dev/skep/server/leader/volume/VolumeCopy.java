@@ -1,0 +1,117 @@
+package dev.skep.server.leader.volume;
+
+import dev.skep.agent.runtime.VolumeStore.Archive;
+import dev.skep.agent.runtime.VolumeStore.StoredVolume;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Copies the files of a volume from one node to another through this manager, and verifies them.
+ * The source is only read. All methods block and throw {@link VolumeException}.
+ *
+ * @param name the volume's name
+ * @param source the node that has the volume
+ * @param target the node that receives the copy
+ * @param onProgress called whenever data has been transferred
+ */
+record VolumeCopy(String name, NodeVolumes source, NodeVolumes target, Runnable onProgress) {
+  /**
+   * Deletes any volume with this name on the target, and leaves a verified but incomplete copy.
+   *
+   * @param copy the unique ID of the copy
+   */
+  void run(String copy) {
+    StoredVolume original = source.requireMovable(name);
+    requireIdleSource();
+    target.run(volumes -> volumes.remove(name));
+    target.run(volumes -> volumes.createCopy(original, copy));
+    Archive from = source.get(volumes -> volumes.attach(name, false));
+    Archive to = target.get(volumes -> volumes.attach(name, true));
+    try {
+      transfer(from, to);
+      verify(from, to);
+    } catch (IOException e) {
+      throw new VolumeException("cannot read the files: " + e.getMessage(), false);
+    }
+    requireIdleSource();
+    source.run(volumes -> volumes.detach(name));
+    target.run(volumes -> volumes.detach(name));
+  }
+
+  private void requireIdleSource() {
+    List<String> running = source.get(volumes -> volumes.runningContainers(name));
+    if (!running.isEmpty()) {
+      throw source.failure(
+          "container " + running.getFirst() + " is using the volume; stop it first", false);
+    }
+  }
+
+  private void transfer(Archive from, Archive to) throws IOException {
+    try (Download files = new Download(source, from, onProgress)) {
+      try {
+        target.run(_ -> to.write(files));
+      } catch (VolumeException e) {
+        if (files.failed) {
+          throw files.interruption();
+        }
+        // An engine that cannot write may close the connection instead of sending an error.
+        throw e.isUnreachable()
+            ? target.failure(
+                "it stopped accepting data; check that it is reachable and has enough free disk"
+                    + " space",
+                true)
+            : e;
+      }
+    }
+  }
+
+  /** Reads the original again, which also detects writes during the transfer. */
+  private void verify(Archive from, Archive to) throws IOException {
+    try (Download original = new Download(source, from, onProgress);
+        Download copy = new Download(target, to, onProgress)) {
+      Optional<String> difference;
+      try {
+        difference = ArchiveComparison.findDifference(original, copy);
+      } catch (IOException e) {
+        if (original.failed || copy.failed) {
+          throw (original.failed ? original : copy).interruption();
+        }
+        throw e;
+      }
+      if (difference.isPresent()) {
+        throw new VolumeException("verification failed: " + difference.get(), false);
+      }
+    }
+  }
+
+  /** An archive stream that reports progress and records whether its connection failed. */
+  private static final class Download extends FilterInputStream {
+    private final NodeVolumes node;
+    private final Runnable onProgress;
+    private volatile boolean failed;
+
+    Download(NodeVolumes node, Archive archive, Runnable onProgress) {
+      super(node.get(_ -> archive.read()));
+      this.node = node;
+      this.onProgress = onProgress;
+    }
+
+    @Override
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+      try {
+        int count = super.read(buffer, offset, length);
+        onProgress.run();
+        return count;
+      } catch (IOException e) {
+        failed = true;
+        throw e;
+      }
+    }
+
+    VolumeException interruption() {
+      return node.failure("the connection was lost while reading the files", true);
+    }
+  }
+}

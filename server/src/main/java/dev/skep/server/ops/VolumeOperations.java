@@ -1,0 +1,217 @@
+package dev.skep.server.ops;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.volume.MoveAdmission;
+import dev.skep.admission.volume.VolumeAdmission;
+import dev.skep.admission.volume.VolumeLookup;
+import dev.skep.agent.runtime.VolumeStore.StoredVolume;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.store.Store;
+import dev.skep.api.wire.rest.VolumeView;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.ops.volumes.VolumeImpact;
+import dev.skep.server.ops.volumes.VolumeSizes;
+import dev.skep.server.ops.volumes.VolumeViews;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/** Lists, moves, releases and removes the named local volumes of all nodes. */
+public final class VolumeOperations {
+  /** The names that the engine's local volume driver accepts. */
+  private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}");
+
+  /** Maximum time that a removal waits for the node to report its new inventory. */
+  private static final Duration INVENTORY_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
+  private final Authorizer authorizer;
+  private final NodeVolumes.Connector connector;
+
+  VolumeOperations(Authorizer authorizer, NodeVolumes.Connector connector) {
+    this.authorizer = authorizer;
+    this.connector = connector;
+  }
+
+  /**
+   * Returns all volumes.
+   *
+   * @param fresh whether to read the latest state, which requires a quorum
+   * @param sizes whether to query the nodes for the sizes, which can take many seconds
+   */
+  public CompletionStage<List<VolumeView>> list(boolean fresh, boolean sizes) {
+    Store store = authorizer.cluster(Permission.CLUSTER_READ).store();
+    return blocking(() -> views(fresh ? latest(store) : store.state(), _ -> sizes).all());
+  }
+
+  /** Returns one volume. See {@link #list} for the parameters. */
+  public CompletionStage<VolumeView> inspect(String name, boolean fresh, boolean sizes) {
+    Store store = authorizer.cluster(Permission.CLUSTER_READ).store();
+    return blocking(() -> {
+      ClusterState state = fresh ? latest(store) : store.state();
+      VolumeView view = views(state, node -> sizes && !VolumeLookup.isMissing(node, name)).of(name);
+      if (view.copies().isEmpty()) {
+        throw VolumeLookup.notFound(name);
+      }
+      return view;
+    });
+  }
+
+  private VolumeViews views(ClusterState state, Predicate<Node> measured)
+      throws InterruptedException {
+    List<Node> nodes =
+        state
+            .nodes()
+            .filter(node -> node.status().state() != Node.State.DOWN && measured.test(node))
+            .toList();
+    return new VolumeViews(state, VolumeSizes.measure(connector, nodes));
+  }
+
+  /** Starts a move, which the leader performs in the background. */
+  public CompletionStage<VolumeView.Outcome> move(String name, String node, boolean replace) {
+    ChangeRequest change = authorizer.change();
+    AdmissionFunction start =
+        (state, request) -> {
+          AdmittedRequest admitted = MoveAdmission.start(state, request, name, node, replace);
+          if (!admitted.changesNothing()) {
+            VolumeImpact.requireEligible(state, name, ObjectLookup.node(state, node));
+          }
+          return admitted;
+        };
+    return blocking(() -> {
+      checkEngines(latest(change.cluster().store()), name, start);
+      ClusterState state = commit(change, start);
+      return outcome(state, name, VolumeImpact.ofMove(state, name, ObjectLookup.node(state, node)));
+    });
+  }
+
+  /** Checks the engines of a new move, so that no task stops for a move that cannot succeed. */
+  private void checkEngines(ClusterState state, String name, AdmissionFunction start) {
+    AdmittedRequest preview = start.evaluate(state, new Request(new Id(0, 0), state.time(), ""));
+    for (Mutation mutation : preview.transaction().mutations()) {
+      if (mutation instanceof Mutation.Put(Volume volume)
+          && volume.node() != null
+          && volume.move() != null) {
+        try (NodeVolumes source = connect(state, volume.node());
+            NodeVolumes target = connect(state, volume.move().target())) {
+          source.requireMovable(name);
+          target.get(volumes -> volumes.inspect(name));
+        }
+      }
+    }
+  }
+
+  /** Cancels a move. The volume stays on its node, and its tasks start again. */
+  public CompletionStage<VolumeView.Outcome> cancelMove(String name) {
+    return authorizer
+        .change()
+        .submit((state, request) -> MoveAdmission.cancel(state, request, name))
+        .thenApplyAsync(
+            result -> outcome(result.committed().state(), name, List.of()),
+            Thread::startVirtualThread);
+  }
+
+  /** Gives up a volume on a lost node. */
+  public CompletionStage<VolumeView.Outcome> release(String name) {
+    ChangeRequest change = authorizer.change();
+    return blocking(() -> {
+      ClusterState state =
+          commit(change, (latest, request) -> VolumeAdmission.release(latest, request, name));
+      return outcome(state, name, List.of(VolumeImpact.ofRelease(state, name)));
+    });
+  }
+
+  /**
+   * Deletes the data of a volume.
+   *
+   * @param node the node whose copy to delete, or an empty string if only one node has the volume
+   * @param all whether to delete the copies on all nodes
+   */
+  public CompletionStage<VolumeView.Outcome> remove(String name, String node, boolean all) {
+    ChangeRequest change = authorizer.change();
+    if (!NAME.matcher(name).matches()) {
+      throw Rejection.invalid(
+          "invalid volume name: only letters, digits, '_', '.' and '-' are allowed");
+    }
+    Store store = change.cluster().store();
+    return blocking(() -> {
+      List<Node> nodes = VolumeAdmission.selectForRemoval(latest(store), name, node, all);
+      for (Node holder : nodes) {
+        deleteData(store.state(), name, holder);
+        commit(
+            change,
+            (state, request) -> VolumeAdmission.recordRemoval(state, request, name, holder));
+      }
+      return outcome(awaitInventories(store, name, nodes), name, List.of());
+    });
+  }
+
+  private void deleteData(ClusterState state, String name, Node node) {
+    Optional<Id> bound = state.volumeByName(name).map(Volume::node);
+    try (NodeVolumes volumes = new NodeVolumes(connector, node)) {
+      if (volumes.get(store -> store.inspect(name)).filter(StoredVolume::local).isPresent()) {
+        volumes.run(store -> store.remove(name));
+      } else if (!bound.equals(Optional.of(node.id()))) {
+        throw Rejection.notFound(
+            "node %s has no local volume named %s".formatted(node.meta().name(), name));
+      }
+    }
+  }
+
+  /** Waits briefly for the inventories, so that the next command does not see a deleted copy. */
+  private static ClusterState awaitInventories(Store store, String name, List<Node> nodes)
+      throws InterruptedException {
+    long start = System.nanoTime();
+    while (System.nanoTime() - start < INVENTORY_TIMEOUT.toNanos()
+        && nodes.stream()
+            .flatMap(node -> store.state().node(node.id()).stream())
+            .anyMatch(node -> node.description().hasLocalVolume(name))) {
+      Thread.sleep(POLL_INTERVAL);
+    }
+    return store.state();
+  }
+
+  private NodeVolumes connect(ClusterState state, Id node) {
+    return new NodeVolumes(connector, state.node(node).orElseThrow());
+  }
+
+  private static VolumeView.Outcome outcome(
+      ClusterState state, String name, List<String> warnings) {
+    return new VolumeView.Outcome(new VolumeViews(state, VolumeSizes.NONE).of(name), warnings);
+  }
+
+  private static ClusterState commit(ChangeRequest change, AdmissionFunction admission) {
+    return change.submit(admission).toCompletableFuture().join().committed().state();
+  }
+
+  private static ClusterState latest(Store store) {
+    return store.latest().toCompletableFuture().join();
+  }
+
+  /** Runs a blocking operation on its own thread, because engine calls can take minutes. */
+  private static <T> CompletionStage<T> blocking(Callable<T> operation) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Thread.startVirtualThread(() -> {
+      try {
+        result.complete(operation.call());
+      } catch (Exception e) {
+        result.completeExceptionally(e);
+      }
+    });
+    return result;
+  }
+}

@@ -1,0 +1,177 @@
+package dev.skep.server.ops.volumes;
+
+import dev.skep.admission.volume.MoveAdmission;
+import dev.skep.admission.volume.VolumeLookup;
+import dev.skep.agent.runtime.VolumeStore.VolumeSize;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.VolumeView;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Renders volumes from their bindings and the nodes' inventories. If a node has just measured its
+ * volumes, that list replaces its inventory.
+ */
+public final class VolumeViews {
+  private final ClusterState state;
+  private final VolumeSizes sizes;
+
+  /** The copies by volume name and node. */
+  private final Map<String, Map<Id, VolumeSize>> copies = new TreeMap<>();
+
+  private final Map<Location, Set<String>> mountedBy = new HashMap<>();
+  private final Map<String, Set<String>> followedBy = new HashMap<>();
+  private final Map<String, Set<String>> starting = new HashMap<>();
+
+  private record Location(String volume, Id node) {}
+
+  /** Indexes all volumes and their users. */
+  public VolumeViews(ClusterState state, VolumeSizes sizes) {
+    this.state = state;
+    this.sizes = sizes;
+    state.nodes().forEach(this::addCopies);
+    state
+        .volumes()
+        .filter(volume -> volume.node() != null)
+        .forEach(volume -> copies.putIfAbsent(volume.name(), Map.of()));
+    state.tasks().filter(task -> !task.state().isTerminal()).forEach(this::addUser);
+    state.activeServices().forEach(this::addUser);
+  }
+
+  private void addCopies(Node node) {
+    @Nullable VolumeInventory inventory = node.description().volumes();
+    List<String> names = inventory == null ? List.of() : inventory.local();
+    List<VolumeSize> listed = names.stream().map(name -> new VolumeSize(name, -1, false)).toList();
+    for (VolumeSize copy : sizes.measured().getOrDefault(node.id(), listed)) {
+      copies.computeIfAbsent(copy.name(), _ -> new HashMap<>()).put(node.id(), copy);
+    }
+  }
+
+  private void addUser(Task task) {
+    for (VolumeUse use : VolumeUse.of(state, task)) {
+      String service = VolumeLookup.serviceOf(state, task);
+      if (task.node() != null) {
+        add(mountedBy, new Location(use.name(), task.node()), service);
+      }
+      if (use.followsBinding() && task.shouldRun()) {
+        add(followedBy, use.name(), service);
+        if (task.state() != TaskState.RUNNING) {
+          add(starting, use.name(), service);
+        }
+      }
+    }
+  }
+
+  /** Adds a service by its spec, so that its volume does not look unused while it has no task. */
+  private void addUser(Service service) {
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    VolumeUse.of(service.id(), spec, spec.mode(), 1).stream()
+        .filter(VolumeUse::followsBinding)
+        .forEach(use -> add(followedBy, use.name(), spec.name()));
+  }
+
+  private static <K> void add(Map<K, Set<String>> index, K key, String service) {
+    index.computeIfAbsent(key, _ -> new TreeSet<>()).add(service);
+  }
+
+  /** Returns all volumes that exist or are bound, sorted by name. */
+  public List<VolumeView> all() {
+    return copies.keySet().stream().map(this::of).toList();
+  }
+
+  /** Returns one volume. It has no copies if it neither exists nor is bound. */
+  public VolumeView of(String name) {
+    Optional<Volume> volume = state.volumeByName(name);
+    Optional<Id> bound = volume.map(Volume::node);
+    Set<Id> nodes = new TreeSet<>(copies.getOrDefault(name, Map.of()).keySet());
+    bound.ifPresent(nodes::add);
+    String boundId = bound.map(Id::toString).orElse("");
+    return new VolumeView(
+        name,
+        boundId,
+        bound.map(node -> hostname(volume, node)).orElse(""),
+        volume.map(this::move).orElse(null),
+        volume.flatMap(found -> MoveAdmission.lastFailure(state, found)).orElse(""),
+        List.copyOf(starting.getOrDefault(name, Set.of())),
+        nodes.stream()
+            .map(node -> copy(name, volume, node))
+            .sorted(
+                Comparator.comparing((VolumeView.Copy copy) -> !copy.nodeId().equals(boundId))
+                    .thenComparing(VolumeView.Copy::node))
+            .toList());
+  }
+
+  private VolumeView.@Nullable Move move(Volume volume) {
+    if (volume.move() == null || volume.node() == null) {
+      return null;
+    }
+    Id target = volume.move().target();
+    boolean mounted = mountedBy.containsKey(new Location(volume.name(), volume.node()));
+    return new VolumeView.Move(
+        target.toString(), VolumeLookup.hostname(state, target), mounted ? "stopping" : "copying");
+  }
+
+  private VolumeView.Copy copy(String name, Optional<Volume> volume, Id node) {
+    @Nullable VolumeSize size = copies.getOrDefault(name, Map.of()).get(node);
+    Optional<Id> bound = volume.map(Volume::node);
+    String status = status(name, volume, node, size);
+    Set<String> services =
+        new TreeSet<>(mountedBy.getOrDefault(new Location(name, node), Set.of()));
+    if (bound.map(node::equals).orElse(status.equals("unbound"))) {
+      services.addAll(followedBy.getOrDefault(name, Set.of()));
+    }
+    return new VolumeView.Copy(
+        node.toString(),
+        hostname(volume, node),
+        state
+            .node(node)
+            .map(found -> found.status().state().name().toLowerCase(Locale.ROOT))
+            .orElse("removed"),
+        status,
+        size == null || size.bytes() < 0 ? null : size.bytes(),
+        sizes.errors().getOrDefault(node, ""),
+        List.copyOf(services));
+  }
+
+  private String status(String name, Optional<Volume> volume, Id node, @Nullable VolumeSize size) {
+    if (size != null && size.incomplete()) {
+      return "incomplete";
+    }
+    if (volume.filter(found -> node.equals(found.node())).isPresent()) {
+      boolean missing =
+          size == null
+              && !volume.get().provisional()
+              && state.node(node).filter(host -> VolumeLookup.isMissing(host, name)).isPresent();
+      return missing ? "missing" : "bound";
+    }
+    return volume.filter(found -> found.releasedNodes().contains(node)).isPresent()
+        ? "released"
+        : "unbound";
+  }
+
+  /** Only the bound node can have left the cluster, and the binding has its name. */
+  private String hostname(Optional<Volume> volume, Id node) {
+    return state
+        .node(node)
+        .map(found -> found.meta().name())
+        .or(() -> volume.map(Volume::hostname))
+        .orElse("");
+  }
+}

@@ -1,0 +1,57 @@
+package dev.skep.server.rest;
+
+import static io.vertx.core.http.HttpMethod.DELETE;
+import static io.vertx.core.http.HttpMethod.GET;
+import static io.vertx.core.http.HttpMethod.POST;
+
+import dev.skep.api.wire.rest.VolumeView;
+import dev.skep.server.ops.VolumeOperations;
+import dev.skep.server.rest.ApiRoute.Command;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/** API routes for the named local volumes of all nodes. */
+final class VolumeRoutes {
+  private VolumeRoutes() {}
+
+  static List<ApiRoute> all() {
+    return List.of(
+        new Command(
+            GET,
+            "/volumes",
+            context -> volumes(context).list(context.isSet("fresh"), context.isSet("size"))),
+        new Command(
+            GET,
+            "/volumes/{name}",
+            context ->
+                volumes(context)
+                    .inspect(context.name(), context.isSet("fresh"), context.isSet("size"))),
+        new Command(DELETE, "/volumes/{name}", VolumeRoutes::remove),
+        new Command(POST, "/volumes/{name}/move", VolumeRoutes::move),
+        new Command(
+            DELETE, "/volumes/{name}/move", context -> volumes(context).cancelMove(context.name())),
+        new Command(
+            POST, "/volumes/{name}/release", context -> volumes(context).release(context.name())));
+  }
+
+  private static VolumeOperations volumes(RequestContext context) {
+    return context.ops().volumes();
+  }
+
+  private static CompletionStage<?> remove(RequestContext context) {
+    String node = context.queryParam("node").map(context.ops().swarm()::resolveSelf).orElse("");
+    if (!node.isEmpty() && context.isSet("all")) {
+      throw ApiException.invalid("specify either one node or all nodes, not both");
+    }
+    return volumes(context).remove(context.name(), node, context.isSet("all"));
+  }
+
+  private static CompletionStage<?> move(RequestContext context) {
+    VolumeView.MoveRequest body = context.body(VolumeView.MoveRequest.class);
+    if (body.node().isEmpty()) {
+      throw ApiException.invalid("the node to move the volume to is missing");
+    }
+    return volumes(context)
+        .move(context.name(), context.ops().swarm().resolveSelf(body.node()), body.replace());
+  }
+}

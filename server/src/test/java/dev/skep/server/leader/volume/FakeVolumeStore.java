@@ -1,0 +1,160 @@
+package dev.skep.server.leader.volume;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.VolumeStore;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+
+/** The volumes of one node, each held in memory as a tar archive. */
+public final class FakeVolumeStore implements VolumeStore {
+  private final Map<String, byte[]> archives = new ConcurrentHashMap<>();
+  private final Map<String, String> copies = new ConcurrentHashMap<>();
+  private final Set<String> incompleteCopies = ConcurrentHashMap.newKeySet();
+  private final Set<String> attached = ConcurrentHashMap.newKeySet();
+  private final Consumer<List<String>> inventory;
+  private volatile Disk disk = archive -> archive;
+
+  /** Decides what happens when an archive is written. */
+  @FunctionalInterface
+  public interface Disk {
+    /** Returns the archive to store. */
+    byte[] write(byte[] archive) throws RuntimeFailure, InterruptedException;
+  }
+
+  /** Creates a store that reports the names of its complete volumes after each change. */
+  public FakeVolumeStore(Consumer<List<String>> inventory) {
+    this.inventory = inventory;
+  }
+
+  /** Returns the archive of a volume with one file, whose header the caller can modify. */
+  public static byte[] archive(String content, Consumer<TarArchiveEntry> modifier) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (TarArchiveOutputStream tar = new TarArchiveOutputStream(bytes)) {
+      TarArchiveEntry root = new TarArchiveEntry("volume/");
+      root.setModTime(0);
+      tar.putArchiveEntry(root);
+      tar.closeArchiveEntry();
+      TarArchiveEntry file = new TarArchiveEntry("volume/file");
+      file.setModTime(0);
+      file.setSize(content.length());
+      modifier.accept(file);
+      tar.putArchiveEntry(file);
+      tar.write(content.getBytes(StandardCharsets.US_ASCII));
+      tar.closeArchiveEntry();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toByteArray();
+  }
+
+  public void setDisk(Disk newDisk) {
+    disk = newDisk;
+  }
+
+  public void put(String name, byte[] archive) {
+    archives.put(name, archive);
+    report();
+  }
+
+  public byte[] get(String name) {
+    return Objects.requireNonNull(archives.get(name), name);
+  }
+
+  public boolean hasHelpers() {
+    return !attached.isEmpty();
+  }
+
+  private boolean isIncomplete(String name) {
+    return incompleteCopies.contains(copies.getOrDefault(name, ""));
+  }
+
+  private synchronized void report() {
+    inventory.accept(archives.keySet().stream().filter(name -> !isIncomplete(name)).toList());
+  }
+
+  @Override
+  public Optional<StoredVolume> inspect(String name) {
+    String copy = copies.getOrDefault(name, "");
+    return archives.containsKey(name)
+        ? Optional.of(new StoredVolume(name, Map.of(), Map.of(), true, copy, isIncomplete(name)))
+        : Optional.empty();
+  }
+
+  @Override
+  public List<VolumeSize> measure() {
+    return archives.entrySet().stream()
+        .map(volume ->
+            new VolumeSize(
+                volume.getKey(), volume.getValue().length, isIncomplete(volume.getKey())))
+        .toList();
+  }
+
+  @Override
+  public List<String> runningContainers(String name) {
+    return List.of();
+  }
+
+  @Override
+  public void remove(String name) {
+    detach(name);
+    archives.remove(name);
+    copies.remove(name);
+    report();
+  }
+
+  @Override
+  public void createCopy(StoredVolume original, String copy) {
+    incompleteCopies.add(copy);
+    copies.put(original.name(), copy);
+    put(original.name(), new byte[0]);
+  }
+
+  @Override
+  public void markComplete(String copy) {
+    incompleteCopies.remove(copy);
+    report();
+  }
+
+  @Override
+  public Archive attach(String name, boolean writable) {
+    attached.add(name);
+    return new Archive() {
+      @Override
+      public InputStream read() {
+        return new ByteArrayInputStream(get(name));
+      }
+
+      @Override
+      public void write(InputStream archive) throws RuntimeFailure {
+        try {
+          archives.put(name, disk.write(archive.readAllBytes()));
+        } catch (IOException | InterruptedException e) {
+          throw new RuntimeFailure.Unavailable("interrupted", e);
+        }
+      }
+    };
+  }
+
+  @Override
+  public void detach(String name) {
+    attached.remove(name);
+  }
+
+  @Override
+  public void close() {
+    // There is no connection.
+  }
+}

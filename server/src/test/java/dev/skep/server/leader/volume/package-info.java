@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.leader.volume;
+
+import org.jspecify.annotations.NullMarked;
