@@ -18,7 +18,8 @@
  *
  * <ul>
  *   <li>A task is <em>dead</em> if it is the newest desired task in its slot and it has terminated,
- *       or its node is down, drained or removed.
+ *       or its node is down, drained or removed. A running task of a replicated {@code start-first}
+ *       service is evicted from a drained node instead.
  *   <li>A node is <em>ineligible</em> if it has a task of a global service or global job that
  *       should not run on it.
  *   <li>A task is <em>evicted</em> if its node no longer meets its requirements. Its wait reason
@@ -42,6 +43,7 @@
  * <tr><td>Task</td><td>replaces a dead task</td><td>Put</td><td>RestartController</td></tr>
  * <tr><td>Task</td><td>replaces an evicted task</td><td>Put</td><td>Eviction</td></tr>
  * <tr><td>Task.node</td><td>always</td><td>AssignTask</td><td>SchedulerController</td></tr>
+ * <tr><td>Task.revision</td><td>always</td><td>SetTaskRevision</td><td>RollingUpdateController</td></tr>
  * <tr><td>Task.addresses</td><td>always</td><td>AllocateTask</td><td>AllocationController</td></tr>
  * <tr><td>Task.status</td><td>the node reports</td><td>ReportTask</td><td>its node's session</td></tr>
  * <tr><td>Task.status</td><td>rejected</td><td>ReportTask</td><td>Eviction</td></tr>

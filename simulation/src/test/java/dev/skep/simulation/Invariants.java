@@ -36,6 +36,7 @@ final class Invariants {
             new AllocationInvariant(),
             new SingletonInvariant(eventQueue),
             new RollingUpdateInvariant(),
+            new UpdateAvailabilityInvariant(),
             new RollbackInvariant(),
             new StalledRolloutInvariant(eventQueue),
             new PlacementInvariant(),

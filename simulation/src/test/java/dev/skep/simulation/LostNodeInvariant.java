@@ -6,13 +6,17 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Checks that tasks are eventually moved off nodes that are down or drained. */
+/**
+ * Checks that tasks are eventually moved off nodes that are down or drained. {@link
+ * ConstraintEnforcementInvariant} checks the tasks that outlast a drain until they are replaced.
+ */
 final class LostNodeInvariant implements Invariant {
   /**
    * Time limit for moving a task off a down or drained node, in milliseconds. It allows for the
@@ -79,12 +83,11 @@ final class LostNodeInvariant implements Invariant {
       return;
     }
     ClusterState state = world.consensus().state();
+    // The time starts when a task must stop, which can be long after its node was drained.
+    lostSince.replaceAll(
+        (node, since) -> findRemaining(state, node).isPresent() ? since : eventQueue.millis());
     lostSince.forEach((node, since) -> {
-      Optional<Task> remaining =
-          state
-              .tasksOnNode(node)
-              .filter(task -> task.shouldRun() && !task.state().isTerminal())
-              .findFirst();
+      Optional<Task> remaining = findRemaining(state, node);
       if (remaining.isPresent() && eventQueue.millis() - since > TIMEOUT) {
         throw new InvariantViolation(
             "tasks are moved off down or drained nodes", TraceFormatter.describe(remaining.get()));
@@ -99,5 +102,13 @@ final class LostNodeInvariant implements Invariant {
             TraceFormatter.describe(occupying.get()));
       }
     });
+  }
+
+  private static Optional<Task> findRemaining(ClusterState state, Id node) {
+    return state
+        .tasksOnNode(node)
+        .filter(task -> task.shouldRun() && !task.state().isTerminal())
+        .filter(task -> !PlacedTask.of(task, state).outlastsDrain())
+        .findFirst();
   }
 }

@@ -39,8 +39,8 @@ final class PlacementInvariant implements Invariant {
           node.id() + " does not accept tasks: " + node.availability() + ", " + node.status());
     }
     ServiceSpec taskSpec = commit.after().serviceRevision(task.revision()).orElseThrow().spec();
-    // Use the service's spec as of the time of planning. It can differ from the task's spec only in
-    // its constraints.
+    // Use the service's spec as of the time of planning. For a job, it can differ from the task's
+    // spec in its constraints.
     ServiceSpec spec =
         plannedOn(commit).spec(task.service()).filter(taskSpec::hasSameTaskConfig).orElse(taskSpec);
     Placement placement = spec.task().placement();

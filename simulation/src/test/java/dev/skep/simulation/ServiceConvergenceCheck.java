@@ -183,7 +183,8 @@ final class ServiceConvergenceCheck {
       }
     } else if (task.state() != TaskState.RUNNING || task.desired() != TaskState.RUNNING) {
       addProblem(name + " is not running: " + TraceFormatter.describe(task));
-    } else if (state.node(task.node()).filter(node -> !node.evictsTasks()).isEmpty()) {
+    } else if (state.node(task.node()).filter(node -> !node.evictsTasks()).isEmpty()
+        && !ConstraintEnforcementInvariant.waitsForReplacement(state, task)) {
       addProblem(name + " is on an ineligible node: " + TraceFormatter.describe(task));
     }
   }
@@ -227,12 +228,13 @@ final class ServiceConvergenceCheck {
   }
 
   /**
-   * Returns whether the update is paused after a failure or blocked by a task that has a wait
-   * reason.
+   * Returns whether the update is paused after a failure, has no suitable node, or is blocked by a
+   * task that has a wait reason.
    */
   private boolean isUpdateBlocked(Id service) {
     @Nullable UpdateStatus update = state.service(service).orElseThrow().update();
-    if (update != null && update.isPaused()) {
+    if ((update != null && update.isPaused())
+        || state.waitReason(service).orElse("").contains("no suitable node")) {
       return true;
     }
     return state

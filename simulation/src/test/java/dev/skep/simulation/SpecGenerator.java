@@ -131,8 +131,10 @@ final class SpecGenerator {
   ServiceEdit edit() {
     UpdatePolicy policy = policy();
     Map<String, String> labels = Map.of("by", "hand " + random.below(3));
-    return switch (random.below(4)) {
+    return switch (random.below(7)) {
       case 0 -> imageEdit();
+      case 3, 4 -> constraintEdit();
+      case 5 -> placementEdit();
       case 1 -> spec -> spec.withTask(spec.task().withForceUpdate(spec.task().forceUpdate() + 1));
       case 2 -> spec -> isJob(spec.mode()) ? spec : spec.withUpdate(policy);
       default ->
@@ -142,6 +144,26 @@ final class SpecGenerator {
             return spec.withLabels(all);
           };
     };
+  }
+
+  /** Generates an edit that replaces or removes the constraints. Some edits contain a typo. */
+  private ServiceEdit constraintEdit() {
+    List<String> constraints =
+        switch (random.below(5)) {
+          case 0 -> List.of();
+          case 1 -> List.of("node.labels.zone == eats");
+          default -> List.of(random.pick(CONSTRAINTS));
+        };
+    return spec ->
+        spec.withTask(
+            spec.task().withPlacement(spec.task().placement().withConstraints(constraints)));
+  }
+
+  /** Generates an edit that replaces all placement rules and reservations. */
+  private ServiceEdit placementEdit() {
+    Placement placement = placement();
+    TaskSpec.Resources resources = resources();
+    return spec -> spec.withTask(spec.task().withPlacement(placement).withResources(resources));
   }
 
   /** Generates an edit that sets a random image. */

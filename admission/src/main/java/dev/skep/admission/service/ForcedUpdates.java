@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  *
  * <p>The counter is incremented if a service sets {@code depends_on.*.restart} and a user replaces
  * the tasks of that dependency. As in Compose, automatic replacements, for example after a failure,
- * do not restart dependent services.
+ * do not restart dependent services. Neither does a change to the placement constraints alone.
  */
 public final class ForcedUpdates {
   private ForcedUpdates() {}
@@ -31,8 +31,10 @@ public final class ForcedUpdates {
         desired.stream().map(spec -> withCurrentCounter(state, spec)).toList();
     Set<String> replaced =
         preserved.stream()
-            .filter(
-                spec -> live(state, spec).filter(live -> !live.hasSameTaskConfig(spec)).isPresent())
+            .filter(spec ->
+                live(state, spec)
+                    .filter(live -> !live.hasSameTaskConfigExceptConstraints(spec))
+                    .isPresent())
             .map(ServiceSpec::name)
             .collect(Collectors.toSet());
     return preserved.stream()

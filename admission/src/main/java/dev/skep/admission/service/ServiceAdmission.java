@@ -82,7 +82,7 @@ public final class ServiceAdmission {
     }
     List<FieldChange> fields = FieldDiff.changed(state, service, spec, null);
     ServiceWriter.revise(state, tx, service, spec, fields);
-    if (!spec.hasSameTaskConfig(current)) {
+    if (!spec.hasSameTaskConfigExceptConstraints(current)) {
       ForcedUpdates.restartDependents(state, tx, service);
     }
     PortTransfers.checkAndReorder(state, tx);
@@ -197,7 +197,8 @@ public final class ServiceAdmission {
                         .formatted(service.meta().name())));
     TransactionBuilder tx = new TransactionBuilder(request, "service rollback");
     checkNetworks(state, tx, previous);
-    boolean replacesTasks = state.spec(service.id()).filter(previous::hasSameTaskConfig).isEmpty();
+    ServiceSpec current = state.spec(service.id()).orElseThrow();
+    boolean replacesTasks = !previous.hasSameTaskConfig(current);
     ServiceRevision next = tx.createRevision(service, previous);
     // Jobs have no rolling updates or rollbacks. A job starts a new run instead.
     @Nullable UpdateStatus status =
@@ -211,7 +212,7 @@ public final class ServiceAdmission {
             .withUpdate(status),
         replacesTasks,
         FieldDiff.changed(state, service, previous, null));
-    if (replacesTasks) {
+    if (!previous.hasSameTaskConfigExceptConstraints(current)) {
       ForcedUpdates.restartDependents(state, tx, service);
     }
     PortTransfers.checkAndReorder(state, tx);

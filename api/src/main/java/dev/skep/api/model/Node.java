@@ -51,6 +51,11 @@ public record Node(
         && availability == Availability.ACTIVE;
   }
 
+  /** Returns whether the leader has marked this node as down. */
+  public boolean isDown() {
+    return status.state() == State.DOWN;
+  }
+
   /** Returns whether this node's tasks must be rescheduled because the node is down or drained. */
   public boolean evictsTasks() {
     return status.state() == State.DOWN || availability == Availability.DRAIN;

@@ -97,15 +97,29 @@ public record ServiceSpec(
 
   /**
    * Returns whether a task created from the other spec also satisfies this spec. This method alone
-   * determines whether a change replaces tasks.
+   * determines whether a change starts a rollout.
    *
    * <p>The specs must have the same task template and host ports, and either both or neither must
-   * use the routing mesh. All other settings change in place: replicas, labels, update settings,
-   * the specific routing mesh ports, and placement constraints. As in Swarm, changing constraints
-   * moves only the tasks whose nodes no longer satisfy them.
+   * use the routing mesh. All other settings change in place: replicas, labels, update settings and
+   * the specific routing mesh ports. The constraints of a job also change in place, so that the job
+   * does not run again.
+   */
+  public boolean hasSameTaskConfig(ServiceSpec other) {
+    return hasSameTaskConfigExceptConstraints(other) && (isJob() || hasSameConstraints(other));
+  }
+
+  /** Returns whether both specs have the same placement constraints. */
+  public boolean hasSameConstraints(ServiceSpec other) {
+    return task.placement().constraints().equals(other.task.placement().constraints());
+  }
+
+  /**
+   * Returns whether the specs meet the conditions of {@link #hasSameTaskConfig} if their placement
+   * constraints are ignored. As in Swarm, a rolling update between such specs keeps the running
+   * tasks whose nodes satisfy the new constraints.
    */
   @SuppressWarnings("ReferenceEquality") // Identity is a fast path.
-  public boolean hasSameTaskConfig(ServiceSpec other) {
+  public boolean hasSameTaskConfigExceptConstraints(ServiceSpec other) {
     return this == other
         || (task.container().equals(other.task.container())
             && task.withoutConstraints().equals(other.task.withoutConstraints())

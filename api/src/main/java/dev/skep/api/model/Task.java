@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param meta the metadata, with an empty name; {@link #name} returns the Swarm task name
  * @param service the ID of the task's service
- * @param revision the ID of the service revision whose spec the task runs
+ * @param revision the ID of the service revision whose spec the task runs; it changes only when a
+ *     rolling update keeps the task after a change to the placement constraints
  * @param slot the slot number, starting at 1 for replicated services and at 0 for replicated jobs;
  *     0 for global services and jobs
  * @param node the ID of the assigned node; null until the task is scheduled, and also for a
@@ -63,6 +64,8 @@ public record Task(
   public enum EvictionCause {
     /** The node no longer satisfies the task's constraints or reservations. */
     CONSTRAINTS_NOT_MET,
+    /** The node is drained, and the service starts replacements first. */
+    NODE_DRAINED,
     /** The task did not start in time. */
     START_DEADLINE_EXCEEDED
   }

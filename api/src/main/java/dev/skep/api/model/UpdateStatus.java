@@ -122,7 +122,12 @@ public record UpdateStatus(
     return "failure or early termination of task " + failed.getLast();
   }
 
-  /** Returns a copy that requests a rollback. The description of the failure is its message. */
+  /**
+   * Returns a copy that requests a rollback.
+   *
+   * @param failure a summary that can follow "due to", optionally followed by a colon and details;
+   *     it becomes the message
+   */
   public UpdateStatus awaitingRollback(String failure) {
     return withState(State.FAILED).withMessage(failure);
   }

@@ -3,6 +3,7 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Transaction.Precondition;
@@ -86,6 +87,7 @@ final class Commit {
       case Mutation.Delete delete -> delete(delete.kind(), delete.id());
       case Mutation.AssignTask assign -> assign(assign);
       case Mutation.SetDesiredState change -> setDesiredState(change);
+      case Mutation.SetTaskRevision change -> setTaskRevision(change);
       case Mutation.ReportTask report -> report(report);
       case Mutation.ReportNode report -> report(report);
       case Mutation.DescribeNode describe -> describe(describe);
@@ -213,6 +215,21 @@ final class Commit {
       draft.setWaitReason(Kind.TASK, id, "");
     }
     return null;
+  }
+
+  private @Nullable String setTaskRevision(Mutation.SetTaskRevision change) {
+    @Nullable Task task = draft.findTask(change.task()).orElse(null);
+    if (task == null || task.revision().equals(change.revision())) {
+      return null;
+    }
+    if (draft.find(Kind.SERVICE_REVISION, change.revision()).orElse(null)
+            instanceof ServiceRevision next
+        && next.service().equals(task.service())
+        && next.spec().hasSameTaskConfigExceptConstraints(draft.specOf(task.revision()))) {
+      draft.replace(task, task.withRevision(next.id()));
+      return null;
+    }
+    return "task " + task.id() + " cannot be moved to service revision " + change.revision();
   }
 
   private @Nullable String report(Mutation.ReportTask report) {

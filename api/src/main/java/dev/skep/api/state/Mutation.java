@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = Mutation.Delete.class, name = "delete"),
   @Type(value = Mutation.AssignTask.class, name = "assign-task"),
   @Type(value = Mutation.SetDesiredState.class, name = "set-desired-state"),
+  @Type(value = Mutation.SetTaskRevision.class, name = "set-task-revision"),
   @Type(value = Mutation.ReportTask.class, name = "report-task"),
   @Type(value = Mutation.ReportNode.class, name = "report-node"),
   @Type(value = Mutation.DescribeNode.class, name = "describe-node"),
@@ -91,6 +92,14 @@ public sealed interface Mutation {
       this(task, desired, null);
     }
   }
+
+  /**
+   * Moves a task to another revision of its service without restarting it. It has no effect if the
+   * task was deleted. The transaction is rejected if the revision does not exist, belongs to
+   * another service, or has a task configuration that differs in more than its placement
+   * constraints.
+   */
+  record SetTaskRevision(Id task, Id revision) implements Mutation {}
 
   /**
    * Updates a task's status. It has no effect if the task was deleted, is assigned to a different

@@ -155,6 +155,7 @@ public final class InMemoryStore implements Store {
       case Mutation.Delete _,
           Mutation.AssignTask _,
           Mutation.SetDesiredState _,
+          Mutation.SetTaskRevision _,
           Mutation.ReportTask _,
           Mutation.ReportNode _ ->
           true;

@@ -102,7 +102,7 @@ final class ServiceGroup {
     String summary =
         "%s %s: %s out of %s tasks are in the desired state"
             .formatted(name, problem, service.done(), service.total());
-    if (service.hasNotStarted() && !service.waitingOn().isEmpty()) {
+    if (service.isWaitingForNode() || (service.hasNotStarted() && !service.waitingOn().isEmpty())) {
       return summary + "; " + service.waitingOn();
     }
     return service

@@ -165,9 +165,15 @@ public record ServiceProgress(
     return slots.stream().allMatch(slot -> slot.state().isEmpty());
   }
 
-  /** Returns whether any task is waiting to be scheduled. */
+  /** Returns whether an update keeps the old tasks because no node is suitable for new ones. */
+  public boolean isWaitingForNode() {
+    return waitingOn.startsWith("update: ") && waitingOn.contains("no suitable node");
+  }
+
+  /** Returns whether any task is waiting to be scheduled, or is not created for lack of a node. */
   public boolean hasUnplaced() {
-    return slots.stream().anyMatch(slot -> slot.blocker() == Slot.Blocker.UNPLACED);
+    return isWaitingForNode()
+        || slots.stream().anyMatch(slot -> slot.blocker() == Slot.Blocker.UNPLACED);
   }
 
   /**
@@ -290,7 +296,7 @@ public record ServiceProgress(
   /** The terminal states that a task reaches without being shut down. */
   private static final Set<String> EXITED_STATES = Set.of("complete", "failed", "rejected");
 
-  private static final Set<String> TERMINAL_STATES =
+  static final Set<String> TERMINAL_STATES =
       Set.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned");
 
   private static final Comparator<TaskView> NEWEST_FIRST =

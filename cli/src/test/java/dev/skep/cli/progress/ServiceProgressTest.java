@@ -676,6 +676,24 @@ class ServiceProgressTest {
   }
 
   @Test
+  void updateWithoutSuitableNodeCountsAsUnplaced() {
+    String reason = "update: 3 of 3 slots keep running an earlier revision: no suitable node";
+    ServiceProgress progress =
+        new ServiceProgress(
+            "web",
+            false,
+            0,
+            3,
+            List.of(),
+            Duration.ZERO,
+            false,
+            reason,
+            "",
+            ServiceProgress.ChangeOutcome.OPEN);
+    assertThat(progress.hasUnplaced()).isTrue();
+  }
+
+  @Test
   void globalServiceIgnoresDrainedNodes() {
     ServiceProgress progress =
         ServiceProgress.of(

@@ -54,6 +54,9 @@ public final class ServiceGcController implements Controller<Id, ServiceGcContro
   public Set<Id> affectedKeys(Change change, ClusterState state) {
     return switch (change) {
       case Change.Deleted(Task task) -> Set.of(task.service());
+      case Change.Updated(Task before, Task after)
+          when !before.revision().equals(after.revision()) ->
+          Set.of(after.service());
       case Change.Updated(Service ignored, Service service) -> Set.of(service.id());
       case Change.Deleted(Stack stack) -> servicesOf(stack, state);
       case Change.Updated(Stack before, Stack ignored) -> servicesOf(before, state);

@@ -23,6 +23,13 @@ public record EvictionReason(EvictionCause cause, String message) {
       new EvictionReason(
           EvictionCause.CONSTRAINTS_NOT_MET, "assigned node no longer meets constraints");
 
+  /**
+   * The eviction reason for a task on a drained node. Its message is not stored, because the task
+   * ends in the {@code shutdown} state without an error, as in Swarm.
+   */
+  public static final EvictionReason NODE_DRAINED =
+      new EvictionReason(EvictionCause.NODE_DRAINED, "assigned node is drained");
+
   /** Returns the eviction reason for a task that exceeded its start deadline in the given state. */
   public static EvictionReason deadlineExceeded(TaskState state, Duration time, String host) {
     return new EvictionReason(
@@ -39,10 +46,13 @@ public record EvictionReason(EvictionCause cause, String message) {
     return time.toSeconds() < 120 ? time.toSeconds() + " s" : time.toMinutes() + " min";
   }
 
-  /** Returns the reason why a task was evicted, or empty if it was not evicted. */
+  /**
+   * Returns the reason why a task was evicted, or empty if it was not evicted or its node was
+   * drained.
+   */
   public static Optional<EvictionReason> of(Task task, ClusterState state) {
     EvictionCause cause = task.eviction();
-    if (cause == null || task.node() == null) {
+    if (cause == null || cause == EvictionCause.NODE_DRAINED || task.node() == null) {
       return Optional.empty();
     }
     Optional<String> message =

@@ -39,6 +39,7 @@ public record NodeEligibility(List<Constraint> constraints) {
   public static boolean isAffectedBy(Node before, Node after) {
     return before.availability() != after.availability()
         || before.evictsTasks() != after.evictsTasks()
+        || before.isDown() != after.isDown()
         || before.role() != after.role()
         || !before.meta().name().equals(after.meta().name())
         || !before.meta().labels().equals(after.meta().labels())

@@ -9,8 +9,7 @@ import java.util.Optional;
 /**
  * Selects the spec that is used to schedule a task and to enforce its constraints. This is the
  * service's current spec if the task's own revision has an equivalent task template. The two can
- * differ only in their constraints: as in Swarm, changing the constraints does not replace tasks
- * that still satisfy them.
+ * differ only in the constraints of a job, which change without starting a new run.
  */
 public final class SchedulingSpec {
   private SchedulingSpec() {}

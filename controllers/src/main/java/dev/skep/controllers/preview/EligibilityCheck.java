@@ -167,8 +167,9 @@ public final class EligibilityCheck {
     return before
             .tasksOfService(service)
             .filter(task -> isActive(task) && canKeep(nodes, spec, task))
-            .anyMatch(
-                task -> specOf(task).hasSameTaskConfig(spec) || fitsInPlace(nodes, fit, spec, task))
+            .anyMatch(task ->
+                specOf(task).hasSameTaskConfigExceptConstraints(spec)
+                    || fitsInPlace(nodes, fit, spec, task))
         || (!hasVolumes(spec)
             && nodes.nodesById().stream()
                 .anyMatch(node -> fit.accepts(node, before.reservations(node.id()))));

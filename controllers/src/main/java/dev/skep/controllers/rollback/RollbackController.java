@@ -69,9 +69,10 @@ public final class RollbackController implements Controller<Id, RollbackControll
 
   private List<Mutation> rollBack(View view, RollbackSpec target, Instant now) {
     Service service = view.service();
-    // The status has Swarm's wording. The cause also includes the task's error.
+    // The status has Swarm's wording. The cause also includes the details, such as the task's
+    // error.
     String prefix = "update rolled back due to ";
-    String message = prefix + view.update().lastFailure();
+    String message = prefix + view.update().message().split(": ", 2)[0];
     Id id = Id.derive(service.revision(), "rollback");
     ServiceRevision revision =
         ServiceRevision.of(id, service.id(), service.number() + 1, target.spec())

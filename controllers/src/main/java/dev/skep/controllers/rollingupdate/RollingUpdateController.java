@@ -3,28 +3,44 @@ package dev.skep.controllers.rollingupdate;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.Dependents;
+import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
+import dev.skep.controllers.slots.SlotChanges;
 import dev.skep.controllers.slots.SlotId;
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Updates the slots of a service to its current spec, according to its update policy. */
-public final class RollingUpdateController implements Controller<Id, ServiceSlots> {
+public final class RollingUpdateController implements Controller<Id, RollingUpdateController.View> {
   static final String EVENT_SOURCE = "rollingupdate";
+
+  /**
+   * A service that might need an update.
+   *
+   * @param state the state that the slots belong to, for checking where new tasks can run
+   */
+  public record View(ServiceSlots slots, ClusterState state) {}
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -74,14 +90,15 @@ public final class RollingUpdateController implements Controller<Id, ServiceSlot
   }
 
   @Override
-  public Optional<ServiceSlots> observe(ClusterState state, Observations observations, Id key) {
+  public Optional<View> observe(ClusterState state, Observations observations, Id key) {
     return state
         .service(key)
         .filter(service -> !service.isRemoving() && !isRolledOut(state, service))
         .filter(service -> state.spec(key).filter(spec -> !spec.isJob()).isPresent())
         // A failed update belongs to the rollback controller.
         .filter(service -> service.update() == null || !service.update().awaitsRollback())
-        .flatMap(service -> ServiceSlots.of(state, key));
+        .flatMap(service -> ServiceSlots.of(state, key))
+        .map(slots -> new View(slots, state));
   }
 
   /**
@@ -107,8 +124,14 @@ public final class RollingUpdateController implements Controller<Id, ServiceSlot
   }
 
   @Override
-  public Plan plan(ServiceSlots slots, Instant now) {
-    UpdateSteps steps = new UpdateSteps(slots, now);
+  public Plan plan(View view, Instant now) {
+    ServiceSlots slots = view.slots();
+    UpdateSteps steps =
+        new UpdateSteps(slots, new PlacementCheck(view.state(), slots.service().id()), now);
+    List<PlacedTask> reusable = reusableTasks(view);
+    if (!reusable.isEmpty()) {
+      return steps.keep(reusable);
+    }
     Optional<UpdateStatus> stored =
         Optional.ofNullable(slots.service().update())
             .filter(update -> update.revision().equals(slots.service().revision()));
@@ -128,5 +151,32 @@ public final class RollingUpdateController implements Controller<Id, ServiceSlot
     }
     return steps.advance(
         status.slots() == 0 ? Rollout.of(slots, status.withSlots(outdated)) : rollout);
+  }
+
+  /**
+   * Returns the running tasks that are outdated only because the constraints changed, and whose
+   * nodes satisfy the new constraints.
+   */
+  private static List<PlacedTask> reusableTasks(View view) {
+    ServiceSpec spec = view.slots().spec();
+    Set<Id> revisions =
+        view.state()
+            .revisionsOf(view.slots().service().id())
+            .filter(revision -> !revision.spec().hasSameConstraints(spec))
+            .filter(revision -> revision.spec().hasSameTaskConfigExceptConstraints(spec))
+            .map(ServiceRevision::id)
+            .collect(Collectors.toSet());
+    if (revisions.isEmpty()) {
+      return List.of();
+    }
+    List<Constraint> constraints = Constraint.of(spec);
+    return view.slots().slots().stream()
+        .flatMap(slot -> slot.desiredTasks().stream())
+        .filter(placed -> revisions.contains(placed.task().revision()))
+        .filter(placed -> placed.task().state() == TaskState.RUNNING && !placed.needsReplacement())
+        .filter(
+            placed -> constraints.stream().allMatch(c -> c.matches(placed.node().orElseThrow())))
+        .limit(SlotChanges.MAX_TASKS_PER_PLAN)
+        .toList();
   }
 }

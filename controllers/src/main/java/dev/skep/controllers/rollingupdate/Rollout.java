@@ -70,7 +70,10 @@ record Rollout(
     return slots.stream()
         .filter(slot -> slot.isOutdated(attempts()) && !slot.isRestarting())
         .filter(slot -> !unavailable.contains(slot.key()))
-        .sorted(Comparator.comparing(Slot::isRunning).thenComparing(Slot::key))
+        .sorted(
+            Comparator.comparing(Slot::hasRunningTask)
+                .thenComparing(Slot::isRunning)
+                .thenComparing(Slot::key))
         .toList();
   }
 
@@ -139,8 +142,33 @@ record Rollout(
    */
   List<Slot> inProgress(Instant now) {
     return slots.stream()
-        .filter(slot -> firstUpdatedTask(slot).filter(task -> !isSettled(task, now)).isPresent())
+        .filter(slot ->
+            firstUpdatedTask(slot)
+                .map(task -> !isSettled(task, now))
+                .orElseGet(() -> isStartingCurrentSpec(slot)))
         .toList();
+  }
+
+  /**
+   * Returns whether the slot's first task with the current spec has not started yet. Such a task
+   * can predate the update if an earlier update was interrupted, or be about to be created by the
+   * restart controller.
+   */
+  private boolean isStartingCurrentSpec(Slot slot) {
+    return !unavailable.contains(slot.key())
+        && slot.newestDesired()
+            .map(PlacedTask::task)
+            .filter(task -> task.partOfRollout() && !task.wasAttempted())
+            .filter(task -> attempts().includes(task) || slot.isRestarting())
+            .isPresent();
+  }
+
+  /** Returns the tasks with the current spec that are waiting for a node. */
+  Stream<Task> unassignedTasks() {
+    return slots.stream()
+        .flatMap(slot -> slot.newestDesired().stream())
+        .map(PlacedTask::task)
+        .filter(task -> task.node() == null && task.partOfRollout() && attempts().includes(task));
   }
 
   private boolean isSettled(Task task, Instant now) {

@@ -10,10 +10,12 @@ import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -25,17 +27,40 @@ final class UpdateSteps {
   /** Maximum number of slots updated in one plan, so that the plan fits in one transaction. */
   static final int MAX_SLOTS_PER_PLAN = 500;
 
+  /**
+   * Time after the start of an update before it is rolled back because no node can satisfy the
+   * spec. It allows a deployment script to label its nodes right after it has changed the service.
+   */
+  static final Duration UNSATISFIABLE_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * Interval at which an update that waits for a node is checked again. Polling is simpler than
+   * watching the nodes and the tasks of all other services.
+   */
+  static final Duration PLACEMENT_RECHECK_INTERVAL = Duration.ofSeconds(2);
+
   private final ServiceSlots view;
+  private final PlacementCheck placement;
   private final Service service;
   private final Instant now;
   private final SlotChanges changes;
   private Optional<Instant> requeueAt = Optional.empty();
 
-  UpdateSteps(ServiceSlots view, Instant now) {
+  UpdateSteps(ServiceSlots view, PlacementCheck placement, Instant now) {
     this.view = view;
+    this.placement = placement;
     this.service = view.service();
     this.now = now;
     this.changes = new SlotChanges(RollingUpdateController.EVENT_SOURCE, view);
+  }
+
+  /** Moves running tasks to the current revision without restarting them. */
+  Plan keep(List<PlacedTask> tasks) {
+    for (PlacedTask placed : tasks) {
+      changes.add(new Mutation.SetTaskRevision(placed.task().id(), service.revision()));
+      placed.node().ifPresent(changes::requireUnchanged);
+    }
+    return changes.toPlan();
   }
 
   /** Plans the next steps of an update that is starting or in progress. */
@@ -52,6 +77,13 @@ final class UpdateSteps {
         return handleFailure(rollout, status);
       }
     }
+    Optional<String> unsatisfiable = whyUnsatisfiable(rollout);
+    if (unsatisfiable.isPresent()
+        && !now.isBefore(status.startedAt().plus(UNSATISFIABLE_TIMEOUT))) {
+      report(
+          status.awaitingRollback("unsatisfiable placement requirements: " + unsatisfiable.get()));
+      return toPlan("");
+    }
     shutDown(rollout.supersededTasks());
     String waitReason = rollout.hasSurplus() ? "" : updateNextBatch(rollout);
     if (rollout.outdated().isEmpty() && changes.isEmpty()) {
@@ -60,6 +92,34 @@ final class UpdateSteps {
     }
     report(status);
     return toPlan(waitReason);
+  }
+
+  /**
+   * Returns the reason why no node can satisfy the new spec, if the policy treats this as a
+   * failure. Only the rollback action does. With the other actions, the update waits for a suitable
+   * node.
+   */
+  private Optional<String> whyUnsatisfiable(Rollout rollout) {
+    if (rollout.policy().onFailure() != FailureAction.ROLLBACK || rollout.status().isRollback()) {
+      return Optional.empty();
+    }
+    List<Task> unassigned = rollout.unassignedTasks().toList();
+    List<String> reasons =
+        Stream.concat(unassigned.stream(), rollout.outdated().stream().map(UpdateSteps::newestTask))
+            .flatMap(task -> placement.whyUnsatisfiable(task).stream())
+            .toList();
+    if (!unassigned.isEmpty() || !reasons.isEmpty()) {
+      requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
+    }
+    return reasons.stream().findFirst().filter(_ -> rollout.exceedsFailureLimit(reasons.size()));
+  }
+
+  private static Task newestTask(Slot slot) {
+    return slot.tasks().getLast().task();
+  }
+
+  private void requeueNoLaterThan(Instant time) {
+    requeueAt = Optional.of(requeueAt.filter(time::isAfter).orElse(time));
   }
 
   /** Stops superseded tasks without updating any further slots. */
@@ -84,7 +144,10 @@ final class UpdateSteps {
     int parallelism = rollout.policy().parallelism();
     int free = parallelism == 0 ? MAX_SLOTS_PER_PLAN : Math.max(0, parallelism - inProgress.size());
     List<Slot> next =
-        outdated.subList(0, Math.min(outdated.size(), Math.min(free, MAX_SLOTS_PER_PLAN)));
+        outdated.stream()
+            .filter(slot -> whyBlocked(slot, rollout.policy()).isEmpty())
+            .limit(Math.min(free, MAX_SLOTS_PER_PLAN))
+            .toList();
     next.forEach(slot -> replace(slot, rollout.policy()));
     if (!next.isEmpty()) {
       changes.event(
@@ -95,7 +158,15 @@ final class UpdateSteps {
     if (remaining == 0) {
       return "";
     }
-    requeueAt = rollout.nextDelayEnd(now);
+    rollout.nextDelayEnd(now).ifPresent(this::requeueNoLaterThan);
+    if (next.isEmpty() && free > 0) {
+      requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
+      return "update: %s of %s slots keep running an earlier revision: %s"
+          .formatted(
+              remaining,
+              rollout.slots().size(),
+              whyBlocked(outdated.getFirst(), rollout.policy()).orElseThrow());
+    }
     List<Slot> waitedFor =
         Stream.concat(sorted(inProgress.stream()).stream(), sorted(next.stream()).stream())
             .toList();
@@ -107,6 +178,20 @@ final class UpdateSteps {
             rollout.policy().delay().isZero()
                 ? " to start"
                 : " to start and for the update delay to elapse");
+  }
+
+  /**
+   * Returns the reason why a slot cannot be updated yet, or empty if it can. A {@code stop-first}
+   * update does not stop a running task whose replacement could not be scheduled. No update
+   * abandons the restart of a working revision for a spec that no node can satisfy.
+   */
+  private Optional<String> whyBlocked(Slot slot, UpdatePolicy policy) {
+    if (!slot.hasRunningTask()) {
+      return placement.whyUnsatisfiable(newestTask(slot)).filter(_ -> slot.hasRunNewestRevision());
+    }
+    return policy.order() == Order.STOP_FIRST
+        ? placement.whyUnschedulable(newestTask(slot))
+        : Optional.empty();
   }
 
   private static List<Slot> sorted(Stream<Slot> slots) {
@@ -126,9 +211,8 @@ final class UpdateSteps {
     boolean mustWait =
         slot.tasks().stream().anyMatch(placed -> placed.mayBeRunning() && !kept.contains(placed))
             || view.fenced();
-    Task newest = slot.tasks().getLast().task();
     TaskState desired = mustWait ? TaskState.READY : TaskState.RUNNING;
-    Task next = Slot.replacement(newest, service.revision(), desired);
+    Task next = Slot.replacement(newestTask(slot), service.revision(), desired);
     changes.add(new Mutation.Put(next.withPartOfRollout(true)));
   }
 
@@ -138,7 +222,7 @@ final class UpdateSteps {
       return status;
     }
     if (now.isBefore(end.get())) {
-      requeueAt = end;
+      requeueNoLaterThan(end.get());
       return status;
     }
     UpdateStatus done = status.completed(now);

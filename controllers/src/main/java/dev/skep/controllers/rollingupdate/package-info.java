@@ -9,6 +9,8 @@
  *   <li>The number of slots being updated never exceeds the policy's parallelism.
  *   <li>A slot has two desired tasks only with {@code start-first}, and the older one is stopped as
  *       soon as the newer one runs.
+ *   <li>A running task is not stopped if no node can take its replacement.
+ *   <li>If only the constraints changed, running tasks on nodes that satisfy them are kept.
  *   <li>A paused update changes no slots until a user requests new tasks or changes the update
  *       policy.
  *   <li>A failed rollback is paused, so rollbacks cannot loop.

@@ -42,7 +42,7 @@ final class MutationSize {
       case Mutation.Delete ignored -> SMALL;
       case Mutation.AssignTask assign ->
           SMALL + assign.message().length() + LABEL * assign.volumes().size();
-      case Mutation.SetDesiredState ignored -> SMALL;
+      case Mutation.SetDesiredState _, Mutation.SetTaskRevision _ -> SMALL;
       case Mutation.ReportUpdate report -> EVENT + ID * report.update().failed().size();
       case Mutation.ReportTask report ->
           EVENT + report.status().message().length() + report.status().error().length();

@@ -171,8 +171,11 @@ public final class Speculation {
     Plan plan =
         ControllerDriver.withWaitReasonMutations(
             work.plan(state, Observations.none(), now).orElseGet(Plan::empty), state);
-    // The clock must advance, because a plan without mutations can be due immediately.
-    Instant earliest = now.plusMillis(1);
+    // The clock must advance, because a plan without mutations can be due immediately. The
+    // step grows while nothing changes, so that a controller that polls runs only a few times.
+    Duration idle =
+        plan.mutations().isEmpty() ? Duration.between(state.time(), now) : Duration.ZERO;
+    Instant earliest = now.plus(idle).plusMillis(1);
     queue.requeueAt(work, plan.requeueAt().map(at -> at.isAfter(earliest) ? at : earliest));
     if (!plan.mutations().isEmpty() && commit(plan.mutations())) {
       queue.endTurn(work.controller());

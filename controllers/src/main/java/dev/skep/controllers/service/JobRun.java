@@ -55,7 +55,7 @@ record JobRun(ServiceSlots slots) {
     return all.stream()
         .map(placed ->
             earlierRunTasks.contains(placed)
-                ? new PlacedTask(placed.task().withDesired(TaskState.REMOVE), placed.node())
+                ? new PlacedTask(placed.task().withDesired(TaskState.REMOVE), placed.node(), false)
                 : placed)
         .toList();
   }

@@ -75,6 +75,7 @@ public final class Dependents {
   private static boolean hasProgressed(Task before, Task after) {
     return before.state() != after.state()
         || before.desired() != after.desired()
+        || !before.revision().equals(after.revision())
         || (before.node() != null && after.node() == null)
         || DependencyCondition.hasStarted(before) != DependencyCondition.hasStarted(after);
   }

@@ -1,22 +1,46 @@
 package dev.skep.controllers.slots;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A task and its assigned node.
  *
  * @param task the task
  * @param node the task's node; empty if the task is unassigned or its node left the cluster
+ * @param outlastsDrain whether the task keeps running on its drained node until an eviction has
+ *     replaced it. This applies to the running tasks of replicated {@code start-first} services
+ *     that pin no volume.
  */
-public record PlacedTask(Task task, Optional<Node> node) {
+public record PlacedTask(Task task, Optional<Node> node, boolean outlastsDrain) {
 
   /** Returns the task together with its node in the given state. */
   public static PlacedTask of(Task task, ClusterState state) {
-    return new PlacedTask(task, Optional.ofNullable(task.node()).flatMap(state::node));
+    Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
+    boolean runsOnDrainedNode =
+        node.isPresent()
+            && node.get().availability() == Node.Availability.DRAIN
+            && !node.get().isDown()
+            && task.state() == TaskState.RUNNING;
+    return new PlacedTask(task, node, runsOnDrainedNode && startsFirst(task.service(), state));
+  }
+
+  private static boolean startsFirst(Id service, ClusterState state) {
+    @Nullable UpdateStatus update = state.service(service).map(Service::update).orElse(null);
+    return state
+        .spec(service)
+        .filter(spec -> spec.replicas().isPresent() && !VolumeUse.pinsVolumes(spec))
+        .filter(spec -> spec.policyFor(update).order() == Order.START_FIRST)
+        .isPresent();
   }
 
   /**
@@ -50,9 +74,16 @@ public record PlacedTask(Task task, Optional<Node> node) {
     return mayBeRunning() || (task.holdsAddresses() && node.isPresent());
   }
 
-  /** Returns whether the task is desired but has terminated, or is on a lost or drained node. */
+  /**
+   * Returns whether the task is desired but has terminated, is on a lost node, or is on a drained
+   * node and must stop immediately.
+   */
   public boolean needsReplacement() {
-    return task.shouldRun() && (task.state().isTerminal() || isOnLostNode() || isOnDrainedNode());
+    return task.shouldRun() && (task.state().isTerminal() || isOnLostNode() || mustStopForDrain());
+  }
+
+  private boolean mustStopForDrain() {
+    return isOnDrainedNode() && !outlastsDrain;
   }
 
   /**

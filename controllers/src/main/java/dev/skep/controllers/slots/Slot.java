@@ -136,6 +136,19 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
         .isPresent();
   }
 
+  /** Returns whether any desired task is running. */
+  public boolean hasRunningTask() {
+    return desiredTasks().stream().anyMatch(placed -> placed.task().state() == TaskState.RUNNING);
+  }
+
+  /** Returns whether any task has run with the revision of the newest retained task. */
+  public boolean hasRunNewestRevision() {
+    List<Task> retained = retainedTasks().stream().map(PlacedTask::task).toList();
+    return retained.stream()
+        .filter(task -> task.revision().equals(retained.getLast().revision()))
+        .anyMatch(task -> task.status().runningSince() != null);
+  }
+
   /**
    * Returns whether the current rollout has yet to update this slot. A slot whose new task was
    * abandoned counts as updated, because keeping the previous task is better than retrying forever.

@@ -27,8 +27,8 @@ public record SlotId(Id service, SlotKey key) {
 
   /**
    * Returns the slot that needs reconciliation after a change: a task was created or deleted,
-   * started running, terminated, or got a new desired state. Intermediate startup states are
-   * ignored.
+   * started running, terminated, or got a new desired state or revision. Intermediate startup
+   * states are ignored.
    */
   public static Optional<SlotId> affectedBy(Change change) {
     return switch (change) {
@@ -42,12 +42,13 @@ public record SlotId(Id service, SlotKey key) {
 
   /**
    * Returns whether a change only reports that a task is now running, without a change to its
-   * desired state.
+   * desired state or revision.
    */
   public static boolean isTaskStart(Change change) {
     return change instanceof Change.Updated(Task before, Task after)
         && after.state() == TaskState.RUNNING
-        && before.desired() == after.desired();
+        && before.desired() == after.desired()
+        && before.revision().equals(after.revision());
   }
 
   /**
@@ -67,6 +68,8 @@ public record SlotId(Id service, SlotKey key) {
   private static boolean isSignificant(Task before, Task after) {
     boolean progressed =
         before.state() != after.state() && !TaskState.RUNNING.isAfter(after.state());
-    return progressed || before.desired() != after.desired();
+    return progressed
+        || before.desired() != after.desired()
+        || !before.revision().equals(after.revision());
   }
 }

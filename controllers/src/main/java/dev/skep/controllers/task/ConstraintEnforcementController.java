@@ -3,6 +3,8 @@ package dev.skep.controllers.task;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -15,43 +17,53 @@ import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.EvictionReason;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Slot;
+import dev.skep.controllers.slots.SlotChanges;
 import dev.skep.controllers.slots.SlotId;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Evicts a task when its node's labels, role or resources no longer meet the task's requirements.
+ * Evicts a task when its node's labels, role or resources no longer meet the task's requirements,
+ * and moves the tasks of {@code start-first} services off drained nodes. Evictions follow the
+ * parallelism, delay and order of the service's update policy.
  */
 public final class ConstraintEnforcementController
     implements Controller<Id, ConstraintEnforcementController.View> {
 
   /**
-   * The observed state of a service whose tasks are on nodes that no longer meet their
-   * requirements.
+   * The observed state of a service that has tasks to evict.
    *
    * @param misplaced the misplaced tasks, in slot order
-   * @param evictionsInProgress the creation time of the replacement task for each eviction in
-   *     progress
+   * @param busyUntil for each eviction that has begun, the time until which it counts toward the
+   *     limit; {@link Instant#MAX} if it counts until its replacement is running
+   * @param limit the maximum number of concurrent evictions
+   * @param obsoleteReplacements the unassigned replacements of tasks that can stay on their nodes
+   *     after all
    */
-  public record View(List<MisplacedTask> misplaced, List<Instant> evictionsInProgress) {}
+  public record View(
+      List<MisplacedTask> misplaced,
+      List<Instant> busyUntil,
+      int limit,
+      List<Task> obsoleteReplacements) {}
 
   /**
-   * A task whose node no longer satisfies its constraints or reservations.
+   * A task that must leave its node.
    *
    * @param eviction the eviction that moves the task
    * @param notBefore the earliest time at which the eviction can begin
    * @param isNewest whether this is the newest desired task in its slot, which means that it has no
    *     replacement yet
-   * @param replacementUnschedulable whether its replacement cannot be scheduled
    */
-  public record MisplacedTask(
-      Eviction eviction, Instant notBefore, boolean isNewest, boolean replacementUnschedulable) {}
+  public record MisplacedTask(Eviction eviction, Instant notBefore, boolean isNewest) {}
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -64,10 +76,14 @@ public final class ConstraintEnforcementController
       case Change.Updated(Node before, Node after) when affectsPlacement(before, after) ->
           state.tasksOnNode(after.id()).map(Task::service).collect(Collectors.toSet());
       case Change.Updated(Service before, Service after)
-          when !before.revision().equals(after.revision()) ->
+          when !before.revision().equals(after.revision())
+              || !Objects.equals(before.update(), after.update()) ->
           Set.of(after.id());
-      // An eviction can proceed once its replacement task is running or is found to be
-      // unschedulable.
+      case Change.Updated(Task before, Task after)
+          when before.shouldRun() != after.shouldRun()
+              || !before.revision().equals(after.revision()) ->
+          Set.of(after.service());
+      // The next eviction can begin once a replacement is running or is found to be unschedulable.
       case Change.Updated(Task before, Task after)
           when before.state() != after.state() && !TaskState.RUNNING.isAfter(after.state()) ->
           isInitialStart(change, state) && isSatisfied(after, state)
@@ -96,11 +112,12 @@ public final class ConstraintEnforcementController
     return !new ConstraintViolations(state).contains(PlacedTask.of(task, state));
   }
 
-  /** Returns whether a node changed in a way that can affect constraints or reservations. */
+  /** Returns whether a node changed in a way that can require an eviction. */
   private static boolean affectsPlacement(Node before, Node after) {
     return !before.meta().labels().equals(after.meta().labels())
         || before.role() != after.role()
-        || ConstraintViolations.isEnforced(before) != ConstraintViolations.isEnforced(after)
+        || before.availability() != after.availability()
+        || before.isDown() != after.isDown()
         || !before.status().address().equals(after.status().address())
         || !before.description().equals(after.description());
   }
@@ -110,62 +127,106 @@ public final class ConstraintEnforcementController
     return state
         .service(key)
         .filter(service -> !service.isRemoving())
-        .flatMap(service -> view(state, observations, key));
+        .flatMap(service -> view(state, observations, service));
   }
 
-  private static Optional<View> view(ClusterState state, Observations observations, Id service) {
+  private static Optional<View> view(
+      ClusterState state, Observations observations, Service service) {
     ConstraintViolations violations = new ConstraintViolations(state);
-    if (state
-        .tasksOfService(service)
-        .noneMatch(task -> violations.contains(PlacedTask.of(task, state)))) {
+    List<Task> obsolete =
+        state
+            .unassignedTasks(service.id())
+            .filter(task -> isObsoleteReplacement(task, state, violations))
+            .sorted(Comparator.comparing(Task::slotKey))
+            .limit(SlotChanges.MAX_TASKS_PER_PLAN)
+            .toList();
+    if (obsolete.isEmpty()
+        && state
+            .tasksOfService(service.id())
+            .noneMatch(task -> violations.contains(PlacedTask.of(task, state)))) {
       return Optional.empty();
     }
-    List<Slot> slots = Slot.all(state, service);
+    UpdatePolicy policy = state.spec(service.id()).orElseThrow().policyFor(service.update());
     List<MisplacedTask> misplaced = new ArrayList<>();
-    for (Slot slot : slots) {
-      List<PlacedTask> desiredTasks = slot.desiredTasks();
-      for (PlacedTask placed : desiredTasks) {
-        if (violations.contains(placed)) {
-          misplacedTask(state, observations, desiredTasks, placed).ifPresent(misplaced::add);
-        }
+    List<Instant> busyUntil = new ArrayList<>();
+    for (Slot slot : Slot.all(state, service.id())) {
+      for (PlacedTask placed : slot.desiredTasks()) {
+        violations
+            .reasonFor(placed)
+            .flatMap(reason -> misplacedTask(state, observations, slot, placed, reason))
+            .ifPresent(misplaced::add);
       }
+      busyUntil(state, slot, violations, policy.delay()).ifPresent(busyUntil::add);
     }
-    return Optional.of(new View(misplaced, evictionsInProgress(state, slots)));
+    int max = Eviction.MAX_CONCURRENT_PER_SERVICE;
+    int limit = policy.parallelism() == 0 ? max : Math.min(policy.parallelism(), max);
+    return Optional.of(new View(misplaced, busyUntil, limit, obsolete));
+  }
+
+  /**
+   * Returns whether an unassigned task would only replace an equivalent task that is running on a
+   * suitable node. This happens if a node is reactivated or relabeled during an eviction.
+   */
+  private static boolean isObsoleteReplacement(
+      Task pending, ClusterState state, ConstraintViolations violations) {
+    return state
+        .tasksInSlot(pending.service(), pending.slotKey())
+        .filter(task -> task.shouldRun() && task.state() == TaskState.RUNNING)
+        .filter(task -> specOf(task, state).hasSameTaskConfig(specOf(pending, state)))
+        .map(task -> PlacedTask.of(task, state))
+        .anyMatch(placed -> !placed.needsReplacement() && !violations.contains(placed));
+  }
+
+  private static ServiceSpec specOf(Task task, ClusterState state) {
+    return state.serviceRevision(task.revision()).orElseThrow().spec();
   }
 
   private static Optional<MisplacedTask> misplacedTask(
       ClusterState state,
       Observations observations,
-      List<PlacedTask> desiredTasks,
-      PlacedTask placed) {
-    Task newest = desiredTasks.getLast().task();
-    return SlotView.forEviction(state, observations, SlotId.of(newest))
-        .filter(slot -> !slot.isOfEarlierRun(placed.task()))
-        .map(slot -> new Eviction(slot, placed, EvictionReason.CONSTRAINTS_NOT_MET))
-        .map(eviction ->
-            new MisplacedTask(
-                eviction,
-                eviction.notBefore(state),
-                newest.equals(placed.task()),
-                state.waitReason(newest.id()).isPresent()));
+      Slot slot,
+      PlacedTask placed,
+      EvictionReason reason) {
+    boolean isNewest = slot.desiredTasks().getLast().equals(placed);
+    if (isNewest && slot.isRunning() && slot.desiredTasks().size() > 1) {
+      // The task's predecessor is about to be stopped. Evicting the task now would stop both.
+      return Optional.empty();
+    }
+    return SlotView.forEviction(state, observations, SlotId.of(placed.task()))
+        .filter(view -> !view.isOfEarlierRun(placed.task()))
+        .map(view -> new Eviction(view, placed, reason))
+        .map(eviction -> new MisplacedTask(eviction, eviction.notBefore(state), isNewest));
   }
 
   /**
-   * Returns the creation times of the replacement tasks that are scheduled or awaiting scheduling
-   * but are not yet running.
+   * Returns the time until which a slot's latest eviction counts toward the limit, or empty if it
+   * does not count. After a {@code stop-first} eviction, a replacement that has a wait reason does
+   * not count, so that the constraints are enforced even if no other node is suitable.
    */
-  private static List<Instant> evictionsInProgress(ClusterState state, List<Slot> slots) {
-    return slots.stream()
-        .filter(slot ->
-            slot.desiredTasks().size() > 1
-                || slot.tasks().stream()
-                    .anyMatch(other -> EvictionReason.of(other.task(), state).isPresent()))
-        .flatMap(slot -> slot.current().stream())
-        .map(PlacedTask::task)
-        .filter(task -> task.shouldRun() && TaskState.RUNNING.isAfter(task.state()))
-        .filter(task -> state.waitReason(task.id()).isEmpty())
-        .map(task -> task.meta().createdAt())
-        .toList();
+  private static Optional<Instant> busyUntil(
+      ClusterState state, Slot slot, ConstraintViolations violations, Duration delay) {
+    List<PlacedTask> desired = slot.desiredTasks();
+    if (desired.size() > 1 && violations.contains(desired.getFirst())) {
+      return Optional.of(Instant.MAX);
+    }
+    if (desired.size() != 1 || !followsEviction(slot, desired.getFirst(), violations)) {
+      return Optional.empty();
+    }
+    Task task = desired.getFirst().task();
+    return Optional.ofNullable(task.status().runningSince())
+        .map(since -> since.plus(delay))
+        .or(() ->
+            Optional.of(task.meta().createdAt().plus(Eviction.REPLACEMENT_TIMEOUT))
+                .filter(_ -> state.waitReason(task.id()).isEmpty()));
+  }
+
+  /** Returns whether the last task that ran in the slot before the given task was evicted. */
+  private static boolean followsEviction(
+      Slot slot, PlacedTask placed, ConstraintViolations violations) {
+    return slot.tasks().subList(0, slot.tasks().indexOf(placed)).reversed().stream()
+        .filter(earlier -> earlier.task().status().runningSince() != null)
+        .limit(1)
+        .anyMatch(violations::wasEvicted);
   }
 
   @Override
@@ -173,40 +234,37 @@ public final class ConstraintEnforcementController
     List<Mutation> mutations = new ArrayList<>();
     Set<Precondition> preconditions = new LinkedHashSet<>();
     List<Instant> requeueTimes = new ArrayList<>();
-    long activeEvictions =
-        view.evictionsInProgress().stream()
-            .filter(createdAt -> now.isBefore(createdAt.plus(Eviction.REPLACEMENT_TIMEOUT)))
-            .count();
-    for (MisplacedTask misplacedTask : view.misplaced()) {
-      Eviction eviction = misplacedTask.eviction();
-      Instant dueAt =
-          misplacedTask.isNewest() ? misplacedTask.notBefore() : stopDeadline(misplacedTask);
+    view.obsoleteReplacements()
+        .forEach(
+            task -> mutations.add(new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN)));
+    List<Instant> busyUntil = view.busyUntil().stream().filter(now::isBefore).toList();
+    int free = view.limit() - busyUntil.size();
+    boolean limitReached = false;
+    for (MisplacedTask misplaced : view.misplaced()) {
+      Eviction eviction = misplaced.eviction();
       boolean running = eviction.evicted().task().state() == TaskState.RUNNING;
-      if (now.isBefore(dueAt)) {
-        requeueTimes.add(dueAt);
-      } else if (misplacedTask.isNewest()
-          && running
-          && activeEvictions >= Eviction.MAX_CONCURRENT_PER_SERVICE) {
-        requeueTimes.add(now.plus(Eviction.REPLACEMENT_TIMEOUT));
+      if (!misplaced.isNewest()) {
+        if (eviction.canFinish()) {
+          mutations.addAll(eviction.finish());
+          preconditions.addAll(eviction.preconditions());
+        }
+      } else if (now.isBefore(misplaced.notBefore())) {
+        requeueTimes.add(misplaced.notBefore());
+      } else if (running && free <= 0) {
+        limitReached = true;
       } else {
-        activeEvictions += misplacedTask.isNewest() && running ? 1 : 0;
-        mutations.addAll(misplacedTask.isNewest() ? eviction.begin() : eviction.finish());
+        free -= running ? 1 : 0;
+        mutations.addAll(eviction.begin());
         preconditions.addAll(eviction.preconditions());
       }
+    }
+    if (limitReached) {
+      busyUntil.stream().filter(Instant.MAX::isAfter).forEach(requeueTimes::add);
     }
     return new Plan(
         List.copyOf(preconditions),
         mutations,
         requeueTimes.stream().min(Instant::compareTo),
         List.of());
-  }
-
-  /**
-   * Returns the time at which the evicted task must stop. It stops immediately if its replacement
-   * cannot be scheduled.
-   */
-  private static Instant stopDeadline(MisplacedTask misplacedTask) {
-    Instant deadline = misplacedTask.eviction().replacementDeadline().orElse(Instant.MIN);
-    return misplacedTask.replacementUnschedulable() ? Instant.MIN : deadline;
   }
 }

@@ -2,14 +2,17 @@ package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.Amount;
+import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Capacity;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.NodeReservations;
 import dev.skep.controllers.placement.Constraint;
+import dev.skep.controllers.placement.EvictionReason;
 import dev.skep.controllers.placement.SchedulingSpec;
 import dev.skep.controllers.slots.PlacedTask;
 import java.util.Comparator;
@@ -22,8 +25,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines which tasks are on nodes that no longer satisfy their constraints or reservations. An
- * instance is bound to one cluster state and caches its results per revision and per node.
+ * Determines which tasks must be evicted because their nodes are drained or no longer satisfy their
+ * constraints or reservations. An instance is bound to one cluster state and caches its results per
+ * revision and per node.
  */
 final class ConstraintViolations {
   private final ClusterState state;
@@ -34,24 +38,41 @@ final class ConstraintViolations {
     this.state = state;
   }
 
+  /** Returns the reason why a task must be evicted, or empty if it can stay on its node. */
+  Optional<EvictionReason> reasonFor(PlacedTask placed) {
+    if (placed.outlastsDrain() && placed.task().shouldRun()) {
+      return Optional.of(EvictionReason.NODE_DRAINED);
+    }
+    return isMisplaced(placed) ? Optional.of(EvictionReason.CONSTRAINTS_NOT_MET) : Optional.empty();
+  }
+
+  /** Returns whether a task must be evicted. */
+  boolean contains(PlacedTask placed) {
+    return reasonFor(placed).isPresent();
+  }
+
+  /**
+   * Returns whether a task that is no longer desired was evicted. The rolling update controller can
+   * stop a task before its eviction is recorded, so the task's node is checked as well.
+   */
+  boolean wasEvicted(PlacedTask placed) {
+    return placed.task().eviction() != null
+        || placed.isOnDrainedNode()
+        || placed.node().filter(node -> !satisfiesConstraints(placed.task(), node)).isPresent();
+  }
+
   /**
    * Returns whether a desired task is on an active node that does not meet its requirements.
    * Constraints are not checked for tasks of global services and global jobs, because their own
    * controllers decide which nodes get a task.
    */
-  boolean contains(PlacedTask placed) {
+  private boolean isMisplaced(PlacedTask placed) {
     Task task = placed.task();
     @Nullable Node node = placed.node().orElse(null);
     if (node == null || !task.shouldRun() || task.state().isTerminal() || !isEnforced(node)) {
       return false;
     }
-    boolean satisfied =
-        task.slotNode() != null
-            || constraints
-                .computeIfAbsent(
-                    task.revision(), revision -> parseConstraints(task.service(), revision))
-                .stream()
-                .allMatch(constraint -> constraint.matches(node));
+    boolean satisfied = task.slotNode() != null || satisfiesConstraints(task, node);
     return !satisfied || (hasReservations(task) && overcommittedOn(node).contains(task.id()));
   }
 
@@ -59,13 +80,30 @@ final class ConstraintViolations {
    * Returns whether placement requirements are enforced on a node. The node must be active and not
    * down, because the state of a down node is unknown.
    */
-  static boolean isEnforced(Node node) {
+  private static boolean isEnforced(Node node) {
     return node.availability() == Node.Availability.ACTIVE
         && node.status().state() != Node.State.DOWN;
   }
 
-  private List<Constraint> parseConstraints(Id service, Id revision) {
-    return SchedulingSpec.of(state, service, revision).map(Constraint::of).orElse(List.of());
+  private boolean satisfiesConstraints(Task task, Node node) {
+    return constraints
+        .computeIfAbsent(task.revision(), revision -> enforcedConstraints(task.service(), revision))
+        .stream()
+        .allMatch(constraint -> constraint.matches(node));
+  }
+
+  /**
+   * Returns the constraints to enforce for the tasks of a revision. Constraints that the service no
+   * longer has are enforced only while its update is paused. Otherwise the update moves the tasks,
+   * so that labels and constraints can be changed together.
+   */
+  private List<Constraint> enforcedConstraints(Id service, Id revision) {
+    boolean paused =
+        state.service(service).map(Service::update).filter(UpdateStatus::isPaused).isPresent();
+    return SchedulingSpec.of(state, service, revision)
+        .filter(spec -> paused || state.spec(service).filter(spec::hasSameConstraints).isPresent())
+        .map(Constraint::of)
+        .orElse(List.of());
   }
 
   private Optional<ServiceSpec> spec(Id revision) {

@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The eviction of one task from its node.
@@ -25,12 +24,15 @@ import java.util.Optional;
  */
 public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason) {
   /**
-   * Maximum time that an evicted task waits for its replacement to run. The same timeout applies
-   * when a replacement waits for its predecessor to stop.
+   * Maximum time that a replacement which is still starting delays the service's other {@code
+   * stop-first} evictions.
    */
   public static final Duration REPLACEMENT_TIMEOUT = RestartController.OLD_TASK_TIMEOUT;
 
-  /** Maximum number of concurrent evictions per service, so that its other tasks keep running. */
+  /**
+   * Maximum number of concurrent evictions per service, even if its update policy allows more, so
+   * that its other tasks keep running.
+   */
   public static final int MAX_CONCURRENT_PER_SERVICE = 10;
 
   /**
@@ -53,10 +55,14 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
             .filter(placed -> EvictionReason.of(placed.task(), state).isPresent())
             .count();
     Instant created = evicted.task().meta().createdAt();
-    if (previousEvictions == 0) {
+    if (previousEvictions == 0 || isDrain()) {
       return created;
     }
     return created.plus(BACKOFF.delayAfter(previousEvictions));
+  }
+
+  private boolean isDrain() {
+    return reason.equals(EvictionReason.NODE_DRAINED);
   }
 
   /**
@@ -66,12 +72,13 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
    */
   private boolean startsFirst() {
     long desiredCount = slot.tasks().stream().filter(placed -> placed.task().shouldRun()).count();
-    return desiredCount == 1
-        && evicted.task().slotNode() == null
+    return desiredCount == 1 && canOverlap() && slot.mayBeReplaced();
+  }
+
+  private boolean canOverlap() {
+    return evicted.task().slotNode() == null
         && slot.spec().policyFor(slot.service().update()).order() == Order.START_FIRST
-        && evicted.task().state() == TaskState.RUNNING
-        && slot.gate().isOpen()
-        && slot.mayBeReplaced();
+        && evicted.task().state() == TaskState.RUNNING;
   }
 
   /** Returns the mutations that begin the eviction. */
@@ -82,7 +89,9 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
   /** Starts the replacement while the evicted task keeps running. */
   private List<Mutation> startReplacementFirst() {
     boolean mustWait =
-        slot.tasks().stream().anyMatch(placed -> placed.mayBeRunning() && !placed.equals(evicted));
+        !slot.gate().isOpen()
+            || slot.tasks().stream()
+                .anyMatch(placed -> placed.mayBeRunning() && !placed.equals(evicted));
     Task next =
         slot.createReplacement(
             evicted.task(), mustWait ? TaskState.READY : slot.spec().targetState());
@@ -112,28 +121,18 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
 
   private List<Mutation> stop() {
     Task task = evicted.task();
-    return List.of(
-        new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN, reason.cause()),
-        new Mutation.SetWaitReason(Kind.TASK, task.id(), reason.message()));
+    Mutation shutDown = new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN, reason.cause());
+    return isDrain()
+        ? List.of(shutDown)
+        : List.of(shutDown, new Mutation.SetWaitReason(Kind.TASK, task.id(), reason.message()));
   }
 
   /**
-   * Returns the time at which the evicted task stops waiting for its replacement: as soon as a
-   * replacement runs or fails, or after {@link #REPLACEMENT_TIMEOUT}. Returns empty if there is no
-   * replacement.
+   * Returns whether an evicted task that already has a replacement can stop. With {@code
+   * start-first}, it waits until the replacement is running, however long that takes.
    */
-  public Optional<Instant> replacementDeadline() {
-    List<Task> next =
-        slot.tasks().stream()
-            .skip(slot.tasks().indexOf(evicted) + 1L)
-            .map(PlacedTask::task)
-            .toList();
-    if (next.isEmpty()) {
-      return Optional.empty();
-    }
-    Instant createdAt = next.getFirst().meta().createdAt();
-    boolean decided = next.stream().anyMatch(task -> !TaskState.RUNNING.isAfter(task.state()));
-    return Optional.of(decided ? createdAt : createdAt.plus(REPLACEMENT_TIMEOUT));
+  public boolean canFinish() {
+    return !canOverlap() || (slot.slot().isRunning() && !slot.slot().isRestarting());
   }
 
   /**

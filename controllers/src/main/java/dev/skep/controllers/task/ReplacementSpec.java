@@ -2,20 +2,20 @@ package dev.skep.controllers.task;
 
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.DependencyGate;
-import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Slot;
-import java.util.List;
 import java.util.Optional;
 
 /**
  * The service revision to use for the next task in a slot.
  *
- * @param revision normally the service's current revision. While its dependency gate is closed,
- *     this is the revision that the slot last ran, so that a blocked update does not reduce
- *     availability. For an eviction, it is the revision of the evicted task
+ * @param revision normally the service's current revision. While its dependency gate is closed or
+ *     no node can satisfy it, this is the revision that the slot last ran, so that a blocked update
+ *     does not reduce availability. For an eviction, it is the revision of the evicted task
  * @param gate the dependency gate of that revision
  */
 public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
@@ -24,24 +24,27 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
   static ReplacementSpec forRestart(ClusterState state, Service service, Slot slot) {
     ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
     DependencyGate gate = DependencyGate.of(state, service, current);
-    if (gate.isOpen() || slot.retainedTasks().isEmpty()) {
+    if (slot.retainedTasks().isEmpty() || (gate.isOpen() && canUpdate(state, current, slot))) {
       return new ReplacementSpec(current, gate);
     }
-    List<Task> tasks = slot.retainedTasks().stream().map(PlacedTask::task).toList();
-    Optional<ServiceRevision> newest = state.serviceRevision(tasks.getLast().revision());
+    Optional<ServiceRevision> newest =
+        state.serviceRevision(slot.retainedTasks().getLast().task().revision());
     Optional<ReplacementSpec> fallback =
         current.spec().isJob()
             ? newest.map(run -> new ReplacementSpec(run, DependencyGate.of(state, service, run)))
             : newest
-                .filter(revision -> hasRun(tasks, revision))
+                .filter(_ -> slot.hasRunNewestRevision())
                 .map(lastRun -> new ReplacementSpec(lastRun, DependencyGate.OPEN));
     return fallback.orElseGet(() -> new ReplacementSpec(current, gate));
   }
 
-  private static boolean hasRun(List<Task> tasks, ServiceRevision revision) {
-    return tasks.stream()
-        .filter(task -> task.revision().equals(revision.id()))
-        .anyMatch(task -> task.status().runningSince() != null);
+  /** Returns false if the slot's next task would have a new spec that no node can satisfy. */
+  private static boolean canUpdate(ClusterState state, ServiceRevision current, Slot slot) {
+    Task newest = slot.retainedTasks().getLast().task();
+    ServiceSpec spec = state.serviceRevision(newest.revision()).orElseThrow().spec();
+    return current.spec().isJob()
+        || spec.hasSameTaskConfig(current.spec())
+        || new PlacementCheck(state, current.service()).whyUnsatisfiable(newest).isEmpty();
   }
 
   /**

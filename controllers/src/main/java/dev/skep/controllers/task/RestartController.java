@@ -59,7 +59,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     Set<SlotId> affected = new HashSet<>();
     switch (change) {
       case Change.Updated(Node before, Node after)
-          when before.evictsTasks() != after.evictsTasks() ->
+          when before.evictsTasks() != after.evictsTasks() || before.isDown() != after.isDown() ->
           state.tasksOnNode(after.id()).forEach(task -> affected.add(SlotId.of(task)));
       case Change.Deleted(Node removed) ->
           state.tasksOnNode(removed.id()).forEach(task -> affected.add(SlotId.of(task)));
@@ -68,6 +68,13 @@ public final class RestartController implements Controller<SlotId, SlotView> {
           affected.add(SlotId.of(after));
       default ->
           SlotId.affectedBy(change).ifPresent(slot -> addWithSingletonPeers(slot, state, affected));
+    }
+    if (change instanceof Change.Updated(Service _, Service after)) {
+      // The update order determines whether a task on a drained node must stop immediately.
+      state
+          .tasksOfService(after.id())
+          .filter(task -> PlacedTask.of(task, state).needsReplacement())
+          .forEach(task -> affected.add(SlotId.of(task)));
     }
     for (Service service : Dependents.affectedBy(change, state)) {
       state

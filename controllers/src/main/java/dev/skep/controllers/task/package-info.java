@@ -33,8 +33,10 @@
  * <p>Invariants:
  *
  * <ul>
- *   <li>Only active nodes are checked. Tasks on paused nodes are left alone, and {@link
- *       dev.skep.controllers.restart} handles nodes that are drained or down.
+ *   <li>Only active nodes are checked. Tasks on paused nodes are left alone, and {@code
+ *       RestartController} handles nodes that are drained or down. As an exception, the running
+ *       tasks of replicated {@code start-first} services are evicted from drained nodes.
+ *   <li>If the constraints of a service change, its rolling update moves the tasks.
  *   <li>Tasks are always moved through an {@link dev.skep.controllers.task.Eviction}.
  *   <li>Tasks of global services and global jobs are evicted only for resource reservations, and
  *       the replacement waits until the node has capacity again. Their own controllers enforce
@@ -60,9 +62,10 @@
  *       before the evicted task is stopped; otherwise the evicted task is stopped first. A slot
  *       therefore never has more running tasks than during an update.
  *   <li>Repeated evictions from a slot are delayed with exponential backoff.
- *   <li>The number of concurrent evictions per service is limited.
- *   <li>After a required eviction, the task ends in the {@code rejected} state with the eviction
- *       reason as its error. Until it has stopped, the reason is stored as its wait reason.
+ *   <li>Evictions of running tasks follow the parallelism and delay of the update policy.
+ *   <li>Unless its node is drained, an evicted task ends in the {@code rejected} state with the
+ *       eviction reason as its error. Until it has stopped, the reason is stored as its wait
+ *       reason.
  * </ul>
  *
  * <p>An eviction is fully recorded in the cluster state as the replacement task, the desired state

@@ -23,6 +23,7 @@ import dev.skep.controllers.ClusterFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class TaskPreviewTest {
@@ -61,6 +62,18 @@ class TaskPreviewTest {
         .containsExactly("REPLACE web.1 a>a", "REPLACE web.2 a>a");
     assertThat(preview(update(cluster, "web", constraints("node.hostname==b"))))
         .containsExactly("MOVE web.1 a>b", "MOVE web.2 a>b");
+  }
+
+  @Test
+  void updateThatWaitsForNodeSettlesInFewSteps() {
+    cluster.service("web", 1).tasks("web", "1 running@a");
+    Transaction request = transaction(update(cluster, "web", constraints("node.hostname==c")));
+    AtomicInteger steps = new AtomicInteger();
+
+    assertThat(
+            TaskPreview.of(
+                cluster.state(), request, cluster.now(), () -> steps.incrementAndGet() < 1_000))
+        .isEqualTo(new TaskPreview(List.of(), true));
   }
 
   @Test

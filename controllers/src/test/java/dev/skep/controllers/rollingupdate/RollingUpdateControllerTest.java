@@ -96,9 +96,7 @@ class RollingUpdateControllerTest {
   static Stream<Arguments> changeOutsideTaskConfigDoesNotReplaceTasks() {
     return Stream.of(
         arguments("service labels", SpecModifier.labels(Map.of("team", "x"))),
-        arguments("update settings", SpecModifier.parallelism(7)),
-        // Constraint enforcement moves the tasks whose nodes do not satisfy the new constraints.
-        arguments("constraints", SpecModifier.constraints("node.hostname != elsewhere")));
+        arguments("update settings", SpecModifier.parallelism(7)));
   }
 
   @ParameterizedTest(name = "{0}")
@@ -116,6 +114,7 @@ class RollingUpdateControllerTest {
         arguments("image", SpecModifier.image("web:2")),
         arguments(
             "placement", SpecModifier.placement(new Placement(List.of(), List.of(), 1, List.of()))),
+        arguments("constraints", SpecModifier.constraints("node.hostname != a")),
         arguments("published port", SpecModifier.hostPort(80)),
         arguments("forced update", SpecModifier.forceUpdate()));
   }

@@ -18,7 +18,6 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
-import dev.skep.controllers.Plan;
 import dev.skep.controllers.slots.SlotId;
 import java.time.Duration;
 import java.util.List;
@@ -93,16 +92,20 @@ class ConstraintEnforcementControllerTest {
     assertThat(fixture.tasks("web")).contains("1 assigned@b -> ready");
   }
 
-  /** The service's current constraints apply. Tasks that satisfy them are left running. */
   @Test
-  void constraintChangeEvictsOnlyTasksOnNonMatchingNodes() {
-    ClusterFixture fixture = ClusterFixture.nodes().node("a", node -> withDiskLabel(node, "ssd"));
-    fixture.node("b", node -> withDiskLabel(node, "hdd"));
-    fixture.service("web", 2).tasks("web", "1 running@a", "2 running@b");
-    fixture.assertSettled(ENFORCEMENT, WEB);
-    fixture.updateService("web", REQUIRES_SSD);
-    assertThat(enforce(fixture).tasks("web"))
-        .containsExactly("1 running@a", "2 running@b -> shutdown", "2 pending -> ready");
+  void leavesChangedConstraintsToRollingUpdate() {
+    withMisplacedTask()
+        .updateService("web", SpecModifier.constraints("node.labels.disk == nvme"))
+        .assertSettled(ENFORCEMENT, WEB);
+  }
+
+  @Test
+  void enforcesChangedConstraintsOfJob() {
+    ClusterFixture fixture =
+        ClusterFixture.nodes("a")
+            .service("web", 1, SpecModifier.mode(new Mode.ReplicatedJob(1, 1)));
+    fixture.tasks("web", "0 running@a").updateService("web", REQUIRES_SSD);
+    assertThat(enforce(fixture).tasks("web")).contains("0 running@a -> shutdown");
   }
 
   /**
@@ -255,22 +258,27 @@ class ConstraintEnforcementControllerTest {
   }
 
   @Test
-  void startFirstStopsEvictedTaskIfReplacementCannotStart() {
-    ClusterFixture timedOut = enforce(withMisplacedTask(SpecModifier.startFirst()));
-    timedOut.placeTask(timedOut.newestTask("web", 1), "b", TaskState.PREPARING);
-    assertThat(timedOut.plan(ENFORCEMENT, WEB))
-        .isEqualTo(Plan.requeueAt(timedOut.now().plus(Eviction.REPLACEMENT_TIMEOUT)));
-    enforce(timedOut.advanceTime(Eviction.REPLACEMENT_TIMEOUT));
-    assertThat(timedOut.tasks("web")).contains("1 running@a -> shutdown");
+  void startFirstKeepsEvictedTaskIfReplacementCannotStart() {
+    ClusterFixture slow = enforce(withMisplacedTask(SpecModifier.startFirst()));
+    slow.placeTask(slow.newestTask("web", 1), "b", TaskState.PREPARING);
+    slow.advanceTime(Duration.ofHours(1)).assertSettled(ENFORCEMENT, WEB);
 
     ClusterFixture unschedulable =
         withMisplacedTask(SpecModifier.startFirst()).node("b", Availability.PAUSE);
     enforce(unschedulable).reconcile(new SchedulerController(), SchedulerController.Scope.CLUSTER);
-    assertThat(enforce(unschedulable).tasks("web")).contains("1 running@a -> shutdown");
+    unschedulable.assertSettled(ENFORCEMENT, WEB);
 
     ClusterFixture failed = enforce(withMisplacedTask(SpecModifier.startFirst()));
     failed.placeTask(failed.newestTask("web", 1), "b", TaskState.REJECTED);
-    assertThat(enforce(failed).tasks("web")).contains("1 running@a -> shutdown");
+    failed.assertSettled(ENFORCEMENT, WEB);
+  }
+
+  @Test
+  void doesNotStopTaskAndItsRunningReplacementTogether() {
+    ClusterFixture fixture = enforce(withMisplacedTask(SpecModifier.startFirst()));
+    fixture.placeTask(fixture.newestTask("web", 1), "b", TaskState.RUNNING);
+    enforce(updateNode(fixture, "b", node -> withDiskLabel(node, "hdd")));
+    assertThat(fixture.tasks("web")).startsWith("1 running@a -> shutdown", "1 running@b");
   }
 
   @Test
@@ -278,7 +286,7 @@ class ConstraintEnforcementControllerTest {
     ClusterFixture fixture =
         ClusterFixture.nodes()
             .node("a", node -> withDiskLabel(node, "ssd"))
-            .service("web", 12, REQUIRES_SSD);
+            .service("web", 12, REQUIRES_SSD, SpecModifier.parallelism(0));
     for (int slot = 1; slot <= 12; slot++) {
       fixture.tasks("web", slot + " running@a");
     }

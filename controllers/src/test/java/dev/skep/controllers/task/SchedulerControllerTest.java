@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
+import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Amount;
@@ -369,16 +370,20 @@ class SchedulerControllerTest {
   }
 
   /**
-   * A constraint change does not create new tasks, so pending tasks must use the new constraints.
+   * A constraint change does not rerun a job, so its pending tasks must use the new constraints.
    */
   @Test
-  void appliesCurrentServiceConstraintsToPendingTask() {
+  void appliesCurrentConstraintsToPendingJobTask() {
     ClusterFixture fixture = ClusterFixture.nodes("a");
-    fixture.service("web", 1, SpecModifier.constraints("node.labels.disk == ssd"));
-    fixture.tasks("web", "1 pending").reconcile(SCHEDULER, Scope.CLUSTER);
-    assertThat(fixture.tasks("web")).containsExactly("1 pending");
+    fixture.service(
+        "web",
+        1,
+        SpecModifier.mode(new Mode.ReplicatedJob(1, 1)),
+        SpecModifier.constraints("node.labels.disk == ssd"));
+    fixture.tasks("web", "0 pending").reconcile(SCHEDULER, Scope.CLUSTER);
+    assertThat(fixture.tasks("web")).containsExactly("0 pending");
     fixture.updateService("web", SpecModifier.constraints("node.labels.disk != ssd"));
     assertThat(fixture.reconcile(SCHEDULER, Scope.CLUSTER).tasks("web"))
-        .containsExactly("1 assigned@a");
+        .containsExactly("0 assigned@a");
   }
 }

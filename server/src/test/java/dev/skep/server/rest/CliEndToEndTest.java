@@ -322,9 +322,17 @@ class CliEndToEndTest {
   void drainsUpdatesAndRemovesNodes() {
     init();
     skep("apply", "-f", "stack.yml", "-s", "app", "--wait");
+    assertThat(skep("node", "update", "node-2", "--label-add", "disk=ssd", "--wait")).isEqualTo(2);
     assertThat(
-            skep("node", "update", "node-2", "--label-add", "disk=ssd", "--availability", "drain"))
+            skep(
+                "node",
+                "update",
+                "node-2",
+                "--label-add=disk=ssd",
+                "--availability=drain",
+                "--wait"))
         .isZero();
+    assertThat(out()).contains(": moved to node-1\n").endsWith("Node node-2 is drained.\n");
     skep("node", "inspect", "--pretty", "node-2");
     assertThat(out()).contains(" - disk=ssd\n").contains("Availability:         \tDrain");
     skep("service", "scale", "app_web=4");

@@ -53,6 +53,7 @@ final class WriteCases {
       case Mutation.Delete delete ->
           writeCase(kindName(delete.kind()), "garbage-collected", mutation);
       case Mutation.AssignTask ignored -> writeCase("Task.node", ALWAYS, mutation);
+      case Mutation.SetTaskRevision ignored -> writeCase("Task.revision", ALWAYS, mutation);
       case Mutation.SetDesiredState change ->
           writeCase("Task.desired", desiredStateCondition(change, state), mutation);
       case Mutation.ReportTask report ->

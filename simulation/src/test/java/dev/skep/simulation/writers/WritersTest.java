@@ -124,7 +124,6 @@ class WritersTest {
   private static final Set<String> IDENTITY_FIELDS =
       Set.of(
           "Task.service",
-          "Task.revision",
           "Task.slot",
           "Task.slotNode",
           "Task.partOfRollout",
@@ -231,6 +230,7 @@ class WritersTest {
     for (int replicas = Stack.MAX_REVISIONS; replicas > 0; replicas--) {
       apply(cluster, content, web("web:2", replicas));
     }
+    apply(cluster, content, SpecModifier.constraints("node.hostname != n9").apply(web("web:2", 1)));
     runOtherModes(cluster, content);
     failUpdateWithoutRollbackTarget(cluster);
     cluster.request((state, request) -> StackAdmission.remove(state, request, SHOP));

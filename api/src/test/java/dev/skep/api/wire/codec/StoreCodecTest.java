@@ -178,6 +178,7 @@ class StoreCodecTest {
     all.add(
         new Mutation.EmitEvent(
             Event.of("test", Kind.TASK, Samples.id("t"), "web.1", "Tested", "because")));
+    all.add(new Mutation.SetTaskRevision(Samples.id("t"), Samples.id("web@1")));
     all.add(new Mutation.StartTerm(2, Samples.id("n")));
     all.add(new Mutation.RaiseFeatureLevel(1));
     all.add(new Mutation.Delete(Kind.TASK, Samples.id("t")));

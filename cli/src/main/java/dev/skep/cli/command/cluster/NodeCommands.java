@@ -18,7 +18,10 @@ import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.manifest.ProblemFormatter;
+import dev.skep.cli.command.manifest.WaitOptions;
 import dev.skep.cli.command.service.TaskListCommand;
+import dev.skep.cli.progress.DrainWaiter;
+import dev.skep.cli.progress.PlainDisplay;
 import dev.skep.cli.text.NodePrettyPrinter;
 import java.util.ArrayList;
 import java.util.List;
@@ -150,11 +153,34 @@ public final class NodeCommands extends CommandGroup {
 
     @Mixin private ForceOption force = new ForceOption();
 
+    @Option(
+        names = {"-w", "--wait"},
+        description = "With --availability drain, wait until the tasks have moved off the node")
+    private boolean wait;
+
+    @Mixin private WaitOptions waitOptions = new WaitOptions();
+
     @Parameters(paramLabel = "NODE", description = "Hostname, ID or unique ID prefix")
     private String node = "";
 
     @Override
-    public Integer call() {
+    public Integer call() throws InterruptedException {
+      if (!wait) {
+        return update();
+      }
+      if (!"drain".equalsIgnoreCase(availability)) {
+        throw CliException.usage("--wait requires --availability drain");
+      }
+      if (dryRun) {
+        throw CliException.usage("--wait and --dry-run cannot be used together");
+      }
+      DrainWaiter waiter =
+          DrainWaiter.beforeDrain(daemon(), node, new PlainDisplay(invocation().out()));
+      update();
+      return waitOptions.awaitDrain(invocation(), waiter, node);
+    }
+
+    private int update() {
       if (role == null
           && availability == null
           && labelsToAdd.isEmpty()

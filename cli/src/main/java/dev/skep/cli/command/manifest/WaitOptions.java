@@ -11,6 +11,7 @@ import dev.skep.cli.command.base.DurationConverter;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.progress.ConvergenceWaiter;
+import dev.skep.cli.progress.DrainWaiter;
 import dev.skep.cli.progress.ProgressDisplay;
 import dev.skep.cli.progress.ServiceProgress;
 import dev.skep.cli.text.NaturalOrder;
@@ -22,7 +23,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
-/** Options and logic for waiting until services have converged. */
+/** Options and logic for waiting until services have converged or a node is drained. */
 public final class WaitOptions {
   private static final String SERVICE = "service";
 
@@ -157,6 +158,26 @@ public final class WaitOptions {
       }
     }
     return List.copyOf(found.values());
+  }
+
+  /** Waits until a node that is set to drain has no tasks left, and returns the exit code. */
+  public int awaitDrain(Invocation invocation, DrainWaiter waiter, String node)
+      throws InterruptedException {
+    String notice =
+        "The change was committed and continues in the background; check its progress with 'skep"
+            + " node ps "
+            + node
+            + "'.";
+    invocation.out().flush();
+    try (var _ = invocation.interrupts().register(() -> invocation.printNotice("\n" + notice))) {
+      DrainWaiter.Result result = waiter.run(timeout, invocation.clock(), invocation.sleeper());
+      result.warnings().forEach(warning -> invocation.err().println("warning: " + warning));
+      if (result.failure().isPresent()) {
+        throw new CliException(ExitCode.NOT_CONVERGED, result.failure().get());
+      }
+      invocation.out().println("Node " + node + " is drained.");
+      return ExitCode.OK.number();
+    }
   }
 
   private int run(

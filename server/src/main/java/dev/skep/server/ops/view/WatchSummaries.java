@@ -99,6 +99,7 @@ final class WatchSummaries {
         parts,
         !Objects.equals(before.node(), after.node()),
         onNode(state, after.node()).stripLeading());
+    addIf(parts, !before.revision().equals(after.revision()), "meets the new constraints");
     if (before.desired() != after.desired()) {
       parts.add("desired " + before.desired().wireName() + " → " + after.desired().wireName());
     }

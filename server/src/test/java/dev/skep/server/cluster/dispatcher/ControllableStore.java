@@ -24,6 +24,9 @@ final class ControllableStore implements Store {
   /** Number of upcoming commits that are applied but report an unknown outcome. */
   final AtomicInteger unknownOutcomes = new AtomicInteger();
 
+  /** Number of upcoming commits that fail without being applied, because there is no quorum. */
+  final AtomicInteger quorumFailures = new AtomicInteger();
+
   /** Whether this manager can confirm its leadership with a quorum. */
   volatile boolean hasQuorum = true;
 
@@ -67,6 +70,9 @@ final class ControllableStore implements Store {
   @Override
   public CompletionStage<CommitResult> commit(Transaction transaction) {
     commits.incrementAndGet();
+    if (quorumFailures.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0) {
+      return CompletableFuture.failedStage(new StoreException.NoQuorum());
+    }
     CompletionStage<CommitResult> done =
         commitGate.thenCompose(now -> delegate.commit(transaction));
     return unknownOutcomes.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0

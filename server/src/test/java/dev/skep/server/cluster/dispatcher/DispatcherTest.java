@@ -342,6 +342,25 @@ class DispatcherTest {
     assertThat(fixture.stateOf(task)).isEqualTo(TaskState.RUNNING);
   }
 
+  /**
+   * A node that loses its session tries the other managers first. If it can reach only the leader,
+   * it could be marked down before it reconnects, and its tasks would be replaced.
+   */
+  @Test
+  void failedReportCommitKeepsSessionOpen() {
+    Id task = fixture.assign(1, M2);
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+    store.quorumFailures.set(1);
+
+    session.onMessage(new Reports(1, List.of(running(task))));
+
+    assertThat(channel.awaitMessage(ReportsAck.class, 0).number()).isEqualTo(1);
+    assertThat(fixture.stateOf(task)).isEqualTo(TaskState.RUNNING);
+    assertThat(observed.node(M2).orElseThrow().connected()).isTrue();
+  }
+
   @Test
   void batchesReportsIntoSharedTransactions() {
     List<Id> tasks = fixture.assign(1, 40, M2);

@@ -1,0 +1,123 @@
+package dev.skep.cli.progress;
+
+import dev.skep.api.wire.rest.TaskView;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The progress of moving one task off a drained node.
+ *
+ * @param task the task's display name, such as {@code web.1}
+ * @param state how far the task has moved
+ * @param detail what the task is waiting for, or where its replacement runs
+ */
+record DrainProgress(String task, State state, String detail) {
+  /** The stages of a task's move. */
+  enum State {
+    /** The task is waiting for the moves of other replicas. */
+    QUEUED,
+    /** The task is stopping, or its replacement is starting. */
+    MOVING,
+    /** The task keeps running because its replacement cannot be scheduled. */
+    BLOCKED,
+    /** The task has left the node, but it has a replacement that cannot run. */
+    STRANDED,
+    /** The task has left the node, and its replacement is running if it has one. */
+    DONE
+  }
+
+  /** Returns whether the task no longer delays the drain. */
+  boolean isFinished() {
+    return state == State.DONE || state == State.STRANDED;
+  }
+
+  /** Returns the line to show to the user. */
+  String line() {
+    return task + ": " + detail;
+  }
+
+  /**
+   * Computes the progress of a task.
+   *
+   * @param original the task as it was last seen on the drained node
+   * @param tasks the current tasks of its service
+   * @param nodeIsDown whether the node is down, in which case it cannot report that a task stopped
+   */
+  static DrainProgress of(TaskView original, List<TaskView> tasks, boolean nodeIsDown) {
+    Optional<TaskView> old =
+        tasks.stream().filter(task -> task.id().equals(original.id()) && isActive(task)).findAny();
+    List<TaskView> successors =
+        tasks.stream()
+            .filter(task -> task.name().equals(original.name()))
+            .filter(task -> task.createdAt().isAfter(original.createdAt()))
+            .sorted(Comparator.comparing(TaskView::createdAt).reversed())
+            .toList();
+    Optional<TaskView> next = successors.stream().filter(DrainProgress::isDesired).findFirst();
+    Optional<String> failure =
+        successors.stream().map(TaskView::error).filter(error -> !error.isEmpty()).findFirst();
+    if (old.filter(DrainProgress::isDesired).isPresent()) {
+      return whileRunning(original.name(), next, failure);
+    }
+    if (old.isPresent() && !nodeIsDown) {
+      return new DrainProgress(original.name(), State.MOVING, "stopping");
+    }
+    return afterStop(original.name(), old.isPresent() ? "node is down" : "stopped", next, failure);
+  }
+
+  private static DrainProgress whileRunning(
+      String name, Optional<TaskView> next, Optional<String> failure) {
+    if (next.isEmpty()) {
+      return new DrainProgress(name, State.QUEUED, "waiting to be moved");
+    }
+    return new DrainProgress(
+        name,
+        isUnschedulable(next.get()) ? State.BLOCKED : State.MOVING,
+        "still running; " + describe(next.get(), failure));
+  }
+
+  private static DrainProgress afterStop(
+      String name, String outcome, Optional<TaskView> next, Optional<String> failure) {
+    if (next.isEmpty()) {
+      return new DrainProgress(name, State.DONE, outcome);
+    }
+    TaskView replacement = next.get();
+    if (hasStarted(replacement)) {
+      return new DrainProgress(name, State.DONE, "moved to " + replacement.node());
+    }
+    return new DrainProgress(
+        name,
+        isUnschedulable(replacement) || failure.isPresent() ? State.STRANDED : State.MOVING,
+        outcome + "; " + describe(replacement, failure));
+  }
+
+  private static String describe(TaskView replacement, Optional<String> failure) {
+    String where = replacement.node().isEmpty() ? "" : " on " + replacement.node();
+    String reason =
+        hasStarted(replacement)
+            ? ""
+            : Optional.of(replacement.waitingOn())
+                .filter(text -> !text.isEmpty())
+                .or(() -> failure.map(error -> "an earlier attempt failed: " + error))
+                .map(text -> ": " + text.replace('\n', ' '))
+                .orElse("");
+    return "its replacement is " + replacement.state() + where + reason;
+  }
+
+  /** Returns whether a task has not terminated. */
+  static boolean isActive(TaskView task) {
+    return !ServiceProgress.TERMINAL_STATES.contains(task.state());
+  }
+
+  private static boolean isDesired(TaskView task) {
+    return !task.desired().equals("shutdown") && !task.desired().equals("remove");
+  }
+
+  private static boolean hasStarted(TaskView task) {
+    return task.state().equals("running") || task.state().equals("complete");
+  }
+
+  private static boolean isUnschedulable(TaskView task) {
+    return task.node().isEmpty() && !task.waitingOn().isEmpty();
+  }
+}

@@ -1,0 +1,132 @@
+package dev.skep.controllers.placement;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.state.index.NodeReservations;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Predicts with the scheduler's filters whether the replacement of a task can be scheduled with the
+ * service's current spec. An instance is bound to one cluster state and caches its results.
+ */
+public final class PlacementCheck {
+  private final ClusterState state;
+  private final Id service;
+  private final TaskRequirements requirements;
+  private final Map<Id, Boolean> currentRevisions = new HashMap<>();
+  private final Map<Optional<Id>, Optional<String>> unschedulable = new HashMap<>();
+  private final Map<Optional<Id>, Optional<String>> unsatisfiable = new HashMap<>();
+
+  /** Creates a check for a service that exists in the state. */
+  public PlacementCheck(ClusterState state, Id service) {
+    this.state = state;
+    this.service = service;
+    this.requirements = TaskRequirements.of(state.spec(service).orElseThrow(), state);
+  }
+
+  /**
+   * Returns the reason why no available node has room for the replacement of a task, or empty if
+   * one has. The capacity that outdated tasks of any service hold counts as free, so that services
+   * can exchange ports or nodes in one deployment.
+   */
+  public Optional<String> whyUnschedulable(Task task) {
+    return findReason(task, unschedulable, this::withUpToDateTasks);
+  }
+
+  /**
+   * Returns the reason why no node could run the replacement of a task even if it were available
+   * and empty, or empty if one could. Waiting does not help in that case. A user must change the
+   * spec or the nodes.
+   */
+  public Optional<String> whyUnsatisfiable(Task task) {
+    return findReason(task, unsatisfiable, PlacementCheck::availableAndEmpty);
+  }
+
+  private Optional<String> findReason(
+      Task task,
+      Map<Optional<Id>, Optional<String>> cache,
+      Function<Node, CandidateNode> toCandidate) {
+    Optional<Volume> volume = boundVolume(task);
+    Optional<Id> requiredNode =
+        Optional.ofNullable(task.slotNode()).or(() -> volume.map(Volume::node));
+    String suffix =
+        volume
+            .map(bound -> "; volume " + bound.meta().name() + " is on node " + bound.hostname())
+            .orElse("");
+    return cache
+        .computeIfAbsent(requiredNode, node -> findReason(node, toCandidate))
+        .map(reason -> reason + suffix);
+  }
+
+  /** Returns a volume that confines the task's replacement to a node of the cluster. */
+  private Optional<Volume> boundVolume(Task task) {
+    ServiceSpec spec = requirements.spec();
+    return VolumeUse.of(service, spec, spec.mode(), task.slot()).stream()
+        .filter(VolumeUse::followsBinding)
+        .flatMap(use -> state.volumeByName(use.name()).stream())
+        .filter(volume -> Optional.ofNullable(volume.node()).flatMap(state::node).isPresent())
+        .findFirst();
+  }
+
+  private Optional<String> findReason(
+      Optional<Id> requiredNode, Function<Node, CandidateNode> toCandidate) {
+    List<Node> nodes =
+        requiredNode.map(id -> state.node(id).stream().toList()).orElseGet(state::nodesById);
+    List<CandidateNode> rejected = new ArrayList<>();
+    for (Node node : nodes) {
+      CandidateNode candidate = toCandidate.apply(node);
+      if (candidate.firstFailedFilter(requirements) == null) {
+        return Optional.empty();
+      }
+      rejected.add(candidate);
+    }
+    return Optional.of(UnschedulableReason.of(rejected, requirements));
+  }
+
+  private static CandidateNode availableAndEmpty(Node node) {
+    Node available =
+        node.withAvailability(Node.Availability.ACTIVE)
+            .withStatus(new Node.Status(Node.State.READY, "", node.status().address()));
+    return new CandidateNode(available, 0, NodeReservations.none());
+  }
+
+  private CandidateNode withUpToDateTasks(Node node) {
+    boolean otherTasksMatter = requirements.consumesCapacity() || requirements.maxPerNode() > 0;
+    List<Task> tasks =
+        otherTasksMatter
+            ? state
+                .tasksOnNode(node.id())
+                .filter(task -> task.occupiesNode() && task.shouldRun() && isUpToDate(task))
+                .toList()
+            : List.of();
+    NodeReservations reservations = NodeReservations.none();
+    for (Task task : tasks) {
+      reservations = reservations.plus(specOf(task));
+    }
+    CandidateNode candidate = new CandidateNode(node, 0, reservations);
+    tasks.stream()
+        .filter(task -> task.service().equals(service))
+        .forEach(_ -> candidate.countTask());
+    return candidate;
+  }
+
+  private boolean isUpToDate(Task task) {
+    return currentRevisions.computeIfAbsent(
+        task.revision(),
+        _ -> state.spec(task.service()).filter(specOf(task)::hasSameTaskConfig).isPresent());
+  }
+
+  private ServiceSpec specOf(Task task) {
+    return state.serviceRevision(task.revision()).orElseThrow().spec();
+  }
+}
