@@ -1765,9 +1765,11 @@ components:
         availability:
           type: string
           description: "The initial availability of the node: `active`, `pause`, or `drain`."
-        addressPool:
-          type: string
-          description: The CIDR block from which network subnets are allocated.
+        addressPools:
+          type: array
+          items:
+            type: string
+          description: The CIDR blocks from which network subnets are allocated, in order of use.
         subnetSize:
           type: integer
           format: int32
@@ -3238,7 +3240,7 @@ components:
     ClusterView:
       description: The cluster's settings.
       type: object
-      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPool, subnetSize, dataPathPort, certificateExpiry, version, createdAt, updatedAt]
+      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, certificateExpiry, version, createdAt, updatedAt]
       properties:
         id:
           type: string
@@ -3262,9 +3264,11 @@ components:
           type: integer
           format: int32
           description: The number of tasks retained per slot; a negative value retains all tasks.
-        addressPool:
-          type: string
-          description: The CIDR block from which network subnets are allocated.
+        addressPools:
+          type: array
+          items:
+            type: string
+          description: The CIDR blocks from which network subnets are allocated, in order of use.
         subnetSize:
           type: integer
           format: int32

@@ -378,16 +378,9 @@ final class SimWorld {
    * exhausted.
    */
   private Cluster.Spec specWithSmallSubnets() {
-    Cluster.Spec spec = Cluster.Spec.defaults();
-    return new Cluster.Spec(
-            spec.heartbeatPeriod(),
-            spec.missedHeartbeats(),
-            spec.taskHistoryLimit(),
-            "10.0.0.0/25",
-            random.withProbability(0.5) ? 28 : 27,
-            spec.certificateExpiry(),
-            null,
-            0)
+    return Cluster.Spec.defaults()
+        .withAddressPools(List.of("10.0.0.0/25"))
+        .withSubnetSize(random.withProbability(0.5) ? 28 : 27)
         .withOrphanedAfter(LostNodeInvariant.ORPHANED_AFTER);
   }
 }

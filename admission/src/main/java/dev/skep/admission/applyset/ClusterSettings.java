@@ -31,8 +31,8 @@ final class ClusterSettings {
             .orElseThrow(() ->
                 Rejection.failedPrecondition(
                     "the cluster does not exist yet; initialize it first"));
-    // As in Swarm, the address pool is immutable, because network subnets are allocated from it.
-    checkImmutable("addressPool", cluster.spec().addressPool(), desired.addressPool());
+    // As in Swarm, the address pools are immutable, because subnets are allocated from them.
+    checkImmutable("addressPools", cluster.spec().addressPools(), desired.addressPools());
     checkImmutable("subnetSize", cluster.spec().subnetSize(), desired.subnetSize());
     Cluster.Spec current = cluster.spec();
     Cluster.Spec spec =
@@ -62,7 +62,7 @@ final class ClusterSettings {
     put(fields, "heartbeatPeriod", desired.heartbeatPeriod());
     put(fields, "missedHeartbeats", desired.missedHeartbeats());
     put(fields, "taskHistoryLimit", desired.taskHistoryLimit());
-    put(fields, "addressPool", desired.addressPool());
+    put(fields, "addressPools", desired.addressPools());
     put(fields, "subnetSize", desired.subnetSize());
     put(fields, "certificateExpiry", desired.certificateExpiry());
     return fields;
@@ -127,8 +127,8 @@ final class ClusterSettings {
             "" + spec.missedHeartbeats(),
             "taskHistoryLimit",
             "" + spec.taskHistoryLimit(),
-            "addressPool",
-            spec.addressPool(),
+            "addressPools",
+            spec.addressPools().toString(),
             "subnetSize",
             "" + spec.subnetSize(),
             "certificateExpiry",

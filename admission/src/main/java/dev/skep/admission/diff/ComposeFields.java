@@ -59,6 +59,7 @@ final class ComposeFields {
     ComposeFields service = new ComposeFields();
     service.addRecord("", "", ApiCodec.toTree(spec));
     service.fields.remove("name");
+    service.fields.remove("swarm_syntax");
     return service.fields;
   }
 

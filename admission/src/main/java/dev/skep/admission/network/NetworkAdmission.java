@@ -45,7 +45,14 @@ public final class NetworkAdmission {
   }
 
   private static void checkName(ClusterState state, String name) {
-    Rejection.check(NameRules.validateObjectName(name).map("network "::concat));
+    NameRules.validateObjectName(name)
+        .ifPresent(problem -> {
+          throw Rejection.invalid(
+              name.length() > NameRules.MAX_OBJECT_NAME_LENGTH
+                  ? "name must be " + NameRules.MAX_OBJECT_NAME_LENGTH + " characters or fewer"
+                  : "name must be valid as a DNS name component",
+              "The network " + problem + ".");
+        });
     if (name.equals(Network.INGRESS)) {
       state
           .idByName(Kind.NETWORK, name)

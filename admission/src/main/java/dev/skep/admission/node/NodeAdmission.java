@@ -35,7 +35,7 @@ public final class NodeAdmission {
     if (state.cluster().isPresent()) {
       throw Rejection.failedPrecondition("the cluster is already initialized");
     }
-    Rejection.check("cluster", NetworkRules.checkPool(spec.addressPool(), spec.subnetSize()));
+    Rejection.check("cluster", NetworkRules.checkPools(spec.addressPools(), spec.subnetSize()));
     checkPort(spec);
     TransactionBuilder tx = new TransactionBuilder(request, "init");
     Cluster cluster =

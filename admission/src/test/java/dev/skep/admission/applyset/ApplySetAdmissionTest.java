@@ -393,9 +393,9 @@ class ApplySetAdmissionTest {
 
   @Test
   void rejectsAddressPoolChange() {
-    cluster = new DesiredCluster(Map.of(), null, null, null, "192.168.0.0/16", null, null);
+    cluster = new DesiredCluster(Map.of(), null, null, null, List.of("192.168.0.0/16"), null, null);
     assertThat(rejection(PROD, false).message())
-        .startsWith("addressPool cannot be changed after the cluster is initialized");
+        .startsWith("addressPools cannot be changed after the cluster is initialized");
   }
 
   @Test

@@ -199,12 +199,18 @@ class NetworkAdmissionTest {
   }
 
   @ParameterizedTest(name = "pool {0}, subnet size /{1}")
-  @CsvSource({"fd00::/8, 24", "10.0.0.0, 24", "10.0.0.0/16, 8", "10.0.0.0/8, 30"})
+  @CsvSource({
+    "fd00::/8, 24",
+    "10.0.0.0, 24",
+    "10.0.0.0/16, 8",
+    "10.0.0.0/8, 30",
+    "10.0.0.0/8 nonsense, 24",
+    "10.0.0.0/8 10.1.0.0/16, 24",
+    "10.0.0.0/8 172.16.0.0/28, 24"
+  })
   void rejectsInvalidAddressPoolOrSubnetSize(String pool, int size) {
-    Cluster.Spec defaults = Cluster.Spec.defaults();
     Cluster.Spec spec =
-        new Cluster.Spec(
-            defaults.heartbeatPeriod(), 3, 5, pool, size, defaults.certificateExpiry(), null, 0);
+        Cluster.Spec.defaults().withAddressPools(List.of(pool.split(" "))).withSubnetSize(size);
     assertThat(AdmissionFixture.empty().rejection(initialize(spec)).message())
         .contains("address pool");
   }

@@ -54,16 +54,7 @@ class ManyServicesTest {
   private static AdmissionFixture clusterWithLargeSubnets() {
     Cluster cluster = Samples.cluster();
     Cluster.Spec spec = cluster.spec();
-    Cluster.Spec large =
-        new Cluster.Spec(
-            spec.heartbeatPeriod(),
-            spec.missedHeartbeats(),
-            spec.taskHistoryLimit(),
-            spec.addressPool(),
-            16,
-            spec.certificateExpiry(),
-            null,
-            0);
+    Cluster.Spec large = spec.withSubnetSize(16);
     return AdmissionFixture.with(new Mutation.Put(cluster.withSpec(large)));
   }
 

@@ -1,6 +1,7 @@
 package dev.skep.api.intent;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,7 @@ public record DesiredCluster(
     @Nullable Duration heartbeatPeriod,
     @Nullable Integer missedHeartbeats,
     @Nullable Integer taskHistoryLimit,
-    @Nullable String addressPool,
+    @Nullable List<String> addressPools,
     @Nullable Integer subnetSize,
     @Nullable Duration certificateExpiry) {
   public DesiredCluster {

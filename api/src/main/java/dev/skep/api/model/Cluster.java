@@ -7,6 +7,7 @@ import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.SealedValue;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +59,7 @@ public record Cluster(
    *     Swarm uses 3
    * @param taskHistoryLimit the number of tasks retained per slot, including the running task; a
    *     negative value retains all tasks
-   * @param addressPool the CIDR block from which network subnets are allocated
+   * @param addressPools the CIDR blocks from which network subnets are allocated, in order of use
    * @param subnetSize the prefix length of allocated subnets
    * @param certificateExpiry the validity period of node certificates
    * @param orphanedAfter how long a node must be down before its tasks are orphaned (see {@link
@@ -66,17 +67,21 @@ public record Cluster(
    * @param dataPathPort the UDP port for container traffic between nodes, from {@link
    *     #MIN_DATA_PATH_PORT} to {@link #MAX_DATA_PATH_PORT}; 0 means {@link
    *     #DEFAULT_DATA_PATH_PORT}
+   * @param swarmSettings Swarm settings that have no effect in skep, keyed by their path in Swarm's
+   *     spec, for example {@code Raft.SnapshotInterval}. They are stored because Docker clients
+   *     compare them with the values that they sent.
    */
   @Withers
   public record Spec(
       Duration heartbeatPeriod,
       int missedHeartbeats,
       int taskHistoryLimit,
-      String addressPool,
+      List<String> addressPools,
       int subnetSize,
       Duration certificateExpiry,
       @Nullable Duration orphanedAfter,
-      int dataPathPort)
+      int dataPathPort,
+      Map<String, Long> swarmSettings)
       implements ClusterSpecBuilder.With {
     /**
      * Default data path port. It is the IANA port for VXLAN (RFC 7348) and also Swarm's default.
@@ -95,6 +100,8 @@ public record Cluster(
     public static final Duration DEFAULT_ORPHAN_TIMEOUT = Duration.ofHours(24);
 
     public Spec {
+      addressPools = Immutable.list(addressPools);
+      swarmSettings = Immutable.map(swarmSettings);
       dataPathPort = dataPathPort == 0 ? DEFAULT_DATA_PATH_PORT : dataPathPort;
     }
 
@@ -103,7 +110,16 @@ public record Cluster(
      * second.
      */
     public static Spec defaults() {
-      return new Spec(Duration.ofSeconds(1), 3, 5, "10.0.0.0/8", 24, Duration.ofDays(90), null, 0);
+      return new Spec(
+          Duration.ofSeconds(1),
+          3,
+          5,
+          List.of("10.0.0.0/8"),
+          24,
+          Duration.ofDays(90),
+          null,
+          0,
+          Map.of());
     }
 
     /**
@@ -114,16 +130,17 @@ public record Cluster(
       return heartbeatPeriod.multipliedBy(missedHeartbeats);
     }
 
-    /** Returns the address pool from which network subnets are allocated. */
-    public Cidr pool() {
-      return Cidr.parse(addressPool);
+    /** Returns the address pools from which network subnets are allocated, in order of use. */
+    public List<Cidr> pools() {
+      return addressPools.stream().map(Cidr::parse).toList();
     }
 
     /**
-     * Returns the first subnet of the pool, which is reserved for the ingress network, as in Swarm.
+     * Returns the first subnet of the first pool, which is reserved for the ingress network, as in
+     * Swarm.
      */
     public Cidr ingressSubnet() {
-      Cidr pool = pool();
+      Cidr pool = pools().getFirst();
       return Cidr.containing(pool.first(), Math.max(subnetSize, pool.prefix()));
     }
 

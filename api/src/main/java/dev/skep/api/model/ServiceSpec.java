@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * @param endpoint the resolution mode and published ports
  * @param dependencies the services that this service's tasks wait for before they start; changing
  *     them does not restart tasks
+ * @param swarmSyntax the optional forms of Swarm's JSON that the client used. They affect only the
+ *     Docker API's responses.
  */
 @Withers
 public record ServiceSpec(
@@ -44,11 +46,26 @@ public record ServiceSpec(
     UpdatePolicy update,
     UpdatePolicy rollback,
     Endpoint endpoint,
-    List<Dependency> dependencies)
+    List<Dependency> dependencies,
+    List<SwarmSyntax> swarmSyntax)
     implements ServiceSpecBuilder.With {
   public ServiceSpec {
     labels = Immutable.map(labels);
     dependencies = Immutable.list(dependencies);
+    swarmSyntax = Immutable.list(swarmSyntax);
+  }
+
+  /** Creates a spec that the Docker API returns in its standard form. */
+  public ServiceSpec(
+      String name,
+      Map<String, String> labels,
+      TaskSpec task,
+      Mode mode,
+      UpdatePolicy update,
+      UpdatePolicy rollback,
+      Endpoint endpoint,
+      List<Dependency> dependencies) {
+    this(name, labels, task, mode, update, rollback, endpoint, dependencies, List.of());
   }
 
   /**
@@ -166,6 +183,14 @@ public record ServiceSpec(
   public ServiceSpec withPorts(List<PublishedPort> newPorts) {
     Endpoint published = new Endpoint(endpoint.mode(), newPorts);
     return withEndpoint(published);
+  }
+
+  /** A form of Swarm's JSON that has no effect, but that clients expect to get back. */
+  public enum SwarmSyntax {
+    /** The networks are at the top level of the spec, which is deprecated. */
+    TOP_LEVEL_NETWORKS,
+    /** The restart policy has an explicit window of zero. */
+    ZERO_RESTART_WINDOW
   }
 
   /** The service mode, which determines the number and distribution of tasks. */

@@ -100,7 +100,9 @@ public final class InMemoryStore implements Store {
 
   @Override
   public CompletionStage<ClusterState> latest() {
-    return CompletableFuture.completedStage(state);
+    return closed
+        ? CompletableFuture.failedStage(new StoreException.NoQuorum())
+        : CompletableFuture.completedStage(state);
   }
 
   @Override

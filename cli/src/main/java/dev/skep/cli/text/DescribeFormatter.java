@@ -142,7 +142,11 @@ public final class DescribeFormatter {
         "Heartbeat:\tevery %s (node is down after %s missed)"
             .formatted(cluster.heartbeatPeriod(), cluster.missedHeartbeats()));
     out.add("Task history:\t" + cluster.taskHistoryLimit());
-    out.add("Address pool:\t" + cluster.addressPool() + ", subnet size /" + cluster.subnetSize());
+    out.add(
+        "Address pool:\t"
+            + String.join(", ", cluster.addressPools())
+            + ", subnet size /"
+            + cluster.subnetSize());
     out.add("Data path port:\t" + cluster.dataPathPort());
     out.add("Cert expiry:\t" + cluster.certificateExpiry());
     out.add("Created:\t" + HumanDuration.since(cluster.createdAt(), now));

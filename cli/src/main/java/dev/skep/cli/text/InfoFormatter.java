@@ -73,7 +73,7 @@ public final class InfoFormatter {
     if (settings == null) {
       return;
     }
-    out.add(" Default Address Pool: " + settings.addressPool());
+    out.add(" Default Address Pool: " + String.join(", ", settings.addressPools()));
     out.add(" SubnetSize: " + settings.subnetSize());
     out.add(" Data Path Port: " + settings.dataPathPort());
     out.add(" Orchestration:");

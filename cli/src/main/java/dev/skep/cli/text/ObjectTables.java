@@ -92,7 +92,7 @@ public final class ObjectTables {
             cluster.name(),
             cluster.heartbeatPeriod() + " x " + cluster.missedHeartbeats(),
             String.valueOf(cluster.taskHistoryLimit()),
-            cluster.addressPool() + ", subnet size /" + cluster.subnetSize(),
+            String.join(", ", cluster.addressPools()) + ", subnet size /" + cluster.subnetSize(),
             cluster.certificateExpiry()));
     return table;
   }

@@ -325,7 +325,8 @@ class RootCommandTest {
   void swarmCommandsPrintDockerMessages() {
     String token = "{\"role\":\"worker\",\"token\":\"SWMTKN-1-a-b\",\"address\":\"10.0.0.1:2377\"}";
     daemon.json("POST /swarm/init", 200, "{\"nodeId\":\"n1\",\"worker\":" + token + "}");
-    daemon.json("GET /cluster", 200, "{\"dataPathPort\": 4790, \"addressPool\": \"10.128.0.0/9\"}");
+    daemon.json(
+        "GET /cluster", 200, "{\"dataPathPort\": 4790, \"addressPools\": [\"10.128.0.0/9\"]}");
     assertThat(skep("swarm", "init", "--advertise-addr", "eth1")).isZero();
     assertThat(out())
         .isEqualTo(
@@ -539,7 +540,7 @@ class RootCommandTest {
          "host":{"hostname":"node-1","nanoCpus":2000000000,"memoryBytes":1073741824,
          "runtime":"simulated"},"cluster":{"revision":5,"term":2,"nodes":1,"managers":1},
          "settings":{"id":"c1","heartbeatPeriod":"1s","taskHistoryLimit":5,"subnetSize":24,"dataPathPort":4789,
-         "addressPool":"10.0.0.0/8","certificateExpiry":"2160h"},
+         "addressPools":["10.0.0.0/8"],"certificateExpiry":"2160h"},
          "raft":{"heartbeatInterval":"0.15s","electionTimeout":"1s"}}\
         """);
     assertThat(skep("info")).isZero();

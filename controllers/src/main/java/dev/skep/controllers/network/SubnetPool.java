@@ -11,11 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
- * Allocates subnets from the default address pool during a reconciliation pass. Subnets are
- * allocated in ascending order, and the search eventually wraps around to the start. Subnets that
- * contain a node's address are skipped, because they overlap the host network.
+ * Allocates subnets from the default address pools during a reconciliation pass. A pool is used
+ * only when all earlier pools are full. Within a pool, subnets are allocated in ascending order,
+ * and the search eventually wraps around to the start. Subnets that contain a node's address are
+ * skipped, because they overlap the host network.
  */
 final class SubnetPool {
   /**
@@ -25,10 +27,10 @@ final class SubnetPool {
    */
   private static final int WRAP_AROUND_COUNT = 256;
 
-  private final Cidr pool;
+  private final List<Cidr> pools;
   private final int prefix;
 
-  /** The first subnet of the pool, which is reserved for the ingress network. */
+  /** The first subnet of the first pool, which is reserved for the ingress network. */
   private final Cidr ingressSubnet;
 
   /** The most recently allocated subnet. */
@@ -39,7 +41,7 @@ final class SubnetPool {
 
   SubnetPool(ClusterState state) {
     Cluster.Spec spec = state.settings();
-    pool = spec.pool();
+    pools = spec.pools();
     ingressSubnet = spec.ingressSubnet();
     prefix = ingressSubnet.prefix();
     lastAllocated =
@@ -47,7 +49,6 @@ final class SubnetPool {
             .cluster()
             .map(Cluster::lastAllocation)
             .map(Cluster.NetworkAllocation::subnet)
-            .filter(pool::contains)
             .orElse(ingressSubnet);
     state.addressBlocks().map(AddressBlock::range).forEach(this::markInUse);
     state
@@ -69,30 +70,46 @@ final class SubnetPool {
   List<Subnet> subnets(Network network) {
     if (network.spec().subnets().isEmpty()) {
       Optional<Cidr> next =
-          network.meta().name().equals(Network.INGRESS)
-              ? allocateFrom(Optional.of(ingressSubnet))
-              : next();
+          network.meta().name().equals(Network.INGRESS) ? allocateIngress() : next();
       return next.map(Subnet::of).stream().toList();
     }
     return network.cidrs().stream().map(network.spec()::subnetFor).toList();
   }
 
+  private Optional<Cidr> allocateIngress() {
+    return allocateFrom(pools.getFirst(), Optional.of(ingressSubnet)).or(this::next);
+  }
+
   private Optional<Cidr> next() {
-    int offset =
-        (lastAllocated.first().bits() - ingressSubnet.first().bits()) >>> (Integer.SIZE - prefix);
-    Optional<Cidr> next =
-        offset < WRAP_AROUND_COUNT ? allocateFrom(after(lastAllocated.last())) : Optional.empty();
-    if (next.isEmpty()) {
-      next = allocateFrom(after(ingressSubnet.last()));
+    for (Cidr pool : pools) {
+      Optional<Cidr> next = continueIn(pool).or(() -> allocateFrom(pool, start(pool)));
+      if (next.isPresent()) {
+        lastAllocated = next.get();
+        return next;
+      }
     }
-    next.ifPresent(block -> lastAllocated = block);
-    return next;
+    return Optional.empty();
+  }
+
+  /** Allocates a subnet after the most recent one, unless the search must start over. */
+  private Optional<Cidr> continueIn(Cidr pool) {
+    int offset = (lastAllocated.first().bits() - pool.first().bits()) >>> (Integer.SIZE - prefix);
+    return pool.contains(lastAllocated) && offset < WRAP_AROUND_COUNT
+        ? allocateFrom(pool, after(pool, lastAllocated.last()))
+        : Optional.empty();
+  }
+
+  /** Returns the first subnet of a pool that is not reserved for the ingress network. */
+  private Optional<Cidr> start(Cidr pool) {
+    return pool.contains(ingressSubnet)
+        ? after(pool, ingressSubnet.last())
+        : Optional.of(Cidr.containing(pool.first(), prefix));
   }
 
   /**
    * Allocates the first free subnet at or after {@code first}, or returns empty if there is none.
    */
-  private Optional<Cidr> allocateFrom(Optional<Cidr> first) {
+  private Optional<Cidr> allocateFrom(Cidr pool, Optional<Cidr> first) {
     Optional<Cidr> candidate = first;
     while (candidate.isPresent()) {
       Optional<Cidr> overlap = findOverlap(candidate.get());
@@ -100,7 +117,7 @@ final class SubnetPool {
         markInUse(candidate.get());
         return candidate;
       }
-      candidate = after(overlap.get().last());
+      candidate = after(pool, overlap.get().last());
     }
     return Optional.empty();
   }
@@ -115,7 +132,7 @@ final class SubnetPool {
    * Returns the first subnet that starts after an address, or empty if it would be outside the
    * pool.
    */
-  private Optional<Cidr> after(Ipv4 address) {
+  private Optional<Cidr> after(Cidr pool, Ipv4 address) {
     Ipv4 end = Cidr.containing(address, prefix).last();
     return end.compareTo(pool.last()) >= 0
         ? Optional.empty()
@@ -126,6 +143,6 @@ final class SubnetPool {
   String exhaustedMessage() {
     return ("no free /%s subnet in address pool %s; remove a network or specify a subnet outside the"
             + " pool")
-        .formatted(prefix, pool);
+        .formatted(prefix, pools.stream().map(Cidr::toString).collect(Collectors.joining(", ")));
   }
 }

@@ -38,15 +38,7 @@ class TaskGcControllerTest {
   }
 
   private static Cluster.Spec withHistoryLimit(Cluster.Spec spec, int limit) {
-    return new Cluster.Spec(
-        spec.heartbeatPeriod(),
-        spec.missedHeartbeats(),
-        limit,
-        spec.addressPool(),
-        spec.subnetSize(),
-        spec.certificateExpiry(),
-        null,
-        0);
+    return spec.withTaskHistoryLimit(limit);
   }
 
   @ParameterizedTest(name = "{0}: {1}")

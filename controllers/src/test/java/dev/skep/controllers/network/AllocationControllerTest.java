@@ -224,16 +224,26 @@ class AllocationControllerTest {
     assertThat(fixture.waitReason(Samples.id("two"))).isEmpty();
   }
 
+  @Test
+  void usesNextPoolOnlyWhileEarlierPoolsAreFull() {
+    ClusterFixture fixture =
+        allocate(
+            fixture(network("one")).settings(spec -> pool(spec, "172.20.0.0/23 10.5.0.0/23", 24)));
+    for (String name : List.of("two", "three", "four")) {
+      allocate(fixture.apply(new Mutation.Put(network(name))));
+    }
+    assertThat(List.of("one", "two", "three"))
+        .map(name -> status(fixture, name).subnets().getFirst().range().toString())
+        .containsExactly("172.20.1.0/24", "10.5.0.0/24", "10.5.1.0/24");
+    assertThat(fixture.waitReason(Samples.id("four")))
+        .startsWith("no free /24 subnet in address pool 172.20.0.0/23, 10.5.0.0/23;");
+
+    allocate(fixture.apply(new Mutation.Delete(Kind.NETWORK, Samples.id("one"))));
+    assertThat(status(fixture, "four").subnets().getFirst().range()).hasToString("172.20.1.0/24");
+  }
+
   private static Cluster.Spec pool(Cluster.Spec spec, String pool, int size) {
-    return new Cluster.Spec(
-        spec.heartbeatPeriod(),
-        spec.missedHeartbeats(),
-        spec.taskHistoryLimit(),
-        pool,
-        size,
-        spec.certificateExpiry(),
-        null,
-        0);
+    return spec.withAddressPools(List.of(pool.split(" "))).withSubnetSize(size);
   }
 
   // ---- addresses
@@ -360,16 +370,7 @@ class AllocationControllerTest {
   @Test
   void historyRetainsTasksThatMayStillRunOnDownNode() {
     ClusterFixture fixture = fixture(network("net")).service("web", 1, networks("net"));
-    fixture.settings(spec ->
-        new Cluster.Spec(
-            spec.heartbeatPeriod(),
-            spec.missedHeartbeats(),
-            1,
-            spec.addressPool(),
-            spec.subnetSize(),
-            spec.certificateExpiry(),
-            null,
-            0));
+    fixture.settings(spec -> spec.withTaskHistoryLimit(1));
     fixture.tasks("web", "1 running@a -> shutdown", "1 running@b").node("a", Node.State.DOWN);
     fixture.assertSettled(new TaskGcController(), new SlotId(Samples.id("web"), 1));
   }

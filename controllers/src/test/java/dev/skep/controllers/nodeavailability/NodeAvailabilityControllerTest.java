@@ -185,15 +185,7 @@ class NodeAvailabilityControllerTest {
   }
 
   private static Cluster.Spec withHeartbeats(Cluster.Spec spec, long period, int missed) {
-    return new Cluster.Spec(
-        Duration.ofSeconds(period),
-        missed,
-        spec.taskHistoryLimit(),
-        spec.addressPool(),
-        spec.subnetSize(),
-        spec.certificateExpiry(),
-        null,
-        0);
+    return spec.withHeartbeatPeriod(Duration.ofSeconds(period)).withMissedHeartbeats(missed);
   }
 
   @Test

@@ -5,6 +5,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.manifests.tree.Fields;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the cluster settings from a Cluster document. */
@@ -31,15 +32,15 @@ final class ClusterDocument {
 
   static DesiredCluster read(Document document) {
     Fields spec = document.spec();
-    String pool = spec.text("addressPool");
+    List<String> pools = spec.texts("addressPools");
     Integer subnetSize = number(spec, "subnetSize");
-    checkPool(spec, pool, subnetSize);
+    checkPools(spec, pools, subnetSize);
     return new DesiredCluster(
         document.labels(),
         duration(spec, "heartbeatPeriod", MIN_HEARTBEAT, MAX_HEARTBEAT),
         number(spec, "missedHeartbeats"),
         number(spec, "taskHistoryLimit"),
-        pool.isEmpty() ? null : pool,
+        pools.isEmpty() ? null : pools,
         subnetSize,
         duration(spec, "certificateExpiry", MIN_EXPIRY, MAX_EXPIRY));
   }
@@ -61,13 +62,13 @@ final class ClusterDocument {
   }
 
   /**
-   * Validates the address pool and subnet size. If either is omitted, the cluster keeps its current
-   * value.
+   * Validates the address pools and subnet size. If either is omitted, the cluster keeps its
+   * current value.
    */
-  private static void checkPool(Fields spec, String pool, @Nullable Integer subnetSize) {
+  private static void checkPools(Fields spec, List<String> pools, @Nullable Integer subnetSize) {
     Cluster.Spec defaults = Cluster.Spec.defaults();
-    NetworkRules.checkPool(
-            pool.isEmpty() ? defaults.addressPool() : pool,
+    NetworkRules.checkPools(
+            pools.isEmpty() ? defaults.addressPools() : pools,
             subnetSize == null ? NetworkRules.MAX_PREFIX_LENGTH : subnetSize)
         .forEach(violation -> spec.reject(violation.path(), violation.manifestMessage()));
   }

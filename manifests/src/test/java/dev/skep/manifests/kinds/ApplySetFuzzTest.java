@@ -21,7 +21,7 @@ class ApplySetFuzzTest {
       apiVersion: skep.dev/v1
       kind: Cluster
       metadata: {name: default, labels: {a: b}}
-      spec: {heartbeatPeriod: 1s, missedHeartbeats: 3, addressPool: 10.0.0.0/8, subnetSize: 24}
+      spec: {heartbeatPeriod: 1s, missedHeartbeats: 3, addressPools: [10.0.0.0/8], subnetSize: 24}
       ---
       apiVersion: skep.dev/v1
       kind: Node

@@ -97,7 +97,7 @@ class ApplySetReaderTest {
                   heartbeatPeriod: 2s
                   missedHeartbeats: 4
                   taskHistoryLimit: -1
-                  addressPool: 10.64.0.0/12
+                  addressPools: [10.64.0.0/12]
                   subnetSize: 22
                   certificateExpiry: 720h
                 """);
@@ -108,7 +108,7 @@ class ApplySetReaderTest {
                 Duration.ofSeconds(2),
                 4,
                 -1,
-                "10.64.0.0/12",
+                List.of("10.64.0.0/12"),
                 22,
                 Duration.ofDays(30)));
   }

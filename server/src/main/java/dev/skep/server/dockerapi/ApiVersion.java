@@ -7,10 +7,14 @@ import java.util.regex.Pattern;
 
 /** A Docker Engine API version, which clients send as a path prefix, as in {@code /v1.41/nodes}. */
 record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
-  /** The range of supported versions, which matches Docker Engine 28. */
+  /** The oldest supported version, as in Docker Engine 28. */
   static final ApiVersion MIN_SUPPORTED = new ApiVersion(1, 24);
 
-  static final ApiVersion MAX_SUPPORTED = new ApiVersion(1, 51);
+  /** The latest version that is accepted regardless of the engine's version. */
+  static final ApiVersion BASELINE = new ApiVersion(1, 51);
+
+  /** The latest version that is accepted if the engine supports it too. */
+  private static final ApiVersion MAX_SUPPORTED = new ApiVersion(1, 52);
 
   private static final Pattern PREFIX = Pattern.compile("/v(\\d{1,3})\\.(\\d{1,3})(?=/)");
   private static final Comparator<ApiVersion> ORDER =
@@ -36,12 +40,17 @@ record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
    */
   static ApiVersion advertised(String engineVersion) {
     return of("/v" + engineVersion + "/")
-        .filter(it -> it.compareTo(MAX_SUPPORTED) < 0)
-        .orElse(MAX_SUPPORTED);
+        .map(it -> it.compareTo(MAX_SUPPORTED) < 0 ? it : MAX_SUPPORTED)
+        .orElse(BASELINE);
   }
 
-  /** Returns Docker's error message if this version is not supported, or empty if it is. */
-  Optional<String> unsupportedReason() {
+  /**
+   * Returns Docker's error message if this version is not supported, or empty if it is.
+   *
+   * @param advertised the version that this node advertises
+   */
+  Optional<String> unsupportedReason(ApiVersion advertised) {
+    ApiVersion max = advertised.compareTo(BASELINE) > 0 ? advertised : BASELINE;
     if (compareTo(MIN_SUPPORTED) < 0) {
       return Optional.of(
           "client version "
@@ -50,12 +59,9 @@ record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
               + MIN_SUPPORTED
               + ", please upgrade your client to a newer version");
     }
-    return compareTo(MAX_SUPPORTED) > 0
+    return compareTo(max) > 0
         ? Optional.of(
-            "client version "
-                + this
-                + " is too new. Maximum supported API version is "
-                + MAX_SUPPORTED)
+            "client version " + this + " is too new. Maximum supported API version is " + max)
         : Optional.empty();
   }
 

@@ -94,12 +94,27 @@ public final class DockerApi implements AutoCloseable {
   /** Checks that the client may use the API, and that its API version is supported. */
   private void checkAccess(RoutingContext context) {
     Authorizer.require(Authentication.principalOf(context.request()), Permission.NODE_READ);
-    ApiVersion.of(context.request().path())
-        .flatMap(ApiVersion::unsupportedReason)
-        .ifPresent(reason -> {
-          throw DockerException.invalid(reason);
+    ApiVersion version = ApiVersion.of(context.request().path()).orElse(ApiVersion.BASELINE);
+    if (version.compareTo(ApiVersion.BASELINE) <= 0) {
+      checkVersion(context, version, ApiVersion.BASELINE);
+      return;
+    }
+    // Pause the request so that its body is not discarded while the engine is queried.
+    context.request().pause();
+    Future.fromCompletionStage(
+            engine.send(HttpMethod.GET, "/_ping", Buffer.buffer()), vertx.getOrCreateContext())
+        .map(reply -> ApiVersion.advertised(String.valueOf(reply.headers().get("Api-Version"))))
+        .onComplete(advertised -> {
+          context.request().resume();
+          checkVersion(
+              context, version, advertised.succeeded() ? advertised.result() : ApiVersion.BASELINE);
         });
-    context.next();
+  }
+
+  private void checkVersion(RoutingContext context, ApiVersion version, ApiVersion advertised) {
+    version
+        .unsupportedReason(advertised)
+        .ifPresentOrElse(reason -> fail(context, DockerException.invalid(reason)), context::next);
   }
 
   private DockerRequest request(RoutingContext context) {
@@ -152,7 +167,7 @@ public final class DockerApi implements AutoCloseable {
     }
     response
         .setStatusCode(status)
-        .putHeader("Api-Version", ApiVersion.MAX_SUPPORTED.toString())
+        .putHeader("Api-Version", ApiVersion.BASELINE.toString())
         .putHeader("Docker-Experimental", "false")
         .putHeader("Ostype", "linux");
     if (json.isPresent()) {
@@ -229,7 +244,7 @@ public final class DockerApi implements AutoCloseable {
             response.putHeader("Api-Version", ApiVersion.advertised(version).toString());
           } else {
             response
-                .putHeader("Api-Version", ApiVersion.MAX_SUPPORTED.toString())
+                .putHeader("Api-Version", ApiVersion.BASELINE.toString())
                 .putHeader("Ostype", "linux");
           }
           response.putHeader("Swarm", SystemHandlers.swarmHeader(request(context).status()));

@@ -29,7 +29,8 @@ final class FieldNameNormalizer {
           Groups Hard Healthcheck HeartbeatPeriod HeartbeatTick Hostname Hosts IPAM IPRange Image \
           Ingress Init Internal Interval Isolation JoinToken KeepOldSnapshots Kind Labels Limits \
           ListenAddr LogDriver LogEntriesForSlowFollowers MaxAttempts MaxConcurrent MaxFailureRatio \
-          MaxReplicas MemoryBytes Mode Monitor Mounts Name NamedResourceSpec Nameservers NanoCPUs \
+          MaxReplicas MemoryBytes MemorySwappiness Mode Monitor Mounts Name NamedResourceSpec \
+          Nameservers NanoCPUs \
           Networks NoCopy NoNewPrivileges NodeCertExpiry NonRecursive OS OomScoreAdj OpenStdin \
           Options Orchestration Order Parallelism Pids Placement Platforms Ports Preferences \
           Privileges Profile Propagation Protocol PublishMode PublishedPort Raft ReadOnly Registry \
@@ -37,7 +38,8 @@ final class FieldNameNormalizer {
           Role RollbackConfig Runtime SELinuxContext Scope Search Seccomp SecretID SecretName Secrets \
           SigningCACert SigningCAKey SizeBytes SnapshotInterval Soft Source Spec Spread \
           SpreadDescriptor StartInterval StartPeriod StopGracePeriod StopSignal Subnet SubnetSize \
-          Subpath Sysctls TTY Target TargetPort TaskDefaults TaskHistoryRetentionLimit TaskTemplate \
+          Subpath SwapBytes Sysctls TTY Target TargetPort TaskDefaults TaskHistoryRetentionLimit \
+          TaskTemplate \
           Templating Test Timeout TmpfsOptions TotalCompletions Type UID Ulimits UnlockKey \
           UpdateConfig User Value VolumeOptions Window\
           """);

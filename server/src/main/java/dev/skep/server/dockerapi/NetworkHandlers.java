@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -35,6 +36,7 @@ final class NetworkHandlers {
         DockerRoute.get("/networks", NetworkHandlers::list),
         DockerRoute.get("/networks/{ref}", NetworkHandlers::inspect),
         DockerRoute.post("/networks/create", NetworkHandlers::create),
+        DockerRoute.post("/networks/prune", NetworkPrune::handle),
         DockerRoute.delete("/networks/{ref}", NetworkHandlers::remove));
   }
 
@@ -108,15 +110,22 @@ final class NetworkHandlers {
 
   private static CompletionStage<DockerResponse> inspect(DockerRequest request) {
     return state(request)
-        .thenCombine(request.fetchNetworkIds(), (state, ids) -> describe(request, state, ids))
-        .thenCompose(found -> {
-          if (found.isEmpty() && isSwarmScope(request)) {
-            throw DockerException.notFound("network " + request.ref() + " not found");
-          }
-          return found.isPresent()
-              ? CompletableFuture.completedStage(DockerResponse.ok(found.get()))
-              : request.forward();
-        });
+        .thenCombine(request.fetchNetworkIds(), (state, ids) -> inspect(request, state, ids))
+        .thenCompose(Function.identity());
+  }
+
+  private static CompletionStage<DockerResponse> inspect(
+      DockerRequest request, Optional<ClusterState> state, NetworkIdMap ids) {
+    Optional<Mapping> found = describe(request, state, ids);
+    if (found.isEmpty() && isSwarmScope(request)) {
+      throw DockerException.notFound("network " + request.ref() + " not found");
+    }
+    boolean useClusterId = state.isEmpty() || isSwarmScope(request);
+    return found.isPresent()
+        ? NetworkMembers.addTo(found.get(), request, state, ids)
+            .thenApply(
+                network -> DockerResponse.ok(useClusterId ? network : ids.withEngineId(network)))
+        : request.forward();
   }
 
   /** Returns whether the client asks only for cluster networks, and expects cluster IDs. */
@@ -136,9 +145,7 @@ final class NetworkHandlers {
     Optional<Mapping> found =
         find(state.get(), networkIds, ref)
             .map(network -> NetworkResponse.of(ObjectViews.of(state.get(), network)));
-    return isSwarmScope(request)
-        ? found.or(() -> findPredefined(state.get(), ref))
-        : found.map(networkIds::withEngineId);
+    return isSwarmScope(request) ? found.or(() -> findPredefined(state.get(), ref)) : found;
   }
 
   private static Optional<Mapping> findPredefined(ClusterState state, String name) {

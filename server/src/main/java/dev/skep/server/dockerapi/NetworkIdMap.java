@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /**
  * Maps between cluster network IDs and the IDs of the corresponding networks in the local engine.
@@ -167,21 +168,21 @@ record NetworkIdMap(
    */
   static CompletionStage<Mapping> withClusterIds(DockerRequest request, Mapping spec) {
     Mapping task = spec.mappingOrEmpty("TaskTemplate");
-    List<Mapping> networks = task.mappings("Networks");
-    return networks.stream().noneMatch(it -> it.text("Target").length() == ENGINE_ID_LENGTH)
+    return Stream.of(spec, task)
+            .flatMap(owner -> owner.mappings("Networks").stream())
+            .noneMatch(it -> it.text("Target").length() == ENGINE_ID_LENGTH)
         ? CompletableFuture.completedStage(spec)
         : request
             .fetchNetworkIds()
-            .thenApply(networkIds ->
-                spec.with(
-                    "TaskTemplate",
-                    task.with(
-                        "Networks",
-                        Tree.of(
-                            networks.stream()
-                                .map(it ->
-                                    it.with(
-                                        "Target", Tree.of(networkIds.clusterId(it.text("Target")))))
-                                .toList()))));
+            .thenApply(
+                ids -> ids.withClusterIds(spec).with("TaskTemplate", ids.withClusterIds(task)));
+  }
+
+  private Mapping withClusterIds(Mapping owner) {
+    List<Mapping> networks =
+        owner.mappings("Networks").stream()
+            .map(it -> it.with("Target", Tree.of(clusterId(it.text("Target")))))
+            .toList();
+    return networks.isEmpty() ? owner : owner.with("Networks", Tree.of(networks));
   }
 }

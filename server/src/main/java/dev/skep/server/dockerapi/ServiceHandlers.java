@@ -4,7 +4,9 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.SwarmSyntax;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.docker.InvalidFieldListener;
 import dev.skep.api.wire.docker.ListFilters;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** Handles the {@code /services} endpoints. */
@@ -110,7 +113,10 @@ final class ServiceHandlers {
     UnaryOperator<ServiceSpec> renderSpec =
         spec -> toSwarmSpec.apply(insertDefaults ? withDefaults(spec) : spec);
     Mapping swarmService =
-        ServiceViews.toSwarmResponse(state, service, view, renderSpec, toSwarmSpec);
+        ServiceViews.toSwarmResponse(state, service, view, renderSpec, toSwarmSpec)
+            .mapValue("Spec", json -> inClientSyntax(state.spec(service.id()), json))
+            .mapValue(
+                "PreviousSpec", json -> inClientSyntax(PreviousSpec.of(state, service), json));
     Mapping response =
         (wasLastUpdateNoOp(state, service)
                 ? swarmService.with("PreviousSpec", swarmService.at("Spec"))
@@ -124,6 +130,10 @@ final class ServiceHandlers {
     Mapping full =
         insertDefaults ? response.mapValue("Spec", ServiceHandlers::withPolicies) : response;
     return full.with("JobStatus", jobStatus(state, service, job.get()));
+  }
+
+  private static Tree inClientSyntax(Optional<ServiceSpec> spec, Tree json) {
+    return spec.isPresent() ? SwarmSyntaxCodec.write(spec.get(), (Mapping) json) : json;
   }
 
   /**
@@ -185,7 +195,9 @@ final class ServiceHandlers {
 
   private static CompletionStage<DockerResponse> create(DockerRequest request) {
     return NetworkIdMap.withClusterIds(request, readSpec(request))
-        .thenApply(spec -> ServiceCodec.read(spec, REJECT_INVALID_FIELDS))
+        .thenApply(spec ->
+            ServiceCodec.read(spec, REJECT_INVALID_FIELDS)
+                .withSwarmSyntax(SwarmSyntaxCodec.read(spec)))
         .thenCompose(desired ->
             request
                 .ops()
@@ -213,10 +225,7 @@ final class ServiceHandlers {
     checkImage(image(spec));
     rejectUnsupported(task);
     // Older clients put the networks at the top level of the spec, and Swarm still accepts that.
-    boolean hasLegacyNetworks = !task.at("Networks").isPresent() && spec.at("Networks").isPresent();
-    return hasLegacyNetworks
-        ? spec.with("TaskTemplate", task.with("Networks", spec.at("Networks")))
-        : spec;
+    return task.at("Networks").isPresent() ? spec : SwarmSyntaxCodec.useTopLevelNetworks(spec);
   }
 
   private static String image(Mapping spec) {
@@ -236,6 +245,11 @@ final class ServiceHandlers {
     }
     if (task.mappings("Networks").stream().anyMatch(it -> it.at("DriverOpts").isPresent())) {
       throw DockerException.unsupported("not supported: DriverOpts on service networks");
+    }
+    if (task.at("Resources").at("Reservations").at("GenericResources").items().stream()
+        .anyMatch(it -> it.at("NamedResourceSpec").isPresent())) {
+      throw DockerException.unsupported(
+          "not supported: NamedResourceSpec in reservations; reserve a quantity with DiscreteResourceSpec, or select the node with a constraint");
     }
   }
 
@@ -279,7 +293,18 @@ final class ServiceHandlers {
 
   private static ServiceSpec toUpdatedSpec(
       ClusterState state, Mapping desired, ServiceSpec current) {
-    return ReferenceResolver.toModel(
-        state, ServiceCodec.read(desired, current, REJECT_INVALID_FIELDS), Optional.of(current));
+    Function<Mapping, ServiceSpec> read =
+        json ->
+            ReferenceResolver.toModel(
+                state,
+                ServiceCodec.read(json, current, REJECT_INVALID_FIELDS),
+                Optional.of(current));
+    ServiceSpec spec = read.apply(desired);
+    // A client that received both network lists may have changed only the top-level one.
+    boolean useTopLevel =
+        current.swarmSyntax().contains(SwarmSyntax.TOP_LEVEL_NETWORKS)
+            && spec.task().networks().equals(current.task().networks());
+    return (useTopLevel ? read.apply(SwarmSyntaxCodec.useTopLevelNetworks(desired)) : spec)
+        .withSwarmSyntax(SwarmSyntaxCodec.read(desired));
   }
 }

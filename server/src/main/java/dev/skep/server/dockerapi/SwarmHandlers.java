@@ -14,8 +14,11 @@ import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.ops.SwarmOperations;
 import dev.skep.server.ops.view.ObjectViews;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -27,8 +30,26 @@ final class SwarmHandlers {
   private static final int MIN_DATA_PATH_PORT = 1024;
   private static final int MAX_DATA_PATH_PORT = 49_151;
 
+  private static final String FORCE_ROTATE = "CAConfig.ForceRotate";
+  private static final String KEEP_OLD_SNAPSHOTS = "Raft.KeepOldSnapshots";
+
+  /** The paths of the settings that are stored and returned, but have no effect. */
+  private static final List<String> STORED_SETTINGS =
+      List.of(
+          "Raft.SnapshotInterval",
+          KEEP_OLD_SNAPSHOTS,
+          "Raft.LogEntriesForSlowFollowers",
+          "Raft.ElectionTick",
+          "Raft.HeartbeatTick",
+          FORCE_ROTATE);
+
   private static DockerException autolockUnsupported() {
     return DockerException.unsupported("autolock is not supported yet; omit the autolock option");
+  }
+
+  private static DockerException rotationUnsupported() {
+    return DockerException.unsupported(
+        "changing the cluster's root CA is not supported yet; omit the CA options");
   }
 
   private SwarmHandlers() {}
@@ -70,11 +91,20 @@ final class SwarmHandlers {
                     swarm.joinToken(Node.Role.MANAGER, false),
                     (worker, manager) ->
                         DockerResponse.ok(
-                            ClusterResponse.of(ObjectViews.of(cluster(state)))
-                                .put("TLSInfo", tlsInfo(state))
+                            clusterInfo(state)
                                 .put("JoinTokens.Worker", Tree.of(worker.token()))
                                 .put("JoinTokens.Manager", Tree.of(manager.token()))
                                 .build())));
+  }
+
+  /** Returns the cluster's settings and TLS information, without the join tokens. */
+  static JsonObjectBuilder clusterInfo(ClusterState state) {
+    JsonObjectBuilder json = ClusterResponse.of(ObjectViews.of(cluster(state)));
+    state
+        .settings()
+        .swarmSettings()
+        .forEach((path, value) -> json.put("Spec." + path, Tree.of(value)));
+    return json.put("TLSInfo", tlsInfo(state));
   }
 
   /** Returns the TLSInfo object, which describes the CA that signs node certificates. */
@@ -98,7 +128,7 @@ final class SwarmHandlers {
     checkNetworks(body, pools);
     Cluster.Spec spec =
         settings(settings, defaults)
-            .withAddressPool(pools.isEmpty() ? defaults.addressPool() : pools.getFirst())
+            .withAddressPools(pools.isEmpty() ? defaults.addressPools() : pools)
             .withSubnetSize(number(body, "SubnetSize", defaults.subnetSize()))
             .withDataPathPort(number(body, "DataPathPort", defaults.dataPathPort()));
     InitRequest init =
@@ -145,10 +175,8 @@ final class SwarmHandlers {
     Mapping caConfig = body.mappingOrEmpty("CAConfig");
     if (!caConfig.text("SigningCACert").isEmpty()
         || !caConfig.text("SigningCAKey").isEmpty()
-        || caConfig.at("ExternalCAs").isPresent()
-        || number(caConfig, "ForceRotate", 0) != 0) {
-      throw DockerException.unsupported(
-          "changing the cluster's root CA is not supported yet; omit the CA options");
+        || caConfig.at("ExternalCAs").isPresent()) {
+      throw rotationUnsupported();
     }
     if (body.mappingOrEmpty("EncryptionConfig").text("AutoLockManagers").equals("true")
         || body.text("AutoLockManagers").equals("true")) {
@@ -183,7 +211,31 @@ final class SwarmHandlers {
                 body.mappingOrEmpty("Dispatcher"), "HeartbeatPeriod", current.heartbeatPeriod()))
         .withCertificateExpiry(
             duration(
-                body.mappingOrEmpty("CAConfig"), "NodeCertExpiry", current.certificateExpiry()));
+                body.mappingOrEmpty("CAConfig"), "NodeCertExpiry", current.certificateExpiry()))
+        .withSwarmSettings(storedSettings(body, current.swarmSettings()));
+  }
+
+  private static Map<String, Long> storedSettings(Mapping body, Map<String, Long> current) {
+    Map<String, Long> settings = new HashMap<>(current);
+    for (String path : STORED_SETTINGS) {
+      String[] keys = path.split("\\.", 2);
+      if (body.at(keys[0]).at(keys[1]) instanceof Scalar value
+          && value.isNumber()
+          && (value.number() != 0 || path.equals(KEEP_OLD_SNAPSHOTS))) {
+        settings.put(path, value.number());
+      }
+    }
+    return settings;
+  }
+
+  /** Applies an update. A changed rotation counter is a request for a new root CA. */
+  private static Cluster.Spec updatedSettings(Mapping body, Cluster.Spec current) {
+    Cluster.Spec updated = settings(body, current);
+    if (!Objects.equals(
+        updated.swarmSettings().get(FORCE_ROTATE), current.swarmSettings().get(FORCE_ROTATE))) {
+      throw rotationUnsupported();
+    }
+    return updated;
   }
 
   private static int number(Mapping body, String key, int defaultValue) {
@@ -223,7 +275,7 @@ final class SwarmHandlers {
     return request
         .ops()
         .swarm()
-        .update(version, body.at("Labels").stringMap(), spec -> settings(body, spec))
+        .update(version, body.at("Labels").stringMap(), spec -> updatedSettings(body, spec))
         .thenCompose(_ -> rotateTokenIfRequested(request, "rotateWorkerToken", Node.Role.WORKER))
         .thenCompose(_ -> rotateTokenIfRequested(request, "rotateManagerToken", Node.Role.MANAGER))
         .thenApply(_ -> DockerResponse.ok());

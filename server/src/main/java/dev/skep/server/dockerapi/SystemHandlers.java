@@ -5,7 +5,9 @@ import dev.skep.api.wire.docker.ClusterResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.ops.ClusterReader;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
@@ -33,7 +35,8 @@ final class SystemHandlers {
   }
 
   private static CompletionStage<DockerResponse> info(DockerRequest request) {
-    return editEngineResponse(request, info -> info.with("Swarm", membership(request)));
+    return membership(request)
+        .thenCompose(swarm -> editEngineResponse(request, info -> info.with("Swarm", swarm)));
   }
 
   /** Forwards a request to the engine and edits the response, unless it is an error. */
@@ -47,15 +50,25 @@ final class SystemHandlers {
                 : DockerResponse.of(reply));
   }
 
-  private static Tree membership(DockerRequest request) {
-    return ClusterResponse.membership(request.ops().swarm().info(NodeInfo::dockerError))
-        .mapValue("Cluster", cluster -> withTlsInfo(request, cluster));
+  /**
+   * Returns the Swarm section of {@code /info}. As in Swarm, a manager that cannot confirm its
+   * state with the leader reports the error instead of the node counts.
+   */
+  private static CompletionStage<Mapping> membership(DockerRequest request) {
+    Mapping local = ClusterResponse.membership(request.ops().swarm().info(NodeInfo::dockerError));
+    if (!local.at("Cluster").isPresent()) {
+      return CompletableFuture.completedStage(local);
+    }
+    ClusterReader reader = request.reader();
+    Mapping manager = local.with("Cluster", SwarmHandlers.clusterInfo(reader.state()).build());
+    return reader
+        .latest()
+        .handle((_, failure) -> failure == null ? manager : withError(manager, failure));
   }
 
-  private static Tree withTlsInfo(DockerRequest request, Tree cluster) {
-    return cluster.isPresent() && cluster instanceof Mapping settings
-        ? settings.with("TLSInfo", SwarmHandlers.tlsInfo(request.reader().state()))
-        : cluster;
+  private static Mapping withError(Mapping membership, Throwable failure) {
+    String message = String.valueOf(DockerErrors.of(failure).getMessage());
+    return membership.with("Error", Tree.of(message)).without("Nodes").without("Managers");
   }
 
   /**

@@ -10,6 +10,7 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -60,6 +61,17 @@ public final class EngineRelay {
                 body))
         .orElseGet(this::failWithoutEngine)
         .toCompletionStage();
+  }
+
+  /** Sends a GET request to another node's engine, with the same timeout as {@link #send}. */
+  public CompletionStage<BufferedResponse> get(EngineAddress engine, String uri) {
+    // A pooled connection would keep the tunnel to the node open.
+    RequestOptions request =
+        engine
+            .request(HttpMethod.GET, uri)
+            .setTimeout(REQUEST_TIMEOUT_MILLIS)
+            .putHeader("Connection", "close");
+    return BufferedResponse.send(vertx, client, request, Buffer.buffer()).toCompletionStage();
   }
 
   /** Sends a request without a timeout. */

@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.api.Id;
 import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
 import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.api.wire.rest.ExecView;
@@ -94,6 +95,12 @@ public final class ContainerOperations {
    */
   public void hangUp(String exec) {
     localEngine().ifPresent(engine -> terminalHangup.onDisconnect(engine, exec));
+  }
+
+  /** Authorizes a request to a node's engine, and returns the address of that engine. */
+  public CompletionStage<EngineAddress> engineOf(Id node) {
+    Authorizer.require(authorizer.principal(), Permission.CLUSTER_EXEC);
+    return endpoints.engines().addressOf(node);
   }
 
   private CompletionStage<EngineAddress> engineOf(TaskContainer container) {

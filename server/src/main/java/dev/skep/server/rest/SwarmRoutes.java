@@ -65,7 +65,8 @@ final class SwarmRoutes {
   private static Cluster.Spec spec(SwarmInitRequest body) {
     Cluster.Spec defaults = Cluster.Spec.defaults();
     return defaults
-        .withAddressPool(body.addressPool().isEmpty() ? defaults.addressPool() : body.addressPool())
+        .withAddressPools(
+            body.addressPools().isEmpty() ? defaults.addressPools() : body.addressPools())
         .withSubnetSize(body.subnetSize() == 0 ? defaults.subnetSize() : body.subnetSize())
         .withDataPathPort(body.dataPathPort());
   }

@@ -333,6 +333,7 @@ class DockerApiTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "{\"ContainerSpec\":{\"Image\":\"a:1\"},\"Resources\":{\"Reservations\":{\"GenericResources\":[{\"NamedResourceSpec\":{\"Kind\":\"gpu\",\"Value\":\"a\"}}]}}}",
         "{\"ContainerSpec\":{\"Image\":\"a:1\",\"Privileges\":{\"CredentialSpec\":{\"Config\":\"c\"}}}}",
         "{\"ContainerSpec\":{\"Image\":\"a:1\"},\"Networks\":[{\"Target\":\"a\",\"DriverOpts\":{\"a\":\"b\"}}]}"
       })

@@ -4,6 +4,7 @@ import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.http.UnixListener;
@@ -29,8 +30,10 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.handler.BodyHandler;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -47,7 +50,13 @@ final class DockerClient implements AutoCloseable {
       [{"Name":"bridge","Labels":{}},{"Name":"back","Labels":{"dev.skep.network":"1"}}]\
       """;
 
+  private volatile String apiVersion = "1.41";
+
+  /** The IDs of the networks that were deleted from the fake engine. */
+  private final List<String> deletedNetworks = new CopyOnWriteArrayList<>();
+
   private final AtomicInteger networkListCount = new AtomicInteger();
+  private volatile boolean tunnelsBroken;
   private final FakeLogsEngine containers = new FakeLogsEngine();
   private final HttpClientAgent client = vertx.createHttpClient();
   private final SocketAddress socket;
@@ -74,7 +83,11 @@ final class DockerClient implements AutoCloseable {
                     : CompletableFuture.failedStage(
                         new IllegalStateException("node is unreachable")),
             InstantSource.system());
-    EngineAddressResolver local = _ -> CompletableFuture.completedStage(address);
+    EngineAddressResolver local =
+        _ ->
+            tunnelsBroken
+                ? CompletableFuture.failedStage(new UnreachableException("node is down"))
+                : CompletableFuture.completedStage(address);
     Operations.Factory ops =
         Operations.factory(
             vertx,
@@ -98,7 +111,11 @@ final class DockerClient implements AutoCloseable {
     engine
         .get("/_ping")
         .handler(context ->
-            context.response().putHeader("Api-Version", "1.41").putHeader("Ostype", "linux").end());
+            context
+                .response()
+                .putHeader("Api-Version", apiVersion)
+                .putHeader("Ostype", "linux")
+                .end());
     engine
         .getWithRegex(".*/info")
         .handler(context ->
@@ -127,6 +144,25 @@ final class DockerClient implements AutoCloseable {
           context.response().end(networks);
         });
     engine
+        .route("/networks/:id")
+        .handler(context -> {
+          Tree network =
+              JsonReader.read(networks).items().stream()
+                  .filter(it -> it.at("Id").text().equals(context.pathParam("id")))
+                  .findFirst()
+                  .orElse(null);
+          if (network == null) {
+            context.next();
+          } else if (context.request().method().equals(HttpMethod.GET)) {
+            context.response().end(JsonWriter.compact(network));
+          } else if (network.at("Containers").isPresent()) {
+            context.response().setStatusCode(403).end();
+          } else {
+            deletedNetworks.add(network.at("Id").text());
+            context.response().setStatusCode(204).end();
+          }
+        });
+    engine
         .getWithRegex(".*/events")
         .handler(context ->
             context
@@ -135,6 +171,19 @@ final class DockerClient implements AutoCloseable {
                     "{\"Type\":\"node\",\"Action\":\"update\",\"scope\":\"swarm\"}\n"
                         + "{\"Type\":\"container\",\"Action\":\"start\"}\n"));
     return engine;
+  }
+
+  void setEngineApiVersion(String version) {
+    apiVersion = version;
+  }
+
+  List<String> deletedNetworks() {
+    return List.copyOf(deletedNetworks);
+  }
+
+  /** Makes the engines of all nodes unreachable for the manager's tunnels. */
+  void breakTunnels() {
+    tunnelsBroken = true;
   }
 
   void setEngineNetworks(String json) {

@@ -115,6 +115,8 @@ class ResponseFormatTest {
     docker.post("/networks/create", network);
     assertThat(docker.post("/networks/create", network).message())
         .isEqualTo("network with name twice already exists");
+    assertThat(docker.post("/networks/create", network.replace("twice", "a b")).message())
+        .endsWith("desc = name must be valid as a DNS name component");
     assertThat(docker.post("/swarm/init", "{\"DefaultAddrPool\":[\"10.0.0.0/30\"]}").message())
         .isEqualTo("invalid CIDR: \"10.0.0.0/30\". Subnet size is too small for pool: 24");
     assertThat(docker.post("/swarm/init", "{\"DataPathPort\":80}").message())

@@ -3,6 +3,8 @@ package dev.skep.server.dockerapi;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.api.model.EngineOptions.Tuning;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
@@ -10,6 +12,7 @@ import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.dockerapi.DockerClient.Response;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -128,9 +131,7 @@ class RoundTripTest {
         .until(() ->
             docker.get(path).body().at("UpdateStatus").at("State").text().equals("completed"));
     Tree secrets = spec(path).at("TaskTemplate").at("ContainerSpec").at("Secrets");
-    assertThat(secrets.items())
-        .extracting(each -> each.at("SecretID").text())
-        .containsExactly(secret);
+    assertThat(JsonWriter.compact(secrets)).isEqualTo(file);
     change(path, JsonWriter.compact(secrets), "[]");
     assertThat(docker.delete("/secrets/late").message())
         .as("the secret is still required for a rollback")
@@ -156,6 +157,86 @@ class RoundTripTest {
         .isEqualTo(404);
     assertThat(docker.delete("/" + kind + "/" + namedAfterId.substring(0, 9)).status())
         .isEqualTo(204);
+  }
+
+  private static String serviceWith(String name, String taskFields) {
+    return MINIMAL_SERVICE.formatted(name).replace("}}}", "}," + taskFields + "}}");
+  }
+
+  @Test
+  void returnsExplicitRestartWindowOfZero() {
+    String policy = "{\"Condition\":\"any\",\"Delay\":5,\"MaxAttempts\":5,\"Window\":0}";
+    create("/services/create", serviceWith("window", "\"RestartPolicy\":" + policy));
+    assertThat(JsonWriter.compact(spec("/services/window").at("TaskTemplate").at("RestartPolicy")))
+        .isEqualTo(policy);
+  }
+
+  @Test
+  void returnsAndUpdatesTopLevelNetworks() {
+    List<String> lists =
+        Stream.of("old-a", "old-b")
+            .map(name ->
+                docker.post(
+                    "/networks/create", "{\"Name\":\"" + name + "\",\"Driver\":\"overlay\"}"))
+            .map(created -> "[{\"Target\":\"" + created.body().at("Id").text() + "\"}]")
+            .toList();
+    String path =
+        "/services/"
+            + create(
+                "/services/create",
+                MINIMAL_SERVICE
+                    .formatted("old")
+                    .replace("}}}", "}},\"Networks\":" + lists.getFirst() + "}"));
+    assertThat(JsonWriter.compact(spec(path).at("Networks"))).isEqualTo(lists.getFirst());
+
+    // Only the top-level list is the last field of its object.
+    change(path, lists.getFirst() + "}", lists.getLast() + "}");
+    assertThat(JsonWriter.compact(spec(path).at("TaskTemplate").at("Networks")))
+        .isEqualTo(lists.getLast());
+
+    change(path, lists.getLast() + ",", lists.getFirst() + ",");
+    assertThat(JsonWriter.compact(spec(path).at("Networks"))).isEqualTo(lists.getFirst());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 64000000", "1000, 64001000", "-1, -1"})
+  void mapsSwapSettingsToEngineOptions(long swap, long total) {
+    String name = "swap" + swap;
+    String settings = ",\"SwapBytes\":" + swap + ",\"MemorySwappiness\":0";
+    String resources =
+        "{\"Limits\":{\"MemoryBytes\":64000000},\"Reservations\":{}" + settings + "}";
+    String path =
+        "/services/" + create("/services/create", serviceWith(name, "\"Resources\":" + resources));
+    // An older client drops the fields that it does not know.
+    change(path, settings, "");
+
+    assertThat(JsonWriter.compact(spec(path))).contains(resources).doesNotContain("Engine");
+    ClusterState state = docker.manager().store().state();
+    Tuning tuning =
+        state
+            .spec(state.serviceByName(name).orElseThrow().id())
+            .orElseThrow()
+            .task()
+            .container()
+            .engine()
+            .tuning();
+    assertThat(tuning).isEqualTo(Tuning.none().withMemorySwapBytes(total).withMemorySwappiness(0));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "\"SwapBytes\":1000 | requires a memory limit",
+        "\"SwapBytes\":-2 | invalid SwapBytes",
+        "\"MemorySwappiness\":101 | invalid MemorySwappiness"
+      })
+  void rejectsInvalidSwapSettings(String field, String message) {
+    assertThat(
+            docker
+                .post("/services/create", serviceWith("bad", "\"Resources\":{" + field + "}"))
+                .message())
+        .contains(message);
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.skep.api.validation.rules;
 import dev.skep.api.model.Network;
 import dev.skep.api.validation.engine.OverlayOptions;
 import dev.skep.api.value.Cidr;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +18,9 @@ public final class NetworkRules {
    * with one task and a load balancer.
    */
   public static final int MAX_PREFIX_LENGTH = 29;
+
+  /** Maximum number of address pools. Each subnet allocation can search all of them. */
+  static final int MAX_POOLS = 64;
 
   private NetworkRules() {}
 
@@ -55,22 +59,32 @@ public final class NetworkRules {
   /**
    * Returns all violations in the cluster's address pool settings.
    *
-   * @param pool the address pool in CIDR notation
-   * @param size the prefix length of the subnets allocated from the pool
+   * @param pools the address pools in CIDR notation
+   * @param size the prefix length of the subnets allocated from the pools
    */
-  public static List<Violation> checkPool(String pool, int size) {
+  public static List<Violation> checkPools(List<String> pools, int size) {
     Violations violations = new Violations();
-    Optional<Cidr> block = Cidr.tryParse(pool);
-    if (block.isEmpty()) {
-      violations.add("addressPool", Rule.ADDRESS_POOL, pool);
-    } else if (size < block.get().prefix() || size > MAX_PREFIX_LENGTH) {
-      violations.add(
-          "subnetSize",
-          Rule.SUBNET_SIZE,
-          block.get(),
-          block.get().prefix(),
-          MAX_PREFIX_LENGTH,
-          size);
+    if (pools.isEmpty() || pools.size() > MAX_POOLS) {
+      violations.add("addressPools", Rule.ADDRESS_POOL_COUNT, pools.size());
+      return violations.toList();
+    }
+    List<Cidr> earlier = new ArrayList<>();
+    for (String pool : pools) {
+      Optional<Cidr> parsed = Cidr.tryParse(pool);
+      if (parsed.isEmpty()) {
+        violations.add("addressPools", Rule.ADDRESS_POOL, pool);
+        continue;
+      }
+      Cidr block = parsed.get();
+      if (size < block.prefix() || size > MAX_PREFIX_LENGTH) {
+        violations.add(
+            "subnetSize", Rule.SUBNET_SIZE, block, block.prefix(), MAX_PREFIX_LENGTH, size);
+      }
+      earlier.stream()
+          .filter(block::overlaps)
+          .forEach(
+              other -> violations.add("addressPools", Rule.ADDRESS_POOL_OVERLAP, other, block));
+      earlier.add(block);
     }
     return violations.toList();
   }

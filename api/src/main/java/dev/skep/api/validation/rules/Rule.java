@@ -91,6 +91,8 @@ public enum Rule {
   SUBNET("invalid subnet %s: use IPv4 CIDR notation, such as 10.1.0.0/16"),
   SUBNET_TOO_SMALL("subnet %s is too small; the smallest supported size is /%s"),
   ADDRESS_POOL("invalid address pool %s: use IPv4 CIDR notation, such as 10.0.0.0/8"),
+  ADDRESS_POOL_COUNT("specify between 1 and " + NetworkRules.MAX_POOLS + " address pools, not %s"),
+  ADDRESS_POOL_OVERLAP("address pool %s overlaps with %s; remove one of them"),
   SUBNET_SIZE("the subnet prefix length for address pool %s must be between %s and %s, not %s"),
 
   /**

@@ -47,6 +47,7 @@ public final class ComposeService {
   private static final Set<String> OMITTED_PATHS =
       Set.of(
           "name",
+          "swarmSyntax",
           "task.forceUpdate",
           "task.container.secrets.object",
           "task.container.secrets.digest",

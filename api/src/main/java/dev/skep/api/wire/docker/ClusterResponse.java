@@ -15,18 +15,6 @@ import java.util.Locale;
  * info} endpoints.
  */
 public final class ClusterResponse {
-  /**
-   * Swarm's Raft settings. Clients read them and send them back, but they have no effect in skep.
-   */
-  private static final Mapping RAFT =
-      new JsonObjectBuilder()
-          .put("SnapshotInterval", Tree.of(10_000))
-          .put("KeepOldSnapshots", Tree.of(0))
-          .put("LogEntriesForSlowFollowers", Tree.of(500))
-          .put("ElectionTick", Tree.of(10))
-          .put("HeartbeatTick", Tree.of(1))
-          .build();
-
   private ClusterResponse() {}
 
   /**
@@ -39,13 +27,18 @@ public final class ClusterResponse {
         .put("Spec.Name", Tree.of(cluster.name()))
         .put("Spec.Labels", Tree.ofSortedStringMap(cluster.labels()))
         .put("Spec.Orchestration.TaskHistoryRetentionLimit", Tree.of(cluster.taskHistoryLimit()))
-        .put("Spec.Raft", RAFT)
+        // Swarm's default Raft settings. Clients read them, but they have no effect in skep.
+        .put("Spec.Raft.SnapshotInterval", Tree.of(10_000))
+        .put("Spec.Raft.KeepOldSnapshots", Tree.of(0))
+        .put("Spec.Raft.LogEntriesForSlowFollowers", Tree.of(500))
+        .put("Spec.Raft.ElectionTick", Tree.of(10))
+        .put("Spec.Raft.HeartbeatTick", Tree.of(1))
         .put("Spec.Dispatcher.HeartbeatPeriod", nanos(cluster.heartbeatPeriod()))
         .put("Spec.CAConfig.NodeCertExpiry", nanos(cluster.certificateExpiry()))
         .put("Spec.TaskDefaults", new JsonObjectBuilder().build())
         .put("Spec.EncryptionConfig.AutoLockManagers", Tree.of(false))
         .put("RootRotationInProgress", Tree.of(false))
-        .put("DefaultAddrPool", Tree.of(List.of(Tree.of(cluster.addressPool()))))
+        .put("DefaultAddrPool", Tree.ofStrings(cluster.addressPools()))
         .put("SubnetSize", Tree.of(cluster.subnetSize()))
         .put("DataPathPort", Tree.of(cluster.dataPathPort()));
   }

@@ -23,15 +23,24 @@ public final class ReferenceResolver {
 
   /**
    * Replaces network names with IDs for a Docker API response. Names that are not cluster networks
-   * are left unchanged.
+   * are left unchanged. The versions and template drivers of file references are removed.
    */
   public static ServiceSpec toSwarm(ClusterState state, ServiceSpec spec) {
     return spec.withTask(toSwarm(state, spec.task()));
   }
 
   static TaskSpec toSwarm(ClusterState state, TaskSpec task) {
+    ContainerSpec container = task.container();
     return mapNetworks(
-        task, name -> state.idByName(Kind.NETWORK, name).map(Id::toString).orElse(name));
+        task.withContainer(
+            container
+                .withSecrets(withoutVersions(container.secrets()))
+                .withConfigs(withoutVersions(container.configs()))),
+        name -> state.idByName(Kind.NETWORK, name).map(Id::toString).orElse(name));
+  }
+
+  private static List<FileReference> withoutVersions(List<FileReference> files) {
+    return files.stream().map(file -> file.withDigest("").withTemplateDriver("")).toList();
   }
 
   /**
@@ -82,7 +91,9 @@ public final class ReferenceResolver {
             .filter(item -> item.object() != null && Objects.equals(item.object(), file.object()))
             .findFirst();
     return file.withObject(existing.map(FileReference::object).orElse(null))
-        .withDigest(existing.map(FileReference::digest).orElse(""));
+        .withDigest(existing.map(FileReference::digest).orElse(""))
+        .withTemplateDriver(
+            existing.map(FileReference::templateDriver).orElse(file.templateDriver()));
   }
 
   /** Resolves a network reference, which clients can specify by ID or by name. */

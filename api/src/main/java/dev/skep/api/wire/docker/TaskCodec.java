@@ -23,10 +23,14 @@ final class TaskCodec {
   private TaskCodec() {}
 
   static TaskSpec task(FieldCodec codec, TaskSpec value) {
+    SwapSettings currentSwap = SwapSettings.of(value);
     var container =
-        ContainerCodec.container(codec.always().within("ContainerSpec"), value.container())
+        ContainerCodec.container(
+            codec.always().within("ContainerSpec"), currentSwap.removeFrom(value.container()))
             .toBuilder();
     Resources resources = resources(codec.always().within("Resources"), value.resources());
+    long memory = resources.limits().memoryBytes();
+    SwapSettings swap = currentSwap.map(codec.always().within("Resources"), memory);
     RestartPolicy restart = restart(codec.always().within("RestartPolicy"), value.restart());
     Placement placement = placement(codec.always().within("Placement"), value.placement());
     List<NetworkAttachment> networks =
@@ -37,7 +41,7 @@ final class TaskCodec {
     // Only the container runtime is supported. Plugins cannot run as tasks.
     codec.always().text("Runtime", "container");
     return new TaskSpec(
-        container.build(),
+        swap.addTo(container.build(), memory),
         resources,
         restart,
         placement,

@@ -1,6 +1,8 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -12,7 +14,7 @@ import java.util.Map;
  * @param heartbeatPeriod the interval between agent heartbeats, for example {@code 1s}
  * @param missedHeartbeats the number of missed heartbeats after which a node is marked down
  * @param taskHistoryLimit the number of tasks retained per slot; a negative value retains all tasks
- * @param addressPool the CIDR block from which network subnets are allocated
+ * @param addressPools the CIDR blocks from which network subnets are allocated, in order of use
  * @param subnetSize the prefix length of allocated subnets
  * @param dataPathPort the UDP port for container traffic between nodes
  * @param certificateExpiry the validity period of node certificates, for example {@code 2160h}
@@ -27,7 +29,7 @@ public record ClusterView(
     String heartbeatPeriod,
     int missedHeartbeats,
     int taskHistoryLimit,
-    String addressPool,
+    List<String> addressPools,
     int subnetSize,
     int dataPathPort,
     String certificateExpiry,
@@ -36,5 +38,6 @@ public record ClusterView(
     Instant updatedAt) {
   public ClusterView {
     labels = WireDefaults.map(labels);
+    addressPools = Immutable.list(addressPools);
   }
 }

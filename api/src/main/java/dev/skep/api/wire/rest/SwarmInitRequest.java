@@ -1,9 +1,10 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
+import java.util.List;
 
 /**
- * A request to create a cluster. Empty strings and zeros select the daemon's defaults.
+ * A request to create a cluster. Empty values and zeros select the daemon's defaults.
  *
  * @param advertiseAddress the address advertised to other nodes: an IP address, interface name, or
  *     hostname, with an optional port
@@ -12,7 +13,7 @@ import dev.skep.api.value.Immutable;
  * @param forceNewCluster whether to create a single-manager cluster from this manager's existing
  *     state
  * @param availability {@code active}, {@code pause}, or {@code drain}
- * @param addressPool the CIDR block from which network subnets are allocated
+ * @param addressPools the CIDR blocks from which network subnets are allocated, in order of use
  * @param subnetSize the prefix length of allocated subnets
  * @param dataPathPort the UDP port for container traffic between nodes
  */
@@ -22,7 +23,7 @@ public record SwarmInitRequest(
     String dataPathAddress,
     boolean forceNewCluster,
     String availability,
-    String addressPool,
+    List<String> addressPools,
     int subnetSize,
     int dataPathPort) {
   public SwarmInitRequest {
@@ -30,7 +31,7 @@ public record SwarmInitRequest(
     listenAddress = Immutable.string(listenAddress);
     dataPathAddress = Immutable.string(dataPathAddress);
     availability = Immutable.string(availability);
-    addressPool = Immutable.string(addressPool);
+    addressPools = Immutable.list(addressPools);
   }
 
   /** The response to an init request, containing this node's ID and the worker join token. */

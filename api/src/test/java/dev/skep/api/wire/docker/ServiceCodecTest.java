@@ -49,13 +49,14 @@ class ServiceCodecTest {
     Placement placement = any.task().placement();
     ServiceSpec spec =
         any.withTask(
-            any.task()
-                .withPlacement(
-                    new Placement(
-                        placement.constraints(),
-                        placement.spread(),
-                        placement.maxReplicasPerNode(),
-                        List.of("linux/arm64"))));
+                any.task()
+                    .withPlacement(
+                        new Placement(
+                            placement.constraints(),
+                            placement.spread(),
+                            placement.maxReplicasPerNode(),
+                            List.of("linux/arm64"))))
+            .withSwarmSyntax(List.of());
     assertThat(ServiceCodec.read(roundTripJson(spec), InvalidFieldListener.THROW)).isEqualTo(spec);
   }
 

@@ -75,8 +75,9 @@ public final class SwarmCommands extends CommandGroup {
     @Option(
         names = "--default-addr-pool",
         paramLabel = "CIDR",
-        description = "Address pool from which network subnets are allocated")
-    private String pool = "";
+        split = ",",
+        description = "Address pool from which network subnets are allocated (repeatable)")
+    private List<String> pools = new ArrayList<>();
 
     @Option(
         names = "--default-addr-pool-mask-length",
@@ -101,7 +102,7 @@ public final class SwarmCommands extends CommandGroup {
               nodeOptions.dataPath,
               force,
               nodeOptions.availability,
-              pool,
+              pools,
               subnetSize,
               dataPathPort);
       SwarmInitRequest.Response result =
@@ -132,7 +133,7 @@ public final class SwarmCommands extends CommandGroup {
             + " and container traffic uses UDP port "
             + cluster.dataPathPort()
             + ". Network subnets are allocated from "
-            + cluster.addressPool()
+            + String.join(", ", cluster.addressPools())
             + ".\n";
   }
 

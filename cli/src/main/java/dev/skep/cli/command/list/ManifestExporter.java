@@ -131,7 +131,7 @@ public final class ManifestExporter {
         "heartbeatPeriod",
         "missedHeartbeats",
         "taskHistoryLimit",
-        "addressPool",
+        "addressPools",
         "subnetSize",
         "certificateExpiry");
   }

@@ -197,7 +197,7 @@ public final class ObjectViews {
         formatDuration(spec.heartbeatPeriod()),
         spec.missedHeartbeats(),
         spec.taskHistoryLimit(),
-        spec.addressPool(),
+        spec.addressPools(),
         spec.subnetSize(),
         spec.dataPathPort(),
         formatDuration(spec.certificateExpiry()),

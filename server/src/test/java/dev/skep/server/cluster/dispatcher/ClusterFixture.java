@@ -62,15 +62,7 @@ final class ClusterFixture {
     Cluster.Spec spec = cluster.spec();
     return new Cluster(
         cluster.meta(),
-        new Cluster.Spec(
-            LEASE.dividedBy(spec.missedHeartbeats()),
-            spec.missedHeartbeats(),
-            spec.taskHistoryLimit(),
-            spec.addressPool(),
-            spec.subnetSize(),
-            spec.certificateExpiry(),
-            null,
-            0),
+        spec.withHeartbeatPeriod(LEASE.dividedBy(spec.missedHeartbeats())),
         cluster.trust());
   }
 

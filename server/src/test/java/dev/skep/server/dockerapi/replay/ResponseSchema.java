@@ -34,7 +34,7 @@ final class ResponseSchema {
    * capture.
    */
   private static final Set<String> EXTRA_FIELDS =
-      Set.of("DependsOn", "Digest", "Engine", "Isolation", "Templating", "WaitingOn");
+      Set.of("DependsOn", "Engine", "Isolation", "Templating", "WaitingOn");
 
   /**
    * Fields that were seen in the responses of any route, in the form {@code ContainerSpec.Groups}.

@@ -126,8 +126,10 @@ record SwarmCoexistence(IntPredicate isTcpPortInUse, IntPredicate isUdpPortInUse
               .orElse(port);
     }
     return spec.withDataPathPort(port)
-        .withAddressPool(
-            spec.addressPool().equals(defaults.addressPool()) ? pool(hosts) : spec.addressPool());
+        .withAddressPools(
+            spec.addressPools().equals(defaults.addressPools())
+                ? List.of(pool(hosts))
+                : spec.addressPools());
   }
 
   private static String pool(List<String> hosts) {

@@ -42,13 +42,13 @@ class SwarmCoexistenceTest {
     assertThat(
             withPortsInUse(7946)
                 .avoidConflicts(defaults, List.of("10.132.0.7", "fd00::1"))
-                .addressPool())
-        .isEqualTo("10.64.0.0/10");
+                .addressPools())
+        .containsExactly("10.64.0.0/10");
     assertThat(
             withPortsInUse(7946)
                 .avoidConflicts(defaults, List.of("10.132.0.7", "10.64.1.2"))
-                .addressPool())
-        .isEqualTo("10.32.0.0/11");
+                .addressPools())
+        .containsExactly("10.32.0.0/11");
   }
 
   @Test
@@ -56,13 +56,13 @@ class SwarmCoexistenceTest {
     Cluster.Spec spec =
         withPortsInUse(7946, 4790).avoidConflicts(Cluster.Spec.defaults(), List.of("192.168.1.2"));
     assertThat(spec.dataPathPort()).isEqualTo(4791);
-    assertThat(spec.addressPool()).isEqualTo("10.128.0.0/9");
+    assertThat(spec.addressPools()).containsExactly("10.128.0.0/9");
   }
 
   @Test
   void keepsExplicitUserSettings() {
     Cluster.Spec custom =
-        Cluster.Spec.defaults().withDataPathPort(5000).withAddressPool("172.30.0.0/16");
+        Cluster.Spec.defaults().withDataPathPort(5000).withAddressPools(List.of("172.30.0.0/16"));
     assertThat(withPortsInUse(7946).avoidConflicts(custom, List.of())).isEqualTo(custom);
   }
 }

@@ -1,0 +1,93 @@
+package dev.skep.server.dockerapi;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.server.dockerapi.DockerClient.Response;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the cluster settings and status in {@code /swarm} and {@code /info}. */
+class SwarmHandlersTest {
+  private DockerClient docker;
+
+  @BeforeEach
+  void start(@TempDir Path directory) {
+    docker = new DockerClient(directory);
+  }
+
+  @AfterEach
+  void stop() {
+    docker.close();
+  }
+
+  private void init(String body) {
+    Response response = docker.post("/swarm/init", body);
+    assertThat(response.status()).as(response.message()).isEqualTo(200);
+  }
+
+  private int update(String spec) {
+    String version = docker.get("/swarm").body().at("Version").at("Index").text();
+    return docker.post("/swarm/update?version=" + version, spec).status();
+  }
+
+  @Test
+  void returnsAllAddressPools() {
+    init("{\"DefaultAddrPool\":[\"10.8.0.0/16\",\"172.30.0.0/16\"]}");
+    assertThat(docker.get("/swarm").body().at("DefaultAddrPool").strings())
+        .containsExactly("10.8.0.0/16", "172.30.0.0/16");
+  }
+
+  @Test
+  void returnsSettingsThatHaveNoEffect() {
+    init(
+        """
+        {"Spec":{"Raft":{"SnapshotInterval":5000,"KeepOldSnapshots":2},
+         "CAConfig":{"ForceRotate":6000000000000}}}\
+        """);
+    String spec = JsonWriter.compact(docker.get("/swarm").body().at("Spec"));
+    assertThat(spec)
+        .contains(
+            "{\"SnapshotInterval\":5000,\"KeepOldSnapshots\":2,", "\"ForceRotate\":6000000000000");
+
+    assertThat(update(spec.replace("6000000000000", "6000000000001"))).isEqualTo(501);
+    String changed = spec.replace("\"KeepOldSnapshots\":2", "\"KeepOldSnapshots\":0");
+    assertThat(update(changed)).isEqualTo(200);
+    assertThat(JsonWriter.compact(docker.get("/info").body().at("Swarm").at("Cluster").at("Spec")))
+        .isEqualTo(changed);
+  }
+
+  @Test
+  void infoReportsLossOfQuorumInsteadOfNodeCounts() {
+    init("{}");
+    assertThat(docker.get("/info").body().at("Swarm").stringMap())
+        .containsEntry("Error", "")
+        .containsEntry("Nodes", "2");
+
+    docker.manager().store().close();
+
+    Tree swarm = docker.get("/info").body().at("Swarm");
+    assertThat(swarm.at("Error").text()).contains("The swarm does not have a leader");
+    assertThat(swarm.fields()).containsKey("NodeID").doesNotContainKeys("Nodes", "Managers");
+  }
+
+  @Test
+  void acceptsApiVersion152OnlyIfEngineSupportsIt() {
+    init("{}");
+    assertThat(docker.get("/v1.52/nodes").message()).endsWith("API version is 1.51");
+
+    docker.setEngineApiVersion("1.54");
+
+    assertThat(docker.get("/_ping").headers().get("Api-Version")).isEqualTo("1.52");
+    assertThat(docker.get("/v1.53/nodes").message()).endsWith("API version is 1.52");
+    assertThat(docker.get("/v1.52/nodes").status()).isEqualTo(200);
+    assertThat(docker.post("/v1.52/configs/create", "{\"Name\":\"c\",\"Data\":\"eA==\"}").status())
+        .isEqualTo(201);
+    assertThat(docker.post("/v1.52/images/create", "proxied").body().text())
+        .contains("\"Sent\":\"proxied\"");
+  }
+}
