@@ -27,6 +27,7 @@ import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.RequiredInputs;
 import dev.skep.manifests.support.SupportCheck;
 import dev.skep.manifests.tree.Dialect;
+import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.ComposeVersion;
 import java.util.HashMap;
@@ -165,9 +166,27 @@ public final class ManifestReader {
         : new ReadResult.Accepted(
             DesiredObjects.of(stack),
             services(file.get()),
+            definitions(file.get()),
             sortedProblems(),
             recorder.inputs(),
             sources());
+  }
+
+  private Map<String, Position> definitions(Mapping file) {
+    Namespace namespace = new Namespace(options.stack());
+    Map<String, Position> definitions = new HashMap<>();
+    for (String kind : List.of("service", "network", "secret", "config")) {
+      Fields section = new Fields(file, problems).within(kind + "s");
+      section
+          .mapping()
+          .entries()
+          .forEach((key, entry) ->
+              definitions.put(
+                  ReadResult.Accepted.definitionKey(
+                      kind, namespace.nameOf(key, section.within(key))),
+                  entry.key()));
+    }
+    return definitions;
   }
 
   private Map<String, Entry> services(Mapping file) {

@@ -3,6 +3,7 @@ package dev.skep.manifests;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
+import dev.skep.api.value.Kind;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.PositionIndex;
@@ -10,7 +11,9 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.Source;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** The result of reading manifests, either the files of one stack or a whole apply set. */
@@ -33,11 +36,13 @@ public sealed interface ReadResult {
    * @param state the resources that the manifests describe
    * @param services the definition of each service in the files, keyed by the service's name in the
    *     cluster
+   * @param definitions the position of each object's definition, keyed by {@link #definitionKey}
    * @param problems the warnings; never contains errors
    */
   record Accepted(
       DesiredObjects state,
       Map<String, Entry> services,
+      Map<String, Position> definitions,
       List<Problem> problems,
       Inputs inputs,
       List<Source> sources)
@@ -51,8 +56,19 @@ public sealed interface ReadResult {
 
     public Accepted {
       services = Map.copyOf(services);
+      definitions = Map.copyOf(definitions);
       problems = List.copyOf(problems);
       sources = List.copyOf(sources);
+    }
+
+    /** Returns the key of an object, given the name of its kind and its name in the cluster. */
+    public static String definitionKey(String kind, String name) {
+      return kind.toLowerCase(Locale.ROOT) + "/" + name;
+    }
+
+    /** Returns the position at which the files define an object or declare it as external. */
+    public Optional<Position> definitionOf(Kind kind, String name) {
+      return Optional.ofNullable(definitions.get(definitionKey(kind.displayName(), name)));
     }
 
     /**

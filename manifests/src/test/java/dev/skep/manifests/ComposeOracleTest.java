@@ -39,7 +39,7 @@ class ComposeOracleTest {
   @Nested
   class Probes extends Comparisons {
     Probes() {
-      super(ComposeOracle.PROBES, new Counts(168, 155, UNSUPPORTED_BY_MODEL.size(), 166));
+      super(ComposeOracle.PROBES, new Counts(168, 155, UNSUPPORTED_BY_MODEL.size(), 167));
     }
   }
 
@@ -47,7 +47,7 @@ class ComposeOracleTest {
   @Tag("corpus")
   class ThirdPartyFiles extends Comparisons {
     ThirdPartyFiles() {
-      super(ComposeOracle.thirdParty(), new Counts(241, 217, 0, 196));
+      super(ComposeOracle.thirdParty(), new Counts(241, 217, 0, 207));
     }
   }
 

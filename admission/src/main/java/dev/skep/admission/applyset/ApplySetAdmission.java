@@ -1,5 +1,7 @@
 package dev.skep.admission.applyset;
 
+import static dev.skep.admission.decision.RejectedException.attributeTo;
+
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.ObjectLookup;
@@ -11,7 +13,9 @@ import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.admission.stack.StackTransition;
+import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
@@ -22,10 +26,13 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ResourceReferences;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.value.PayloadVersion;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Admission rules for applying and deleting a set of manifests. Dependencies are applied first, so
@@ -91,19 +98,24 @@ public final class ApplySetAdmission {
   }
 
   private void applyObjects(DesiredObjects desired, StagedPayloads staged) {
-    if (desired.cluster() != null) {
-      cluster.apply(state, desired.cluster());
+    @Nullable DesiredCluster settings = desired.cluster();
+    if (settings != null) {
+      attributeTo(Kind.CLUSTER, Cluster.NAME, () -> cluster.apply(state, settings));
     }
-    desired.nodes().forEach(nodes::apply);
-    desired.networks().forEach(objects::apply);
+    desired.nodes().forEach(it -> attributeTo(Kind.NODE, it.node(), () -> nodes.apply(it)));
+    desired.networks().forEach(it -> attributeTo(Kind.NETWORK, it.name(), () -> objects.apply(it)));
+    applyPayloads(Kind.SECRET, desired.secrets(), staged.secrets());
+    applyPayloads(Kind.CONFIG, desired.configs(), staged.configs());
+    desired.policies().forEach(it -> attributeTo(Kind.POLICY, it.name(), () -> objects.apply(it)));
     desired
-        .secrets()
-        .forEach(secret -> objects.apply(Kind.SECRET, secret, staged.secrets().get(secret.name())));
-    desired
-        .configs()
-        .forEach(config -> objects.apply(Kind.CONFIG, config, staged.configs().get(config.name())));
-    desired.policies().forEach(objects::apply);
-    desired.notifications().forEach(objects::apply);
+        .notifications()
+        .forEach(it -> attributeTo(Kind.NOTIFICATION, it.name(), () -> objects.apply(it)));
+  }
+
+  private void applyPayloads(
+      Kind kind, List<DesiredPayload> desired, Map<String, PayloadVersion> staged) {
+    desired.forEach(
+        it -> attributeTo(kind, it.name(), () -> objects.apply(kind, it, staged.get(it.name()))));
   }
 
   private void claimStack(String name) {

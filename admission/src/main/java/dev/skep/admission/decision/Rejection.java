@@ -30,7 +30,11 @@ public sealed interface Rejection {
   record Ambiguous(String message, String hint) implements Rejection {}
 
   /** The name or ID is already in use by another object (HTTP 409). */
-  record AlreadyExists(String message) implements Rejection {}
+  record AlreadyExists(String message, String hint) implements Rejection {
+    public AlreadyExists(String message) {
+      this(message, "");
+    }
+  }
 
   /**
    * A network with the same name already exists (HTTP 409). This is separate from {@link

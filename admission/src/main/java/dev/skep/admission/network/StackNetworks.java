@@ -1,5 +1,7 @@
 package dev.skep.admission.network;
 
+import static dev.skep.admission.decision.RejectedException.attributeTo;
+
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -68,14 +70,19 @@ public final class StackNetworks {
    */
   public void apply(String stack, List<DesiredNetwork> desired) {
     for (DesiredNetwork network : desired) {
-      if (!network.external()) {
-        apply(stack, network);
-      } else if (!exists(network.name())) {
-        throw Rejection.invalid(
-            ("network \"%s\" is declared as external, but could not be found. You need to create a"
-                    + " swarm-scoped network before the stack is deployed")
-                .formatted(network.name()));
-      }
+      attributeTo(
+          Kind.NETWORK,
+          network.name(),
+          () -> {
+            if (!network.external()) {
+              apply(stack, network);
+            } else if (!exists(network.name())) {
+              throw Rejection.invalid(
+                  ("network \"%s\" is declared as external, but could not be found. You need to create a"
+                          + " swarm-scoped network before the stack is deployed")
+                      .formatted(network.name()));
+            }
+          });
     }
   }
 

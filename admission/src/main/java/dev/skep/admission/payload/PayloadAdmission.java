@@ -3,6 +3,7 @@ package dev.skep.admission.payload;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Ownership;
+import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -68,7 +69,11 @@ public final class PayloadAdmission {
           "template driver '" + driver + "' is not supported; the only supported driver is golang");
     }
     if (state.idByName(desired.kind(), desired.name()).isPresent()) {
-      throw Rejection.alreadyExists(kind + " " + desired.name() + " already exists");
+      throw new RejectedException(
+          new Rejection.AlreadyExists(
+              kind + " " + desired.name() + " already exists",
+              "To change its content, define it in a manifest with 'kind: %s' or in its stack's file, and run 'skep apply'."
+                  .formatted(reasonPrefix(desired.kind()))));
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.skep.admission.payload;
 
+import static dev.skep.admission.decision.RejectedException.attributeTo;
+
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
@@ -89,11 +91,16 @@ public final class StackPayloads {
   public void apply(
       String stack, List<DesiredPayload> desired, Map<String, PayloadVersion> staged) {
     for (DesiredPayload payload : desired) {
-      if (!payload.external()) {
-        apply(stack, payload, staged.get(payload.name()));
-      } else if (find(payload.name()).isEmpty()) {
-        throw notFound(List.of(payload.name()));
-      }
+      attributeTo(
+          kind,
+          payload.name(),
+          () -> {
+            if (!payload.external()) {
+              apply(stack, payload, staged.get(payload.name()));
+            } else if (find(payload.name()).isEmpty()) {
+              throw notFound(List.of(payload.name()));
+            }
+          });
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.skep.admission.stack;
 
+import static dev.skep.admission.decision.RejectedException.attributeTo;
+
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
@@ -12,6 +14,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -70,7 +73,7 @@ final class StackServices {
         of(state, stack).stream()
             .filter(service -> !names.contains(service.meta().name()))
             .toList();
-    desired.forEach(this::check);
+    desired.forEach(spec -> attributeTo(Kind.SERVICE, spec.name(), () -> check(spec)));
     obsolete.forEach(prune ? service -> tx.remove(service, service.markRemoving()) : this::keep);
     desired.forEach(this::apply);
   }

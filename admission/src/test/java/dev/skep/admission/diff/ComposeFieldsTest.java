@@ -7,6 +7,7 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.LogDriver;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
@@ -21,6 +22,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.docker.ServiceCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -130,6 +132,33 @@ class ComposeFieldsTest {
                     new PayloadVersion("0123456789abcdef", Samples.id("blob"), 1),
                     "")))
         .containsExactly(Map.entry("content", "digest 0123456789ab"), Map.entry("labels.a", "b"));
+  }
+
+  @Test
+  void omitsUnsetOptionsButKeepsMeaningfulZeros() {
+    EngineOptions engine = EngineOptions.none();
+    ContainerSpec container =
+        ContainerSpec.of("web:1")
+            .mounts(
+                List.of(
+                    Mount.of(Mount.Type.VOLUME, "data", "/data", false),
+                    Mount.of(Mount.Type.TMPFS, "", "/run", false).withTmpfsMode(01777)))
+            .healthCheck(new HealthCheck(List.of("NONE"), null, null, null, null, 0))
+            .engine(engine.withTuning(engine.tuning().withMemorySwappiness(0)))
+            .build();
+    ServiceSpec spec =
+        ServiceCodec.DEFAULTS.withTask(ServiceCodec.DEFAULTS.task().withContainer(container));
+    assertThat(FieldDiff.created(spec))
+        .map(change -> change.path() + "=" + change.after())
+        .containsExactly(
+            "deploy.replicas=1",
+            "healthcheck.test=[NONE]",
+            "image=web:1",
+            "mem_swappiness=0",
+            "volumes[/data].source=data",
+            "volumes[/data].type=volume",
+            "volumes[/run].tmpfs_mode=01777",
+            "volumes[/run].type=tmpfs");
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.skep.manifests.composespec;
 import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
+import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayDeque;
@@ -68,10 +69,13 @@ public final class Profiles {
     }
     LinkedHashMap<String, Entry> dependencies = new LinkedHashMap<>();
     for (Map.Entry<String, Entry> each : declared.entries().entrySet()) {
-      if (enabled.entries().containsKey(each.getKey())) {
+      if (each.getKey().equals(name)) {
+        problems.warning(
+            each.getValue().key(), "the dependency of '" + name + "' on itself is ignored");
+      } else if (enabled.entries().containsKey(each.getKey())) {
         dependencies.put(each.getKey(), each.getValue());
       } else if (!each.getValue().value().at("required").text().equals("false")) {
-        problems.error(each.getValue().key(), missingDependencyMessage(name, each.getKey()));
+        reportMissing(name, each.getKey(), each.getValue().key());
       }
     }
     return dependencies.isEmpty()
@@ -79,15 +83,24 @@ public final class Profiles {
         : service.with("depends_on", new Mapping(declared.position(), dependencies));
   }
 
-  private String missingDependencyMessage(String name, String dependency) {
-    String problem = "'" + name + "' depends on '" + dependency + "', ";
+  /**
+   * Reports a dependency that is not enabled. An undefined one is only a warning, because stack
+   * files often name services of other stacks, and {@code docker stack} accepts that.
+   */
+  private void reportMissing(String name, String dependency, Position at) {
+    String subject = "'" + name + "' depends on '" + dependency + "', ";
     if (services.at(dependency) instanceof Mapping disabled) {
-      return "%swhich belongs to an inactive profile; add --profile %s or set 'required: false'"
-          .formatted(problem, disabled.at("profiles").strings().getFirst());
+      problems.error(
+          at,
+          "%swhich belongs to an inactive profile; add --profile %s or set 'required: false'"
+              .formatted(subject, disabled.at("profiles").strings().getFirst()));
+    } else {
+      problems.warning(
+          at,
+          subject
+              + "which is not defined in this stack, so the dependency is ignored"
+              + SpellingSuggester.suggestion(dependency, services.entries().keySet()));
     }
-    return problem
-        + "but that service is not defined"
-        + SpellingSuggester.suggestion(dependency, services.entries().keySet());
   }
 
   /**
@@ -130,6 +143,7 @@ public final class Profiles {
                         unresolvedCounts.keySet().stream()
                             .sorted()
                             .limit(MAX_LISTED_SERVICES)
-                            .toList())));
+                            .toList())
+                    + "; remove one of the dependencies, or use --strict to ignore 'depends_on' as docker stack does"));
   }
 }

@@ -27,6 +27,9 @@ record EngineConverter(Fields service) {
   private static final String ALL_PERMISSIONS = "rwm";
   private static final String GPU = "gpu";
 
+  /** The value for "all" or "no limit", which {@code docker compose config} also prints. */
+  private static final String UNLIMITED = "-1";
+
   EngineOptions convert() {
     List<Device> devices = new ArrayList<>();
     List<DeviceRequest> requests = new ArrayList<>();
@@ -89,7 +92,7 @@ record EngineConverter(Fields service) {
     int number = DeviceRequest.ALL;
     if (!ids.isEmpty()) {
       number = 0;
-    } else if (!count.isEmpty() && !count.equals("all")) {
+    } else if (!List.of("", "all", UNLIMITED).contains(count)) {
       number = request.count("count", Integer.MAX_VALUE, 1);
     }
     return new DeviceRequest(
@@ -129,15 +132,15 @@ record EngineConverter(Fields service) {
   }
 
   private Tuning tuning() {
-    boolean hasSwappiness = !service.text("mem_swappiness").isEmpty();
+    boolean hasSwappiness = !List.of("", UNLIMITED).contains(service.text("mem_swappiness"));
     return new Tuning(
         service.count("cpu_shares", Integer.MAX_VALUE, 0),
         micros("cpu_period"),
-        micros("cpu_quota"),
+        service.text("cpu_quota").equals(UNLIMITED) ? 0 : micros("cpu_quota"),
         micros("cpu_rt_period"),
         micros("cpu_rt_runtime"),
         service.text("cpuset"),
-        service.text("memswap_limit").equals("-1") ? -1 : bytes("memswap_limit"),
+        service.text("memswap_limit").equals(UNLIMITED) ? -1 : bytes("memswap_limit"),
         hasSwappiness ? service.count("mem_swappiness", 100, 0) : null,
         service.isSet("oom_kill_disable"),
         oomScore(),

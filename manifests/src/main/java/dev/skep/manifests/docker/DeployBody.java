@@ -203,13 +203,19 @@ final class DeployBody {
         .section(
             "Limits",
             resources.inner("limits"),
-            (body, limits) -> amount(body, limits).setIfPresent("Pids", rawValue(limits, "pids")))
+            (body, limits) -> amount(body, limits).setIfPresent("Pids", pidsLimit(limits)))
         .section(
             "Reservations",
             resources.inner("reservations"),
             (body, amount) ->
                 amount(body, amount).items("GenericResources", genericResources(amount)))
         .build();
+  }
+
+  /** Returns the process limit. In the Compose Specification, -1 means unlimited. */
+  private Optional<Tree> pidsLimit(Fields limits) {
+    return rawValue(limits, "pids")
+        .filter(pids -> !dialect.appliesAllKeys() || !pids.text().equals("-1"));
   }
 
   private static BodyBuilder amount(BodyBuilder body, Fields amount) {

@@ -85,8 +85,14 @@ record ServiceBody(
         .build();
   }
 
-  private static String image(String name, Fields service) {
+  private String image(String name, Fields service) {
     String image = service.text("image");
+    if (image.isEmpty()
+        && dialect.appliesAllKeys()
+        && service.mapping().at("provider").isPresent()) {
+      // Such a service needs no image, and the provider is reported as unsupported later.
+      return image;
+    }
     try {
       if (image.isEmpty()) {
         throw new InvalidValueException(

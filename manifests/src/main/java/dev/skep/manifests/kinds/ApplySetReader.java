@@ -46,6 +46,8 @@ public final class ApplySetReader {
   /** Maximum number of files in one apply set. This limits the cost of processing a request. */
   static final int MAX_FILES = 500;
 
+  private static final String MERGE_HINT =
+      "; to merge several Compose files into one stack, list them under 'file:' in a document with 'kind: Stack'";
   private static final String VERSION_KEY = "apiVersion";
 
   private static final Pattern NATIVE =
@@ -143,7 +145,18 @@ public final class ApplySetReader {
     return problems.hasErrors()
         ? new ReadResult.Rejected(sortedProblems, recorder.inputs(), sources)
         : new ReadResult.Accepted(
-            state(), stacks.services(), sortedProblems, recorder.inputs(), sources);
+            state(),
+            stacks.services(),
+            allDefinitions(),
+            sortedProblems,
+            recorder.inputs(),
+            sources);
+  }
+
+  private Map<String, Position> allDefinitions() {
+    Map<String, Position> all = new HashMap<>(stacks.definitions());
+    all.putAll(definitions);
+    return all;
   }
 
   private DesiredObjects state() {
@@ -233,13 +246,17 @@ public final class ApplySetReader {
    * unclear which definition should apply.
    */
   private boolean register(String kind, String name, Position at) {
-    Position previous = definitions.putIfAbsent(kind + "/" + name, at);
+    Position previous = definitions.putIfAbsent(ReadResult.Accepted.definitionKey(kind, name), at);
     if (previous != null) {
       problems.error(
           at,
-          "%s '%s' is already defined in %s%s"
+          "%s '%s' is already defined in %s%s%s"
               .formatted(
-                  kind, name, previous.file(), previous.line() > 0 ? ":" + previous.line() : ""));
+                  kind,
+                  name,
+                  previous.file(),
+                  previous.line() > 0 ? ":" + previous.line() : "",
+                  kind.equals(StackCollector.KIND) ? MERGE_HINT : ""));
     }
     return previous == null;
   }

@@ -51,6 +51,7 @@ final class StackCollector {
   private final Set<String> includedPaths = new HashSet<>();
   private final List<DesiredStack> stacks = new ArrayList<>();
   private final Map<String, Entry> services = new HashMap<>();
+  private final Map<String, Position> definitions = new HashMap<>();
 
   /**
    * Registers a resource definition. Returns false if a resource of the same kind and name is
@@ -122,6 +123,11 @@ final class StackCollector {
    */
   Map<String, Entry> services() {
     return services;
+  }
+
+  /** Returns the positions of the objects that the stacks declare. */
+  Map<String, Position> definitions() {
+    return definitions;
   }
 
   /** Returns the stacks that were read, sorted by name. */
@@ -221,6 +227,7 @@ final class StackCollector {
     if (reading instanceof ReadResult.Accepted accepted) {
       stacks.add(accepted.stack());
       services.putAll(accepted.services());
+      accepted.definitions().forEach(definitions::putIfAbsent);
     }
   }
 
@@ -257,8 +264,7 @@ final class StackCollector {
           candidate.file(),
           candidate.document().position(),
           "this file is not a manifest: it has neither 'apiVersion' nor 'services', and no manifest"
-              + " references it; check the spelling of these keys, move the file, or rename it so"
-              + " that it does not end in .yml or .yaml");
+              + " references it; check the spelling of these keys, or list the file in .skepignore");
     }
     return !isCompose;
   }

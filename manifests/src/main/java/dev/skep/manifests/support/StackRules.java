@@ -3,6 +3,7 @@ package dev.skep.manifests.support;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.validation.engine.Placeholder;
+import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;
@@ -25,10 +26,12 @@ record StackRules(String stack, Mapping file, Problems problems) {
 
   static void check(DesiredStack stack, Mapping file, Problems problems) {
     StackRules rules = new StackRules(stack.name(), file, problems);
-    rules.checkNames("networks", NameRules::validateObjectName);
-    rules.checkNames("secrets", NameRules::validateFileName);
-    rules.checkNames("configs", NameRules::validateFileName);
-    rules.checkNames("volumes", StackRules::validateVolumeName);
+    rules.checkNames(rules.section("networks"), NameRules::validateObjectName);
+    rules.checkNames(rules.section("secrets"), NameRules::validateFileName);
+    rules.checkNames(rules.section("configs"), NameRules::validateFileName);
+    rules.checkNames(
+        rules.section("volumes").withoutMatching((_, volume) -> !isCreatedByLocalDriver(volume)),
+        StackRules::validateVolumeName);
     rules.checkExternal("networks");
     rules.checkExternal("secrets");
     rules.checkExternal("configs");
@@ -40,8 +43,8 @@ record StackRules(String stack, Mapping file, Problems problems) {
    * Validates the name that each resource will have in the cluster: its explicit name if set,
    * otherwise its key prefixed with the stack name.
    */
-  private void checkNames(String section, Function<String, Optional<String>> rule) {
-    section(section)
+  private void checkNames(Mapping section, Function<String, Optional<String>> rule) {
+    section
         .entries()
         .forEach((key, entry) -> {
           Mapping declared = (Mapping) entry.value();
@@ -90,6 +93,13 @@ record StackRules(String stack, Mapping file, Problems problems) {
                   SourceLocator.ofNetwork(entry)
                       .report(NetworkRules.check(network.spec()), problems));
         });
+  }
+
+  /** Only the local driver restricts names. The driver of an external volume is unknown. */
+  private static boolean isCreatedByLocalDriver(Tree volume) {
+    String driver = volume.at("driver").text();
+    return !volume.at("external").text().equals("true")
+        && (driver.isEmpty() || driver.equals(VolumeOptions.LOCAL));
   }
 
   private static Optional<String> validateVolumeName(String name) {

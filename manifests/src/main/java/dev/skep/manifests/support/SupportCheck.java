@@ -92,7 +92,7 @@ public final class SupportCheck {
   private void checkRules(
       String stack, Map<String, ServiceSpec> converted, String name, Entry service) {
     ServiceSpec spec = converted.get(stack + "_" + name);
-    if (spec == null) {
+    if (spec == null || service.value().at("provider").isPresent()) {
       return;
     }
     PortOwner owner = new PortOwner(name, SourceLocator.ofService(file, service));

@@ -2,6 +2,7 @@ package dev.skep.manifests.swarmimport;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.validation.rules.ConstraintSyntax;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
 import dev.skep.api.wire.json.Tree;
@@ -48,6 +49,7 @@ public final class ImportDirectory {
     directory.networks();
     directory.configs();
     directory.nodes();
+    directory.roles();
     directory.secrets();
     directory.files.put(REPORT, Bytes.utf8(directory.report.text()));
     return directory.files;
@@ -85,6 +87,7 @@ public final class ImportDirectory {
             file.add(key, spec);
             expected.put(prefix + key, spec);
             registry(spec);
+            roleConstraints(spec);
           });
       if (!fullName.equals(prefix + key)) {
         report.manualStep(
@@ -112,7 +115,7 @@ public final class ImportDirectory {
     RegistryName registry = ImageName.of(spec.task().container().image()).registry();
     if (!registry.equals(RegistryName.DOCKER_HUB)) {
       report.manualStep(
-          "Registries that may require a login on each node", "`docker login " + registry + "`");
+          "Registries that may require a login", "`skep registry login " + registry + "`");
     }
   }
 
@@ -191,10 +194,32 @@ public final class ImportDirectory {
     put("nodes.yml", documents);
   }
 
+  /** Lists the role of each host. A node gets its role from the token that it joins with. */
+  private void roles() {
+    for (Tree node : swarm.nodes()) {
+      String role = node.at("Spec").at("Role").text();
+      report.manualStep(
+          "Hosts to join with the same role as in Swarm",
+          SwarmSnapshot.hostname(node) + ": `skep swarm join-token " + role + "`");
+    }
+  }
+
+  private void roleConstraints(ServiceSpec spec) {
+    spec.task().placement().constraints().stream()
+        .filter(constraint ->
+            ConstraintSyntax.parse(constraint)
+                .filter(parsed -> parsed.key().equalsIgnoreCase("node.role"))
+                .isPresent())
+        .forEach(constraint ->
+            report.manualStep(
+                "Services that may have no eligible node if a host joins with another role",
+                spec.name() + " requires `" + constraint + "`"));
+  }
+
   private void secrets() {
     for (Tree secret : specs(swarm.secrets())) {
       report.manualStep(
-          "Secrets that must be created manually because Swarm does not expose their contents",
+          "Secrets to copy with `skep import swarm --with-secrets`, or to create manually",
           "`skep secret create " + secret.at("Name").text() + " FILE`");
     }
   }

@@ -156,6 +156,11 @@ class ComposeSpecTest {
 
   @Test
   void convertsGpusToDeviceRequests() {
+    assertThat(container("gpus: [{count: -1}]")).isEqualTo(container("gpus: all"));
+    assertThat(
+            container(
+                "deploy: {resources: {reservations: {devices: [{capabilities: [gpu], count: -1}]}}}"))
+        .isEqualTo(container("gpus: all"));
     assertThat(container("gpus: all").engine().deviceRequests())
         .containsExactly(new DeviceRequest("", -1, List.of(), List.of("gpu"), Map.of()));
     assertThat(container("gpus: [{driver: nvidia, device_ids: [\"0\"]}]").engine().deviceRequests())
@@ -201,6 +206,40 @@ class ComposeSpecTest {
         .containsExactly(new Dependency("s_b", Condition.SERVICE_HEALTHY, true, true));
     assertThat(stack(text).services().get(1).dependencies())
         .containsExactly(new Dependency("s_d", Condition.SERVICE_STARTED, true, false));
+  }
+
+  @Test
+  void ignoresUndefinedDependencyAndSelfDependencyWithWarning() {
+    ReadResult result =
+        TestManifests.read(
+            "services:\n  app: {image: x, depends_on: [dbb, app, db]}\n  db: {image: x}");
+    assertThat(TestManifests.warnings(result))
+        .containsExactly(
+            "2:32 'app' depends on 'dbb', which is not defined in this stack, so the dependency is ignored; did you mean 'db'?",
+            "2:37 the dependency of 'app' on itself is ignored");
+    assertThat(TestManifests.stack(result).services().getFirst().dependencies())
+        .map(Dependency::service)
+        .containsExactly("s_db");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "cpu_quota: -1",
+        "mem_swappiness: -1",
+        "deploy: {resources: {limits: {pids: -1}}}"
+      })
+  void minusOneSelectsNoLimit(String line) {
+    assertThat(service(line)).isEqualTo(service(""));
+  }
+
+  @Test
+  void reportsProviderInsteadOfMissingImage() {
+    assertThat(
+            TestManifests.errors(TestManifests.read("services:\n  a: {provider: {type: model}}")))
+        .singleElement()
+        .asString()
+        .startsWith("2:7 'provider' of 'a' is not supported");
   }
 
   @Test

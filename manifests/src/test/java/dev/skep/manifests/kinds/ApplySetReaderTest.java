@@ -441,7 +441,8 @@ class ApplySetReaderTest {
                     Map.of(),
                     file("x/a.yml", "services: {a: {image: x}}"),
                     file("x/b.yml", "services: {a: {image: x}}"))))
-        .containsExactly("x/b.yml:1:1: Stack 'x' is already defined in x/a.yml:1");
+        .containsExactly(
+            "x/b.yml:1:1: Stack 'x' is already defined in x/a.yml:1; to merge several Compose files into one stack, list them under 'file:' in a document with 'kind: Stack'");
   }
 
   @Test

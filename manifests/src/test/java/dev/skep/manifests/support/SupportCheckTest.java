@@ -189,7 +189,6 @@ class SupportCheckTest {
         "healthcheck: {test: [curl, x]} | 4:26 a health check test in list form must start with"
             + " CMD",
         "healthcheck: {test: [CMD]} | 4:26 the health check test is missing a command after CMD",
-        "depends_on: [c] | 4:18 'a' depends on 'c', but that service is not defined",
         "networks: [nn] | 4:16 network 'nn' is not declared; add it to the top-level 'networks'"
             + " section; did you mean 'n'?",
         "deploy: {update_config: {max_failure_ratio: 2}} | 4:49 'max_failure_ratio' must be between"
@@ -319,6 +318,9 @@ class SupportCheckTest {
         "{driver_opts: {type: nfs, device: \":/x\", o: addr=h}} | ",
         "{driver_opts: {type: none, device: \"/x/{{.Task.Slot}}\", o: bind}} | ",
         "{driver: other, driver_opts: {any: thing}} | ",
+        "{driver: glusterfs, name: pool/certificates} | ",
+        "{external: true, name: pool/certificates} | ",
+        "{driver: local, name: pool/certificates} | 4:29 volume name",
         "{driver_opts: {typ: nfs}} | 4:22 the local volume driver has no option 'typ'; did you mean"
             + " 'type'?",
         "{driver_opts: {type: nfs, o: addr=h}} | 4:21 the local volume driver also requires the"

@@ -334,6 +334,22 @@ class ImportDirectoryTest {
                     .deploy("shop", SHOP)
                     .deploy("own", "services: {a: {image: 'registry.example.com/a:1'}}")))
         .contains("`skep secret create shop_password FILE`")
-        .contains("`docker login registry.example.com`");
+        .contains("skep import swarm --with-secrets", "`skep registry login registry.example.com`");
+  }
+
+  @Test
+  void listsNodeRolesAndServicesThatDependOnThem() {
+    FakeSwarm swarm =
+        new FakeSwarm()
+            .deploy(
+                "shop",
+                "services: {web: {image: a, deploy: {placement: {constraints: [node.role == worker]}}}}")
+            .node("one", "{\"Role\": \"manager\"}")
+            .node("two", "{\"Role\": \"worker\"}");
+    assertThat(report(swarm))
+        .contains(
+            "- one: `skep swarm join-token manager`",
+            "- two: `skep swarm join-token worker`",
+            "- shop_web requires `node.role == worker`");
   }
 }

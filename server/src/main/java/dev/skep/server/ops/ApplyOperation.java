@@ -153,8 +153,8 @@ record ApplyOperation(
                                 options)),
                     warnings))
         .thenCompose(Function.identity())
-        .exceptionallyCompose(
-            failure -> CompletableFuture.failedStage(withPositions(located, warnings, failure)));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedStage(withPositions(located, accepted, warnings, failure)));
   }
 
   /**
@@ -167,17 +167,26 @@ record ApplyOperation(
   }
 
   /**
-   * Converts a policy rejection into manifest errors with file positions, so that it is reported
-   * like any other manifest error.
+   * Adds file positions to a rejection. A policy rejection is converted into manifest errors, so
+   * that it is reported like any other manifest error.
    */
   private static Throwable withPositions(
-      ChangeRequest located, List<Problem> warnings, Throwable failure) {
-    return Futures.unwrap(failure) instanceof RejectedException rejected
-            && rejected.rejection() instanceof Rejection.Forbidden forbidden
-        ? OperationException.invalidManifest(
-            Stream.concat(
-                    warnings.stream(), forbidden.violations().stream().map(located::toProblem))
-                .toList())
-        : failure;
+      ChangeRequest located,
+      ReadResult.Accepted accepted,
+      List<Problem> warnings,
+      Throwable failure) {
+    if (!(Futures.unwrap(failure) instanceof RejectedException rejected)) {
+      return failure;
+    }
+    if (rejected.rejection() instanceof Rejection.Forbidden forbidden) {
+      return OperationException.invalidManifest(
+          Stream.concat(warnings.stream(), forbidden.violations().stream().map(located::toProblem))
+              .toList());
+    }
+    return rejected
+        .subject()
+        .flatMap(subject -> accepted.definitionOf(subject.kind(), subject.name()))
+        .<Throwable>map(position -> OperationException.of(rejected).at(position))
+        .orElse(failure);
   }
 }

@@ -6,6 +6,7 @@ import dev.skep.api.intent.Problem;
 import dev.skep.api.model.Resource;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.util.Futures;
+import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.tunnel.UnreachableException;
@@ -168,6 +169,18 @@ public final class OperationException extends RuntimeException {
       case TIMEOUT -> Reason.TIMEOUT;
       case CANNOT_SERVE -> Reason.CANNOT_SERVE;
     };
+  }
+
+  /** Returns a copy whose message starts with the position in a manifest that caused it. */
+  OperationException at(Position position) {
+    Problem located =
+        new Problem(
+            Problem.Severity.ERROR,
+            position.file(),
+            position.line(),
+            position.column(),
+            String.valueOf(getMessage()));
+    return new OperationException(reason, located.toString(), dockerMessage);
   }
 
   /** Returns the class of the failure. */

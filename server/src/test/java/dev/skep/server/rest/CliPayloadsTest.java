@@ -111,7 +111,8 @@ class CliPayloadsTest {
     cli.write("large", "a".repeat(512_000));
     cli.runOk("secret", "create", "key", "key.txt");
     assertThat(error("secret", "create", "key", "key.txt"))
-        .isEqualTo("Error: secret key already exists\n");
+        .isEqualTo(
+            "Error: secret key already exists\nTo change its content, define it in a manifest with 'kind: Secret' or in its stack's file, and run 'skep apply'.\n");
     assertThat(error("secret", "create", "a b", "key.txt"))
         .contains("invalid name, only 64 [a-zA-Z0-9-_.] characters allowed");
     assertThat(error("secret", "create", "e", "empty"))

@@ -230,7 +230,7 @@ class CliSetsTest {
   void rejectedApplyChangesNothing() throws IOException {
     write("git/nodes.yml", HEADER + "Node\nmetadata: {name: node-9}\n");
     assertThat(apply()).isEqualTo(1);
-    assertThat(err()).isEqualTo("Error: node node-9 not found\n");
+    assertThat(err()).isEqualTo("Error: git/nodes.yml:3:18: node node-9 not found\n");
     assertThat(manager.store().state().count(Kind.NETWORK)).isZero();
   }
 

@@ -249,7 +249,7 @@ class StackPlanTest {
             + "  missing: {external: true}\n");
     CliResult result = cli.skep("apply", "-f", "bad.yml", "-s", "shop");
     assertThat(result.code()).isEqualTo(1);
-    assertThat(result.err()).startsWith("Error: secret not found: missing\n");
+    assertThat(result.err()).containsPattern("^Error: bad.yml:\\d+:3: secret not found: missing\n");
     for (Kind kind : List.of(Kind.STACK, Kind.SERVICE, Kind.SERVICE_REVISION, Kind.SECRET)) {
       assertThat(state().count(kind)).as("%s", kind).isZero();
     }

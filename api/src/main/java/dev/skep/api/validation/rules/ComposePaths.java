@@ -1,5 +1,6 @@
 package dev.skep.api.validation.rules;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -91,6 +92,10 @@ public final class ComposePaths {
           "annotations",
           "storageOptions");
 
+  /** Prefixes of the model paths at which zero and false are the defaults. */
+  private static final List<String> OPTIONAL_PATHS =
+      List.of(ENGINE, CONTAINER + "mounts.", CONTAINER + "healthCheck.", "dependencies.restart");
+
   private ComposePaths() {}
 
   /**
@@ -115,12 +120,14 @@ public final class ComposePaths {
   }
 
   /**
-   * Returns whether the value is the default of an engine option, which means that the user did not
-   * set it.
+   * Returns whether a value only means that the user did not set an option of the engine, a mount,
+   * the health check, or a dependency.
    */
   public static boolean isUnset(String modelPath, Object value) {
-    return modelPath.startsWith(ENGINE)
-        && (value.equals(0) || value.equals(false) || value.equals("MISSING"));
+    boolean empty = value instanceof Number number ? number.longValue() == 0 : value.equals(false);
+    return (empty || modelPath.equals(ENGINE + "pull") && value.equals("MISSING"))
+        && OPTIONAL_PATHS.stream().anyMatch(modelPath::startsWith)
+        && !modelPath.equals(ENGINE + "tuning.memorySwappiness");
   }
 
   public static String join(String parent, String name) {

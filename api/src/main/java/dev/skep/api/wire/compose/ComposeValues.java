@@ -56,7 +56,7 @@ public final class ComposeValues {
       return BigDecimal.valueOf(number.longValue(), 9).stripTrailingZeros().toPlainString();
     } else if (BYTE_COMPONENTS.contains(component)) {
       return bytes(number.longValue());
-    } else if (component.equals("mode")) {
+    } else if (component.equals("mode") || component.equals("tmpfsMode")) {
       return "0" + Long.toOctalString(number.longValue());
     }
     return number.toString();

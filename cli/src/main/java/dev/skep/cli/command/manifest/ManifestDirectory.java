@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Reads the manifests in a directory: all non-hidden files that end in {@code .yml} or {@code
- * .yaml}.
+ * .yaml}, except those that the {@link IgnoreFile} lists.
  */
 final class ManifestDirectory {
   /** Maximum recursion depth, well above that of any real manifest directory. */
@@ -53,9 +53,11 @@ final class ManifestDirectory {
    */
   static SortedMap<Path, String> find(String name, Path directory, boolean recursive) {
     SortedMap<Path, String> manifests = new TreeMap<>();
+    IgnoreFile ignored = IgnoreFile.read(name, directory);
     try (Stream<Path> found = Files.walk(directory, recursive ? MAX_DEPTH : 1)) {
       found
           .filter(path -> isManifest(directory.relativize(path)))
+          .filter(path -> !ignored.ignores(directory.relativize(path)))
           .filter(Files::isRegularFile)
           .forEach(path ->
               manifests.put(

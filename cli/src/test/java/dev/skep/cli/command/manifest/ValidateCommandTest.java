@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +67,24 @@ class ValidateCommandTest {
 
   private String err() {
     return err.toString(StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void skipsFilesThatSkepignoreLists() throws IOException {
+    Files.createDirectories(tempDir.resolve("git/shop/ci"));
+    write("git/shop/stack.yml", VALID_FILE);
+    for (String other : List.of("mkdocs.yml", "shop/ci/lint.yml", "shop/stack.dev.yml")) {
+      write("git/" + other, "other: true");
+    }
+    assertThat(validate("-R", "-f", "git")).isEqualTo(1);
+    assertThat(out()).contains("list the file in .skepignore");
+
+    write("git/.skepignore", "# Not manifests\n/mkdocs.yml\n\nci/\n*.dev.yml\n/stack.yml\n");
+    assertThat(validate("-R", "-f", "git")).as(out()).isZero();
+
+    write("git/.skepignore", "ci\n[a\n");
+    assertThat(validate("-R", "-f", "git")).isEqualTo(1);
+    assertThat(err()).contains("git/.skepignore:2: invalid pattern '[a'");
   }
 
   @Test
