@@ -10,6 +10,7 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.composespec.ComposeLoader;
+import dev.skep.manifests.composespec.PreStartJobs;
 import dev.skep.manifests.composespec.Profiles;
 import dev.skep.manifests.composespec.StackName;
 import dev.skep.manifests.convert.StackConverter;
@@ -155,18 +156,19 @@ public final class ManifestReader {
   }
 
   private ReadResult read() {
-    Optional<Mapping> file = merged();
-    if (file.isEmpty()) {
+    Optional<Mapping> declared = merged();
+    if (declared.isEmpty()) {
       return rejected();
     }
-    DesiredStack stack = convert(file.get());
-    SupportCheck.check(file.get(), stack, options.features(), dialect, problems);
+    Mapping file = PreStartJobs.expand(declared.get(), problems);
+    DesiredStack stack = convert(declared.get(), file);
+    SupportCheck.check(file, stack, options.features(), dialect, problems);
     return problems.hasErrors()
         ? rejected()
         : new ReadResult.Accepted(
             DesiredObjects.of(stack),
-            services(file.get()),
-            definitions(file.get()),
+            services(file),
+            definitions(file),
             sortedProblems(),
             recorder.inputs(),
             sources());
@@ -253,17 +255,23 @@ public final class ManifestReader {
   /**
    * Converts the file to the stack that the Docker CLI would send, regardless of whether the
    * cluster supports it.
+   *
+   * @param declared the file to store with the stack
+   * @param expanded the same file with the jobs of its {@code pre_start} steps
    */
-  private DesiredStack convert(Mapping read) {
-    // The Docker CLI accepts this key but ignores it.
-    Mapping file = dialect.appliesAllKeys() ? read : withoutServiceKey(read, "tmpfs");
+  private DesiredStack convert(Mapping declared, Mapping expanded) {
     return StackConverter.convert(
         options.stack(),
-        file,
-        options.includesManifest() ? storedManifest(file) : "",
+        withoutIgnoredTmpfs(expanded),
+        options.includesManifest() ? storedManifest(withoutIgnoredTmpfs(declared)) : "",
         files,
         dialect,
         problems);
+  }
+
+  /** The Docker CLI accepts the {@code tmpfs} key but ignores it. */
+  private Mapping withoutIgnoredTmpfs(Mapping file) {
+    return dialect.appliesAllKeys() ? file : withoutServiceKey(file, "tmpfs");
   }
 
   /** Returns a copy of the file with the given key removed from every service. */

@@ -50,6 +50,7 @@ final class ServiceNormalizer {
       case "healthcheck" -> ((Mapping) value).mapValue("test", ServiceNormalizer::test);
       case "logging" -> ((Mapping) value).mapValue("options", KeyValuePairs::withEmptyValues);
       case "build" -> build(value);
+      case "pre_start" -> ((Sequence) value).mapItems(step -> normalize((Mapping) step));
       case "deploy" -> ((Mapping) value).mapValue("labels", KeyValuePairs::withEmptyValues);
       default -> value;
     };

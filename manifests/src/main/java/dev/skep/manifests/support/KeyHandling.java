@@ -101,6 +101,11 @@ public record KeyHandling(String path, Kind kind, String noOpValue, String reaso
               SERVICE + "network_mode",
               "tasks are scheduled independently and cannot share another container's network; use"
                   + " host, bridge or none, or remove this key and use 'networks'"),
+          new KeyHandling(
+              SERVICE + "pre_start.per_replica",
+              Kind.REJECTED,
+              "false",
+              "as in docker compose, steps run once for the whole service; run the command from the image's entrypoint instead"),
           rejected(SERVICE + "post_start", "run the command from the image's entrypoint"),
           rejected(
               SERVICE + "pre_stop",

@@ -34,7 +34,11 @@ public final class Problems {
 
   /** Adds a warning: the manifest is valid, but it may not do what the user intends. */
   public void warning(Position at, String message) {
-    add(Severity.WARNING, at, message);
+    // Several services can share a value, for example through a YAML alias.
+    if (!collected.contains(
+        new Problem(Severity.WARNING, at.file(), at.line(), at.column(), message))) {
+      add(Severity.WARNING, at, message);
+    }
   }
 
   /** Adds a warning unless this method has already added one with the same message. */

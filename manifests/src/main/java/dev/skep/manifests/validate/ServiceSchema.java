@@ -164,6 +164,14 @@ final class ServiceSchema {
               .composeSpec(PAIRS, "environment")
               .requiring("command"));
 
+  private static final ValueSchema PRE_START =
+      listOf(
+          objectSchema()
+              .composeSpec(COMMAND, "command")
+              .composeSpec(text(), "image", "user", "working_dir")
+              .composeSpec(flag(), "privileged", "per_replica")
+              .composeSpec(PAIRS, "environment"));
+
   private static final ValueSchema BLOCK_IO =
       objectSchema()
           .composeSpec(integer(), "weight")
@@ -259,6 +267,7 @@ final class ServiceSchema {
           .composeSpec(oneOf(text(), listOf(DeploySchema.DEVICE_REQUEST)), "gpus")
           .composeSpec(setOf(textOrNumber(Format.ANY)), "group_add")
           .composeSpec(STRING_OR_LIST, "label_file")
+          .composeSpec(PRE_START, "pre_start")
           .composeSpec(HOOKS, "post_start", "pre_stop")
           .composeSpec(integer(), "scale")
           .composeSpec(mapOf(textNumberOrNull()), "storage_opt")
