@@ -175,6 +175,20 @@ paths:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/StackView" } }
         default: { $ref: "#/components/responses/Error" }
+  /removed-stacks:
+    get:
+      tags: [stacks]
+      operationId: listRemovedStacks
+      summary: List the removed stacks that can be restored
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The list of removed stacks.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/StackViewRemoved" } }
+        default: { $ref: "#/components/responses/Error" }
   /stacks/{name}:
     get:
       tags: [stacks]
@@ -213,9 +227,13 @@ paths:
       tags: [stacks]
       operationId: removeStack
       summary: Remove a stack
-      description: Removes the stack and all objects that belong to it.
+      description: Removes the stack and all objects that belong to it. A rollback can restore it for 7 days.
       parameters:
         - $ref: "#/components/parameters/StackName"
+        - name: purge
+          in: query
+          description: Keep no copy of the stack, or delete the copy of a stack that was removed earlier.
+          schema: { type: boolean, default: false }
       responses:
         "200":
           description: The stack was removed.
@@ -249,7 +267,7 @@ paths:
       description: >-
         Atomically restores the stack's services and networks, and the content of its secrets and configs, from an
         earlier revision. The rollback creates a new revision. The request is rejected if the target revision is no
-        longer in the history.
+        longer in the history. If the stack was removed, the request restores its last state, and `to` must be 0.
       parameters:
         - $ref: "#/components/parameters/StackName"
         - $ref: "#/components/parameters/Force"
@@ -2134,6 +2152,33 @@ components:
         changes:
           type: string
           description: A summary of the changes in the revision.
+    StackViewRemoved:
+      description: A removed stack that a rollback can restore.
+      type: object
+      required: [name, services, secrets, removedBy, removedAt, expiresAt]
+      properties:
+        name:
+          type: string
+          description: The stack name.
+        services:
+          type: integer
+          format: int32
+          description: The number of retained services.
+        secrets:
+          type: integer
+          format: int32
+          description: The number of retained secrets.
+        removedBy:
+          type: string
+          description: The caller that removed the stack.
+        removedAt:
+          type: string
+          format: date-time
+          description: The commit time of the removal.
+        expiresAt:
+          type: string
+          format: date-time
+          description: The time until which the stack can be restored.
     StackViewRollbackRequest:
       description: A request to roll a stack back to an earlier revision.
       type: object

@@ -77,6 +77,7 @@
  * <tr><td>Service</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>ServiceRevision</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>Stack</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
+ * <tr><td>RemovedStack</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>Network</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>Secret</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>Config</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>

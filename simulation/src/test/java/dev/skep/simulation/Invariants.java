@@ -51,6 +51,7 @@ final class Invariants {
             new DependencyInvariant(),
             new GrowthLimitInvariant(),
             new ReferenceInvariant(),
+            new RetentionInvariant(),
             new IndexInvariant(),
             new SerializationInvariant(seed),
             operations);

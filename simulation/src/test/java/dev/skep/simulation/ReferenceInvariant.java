@@ -7,6 +7,7 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
@@ -81,6 +82,7 @@ final class ReferenceInvariant implements Invariant {
                       || (networksExist(state, service) && secretsAndConfigsExist(state, service)));
           case Config config -> blobsExist(state, config);
           case Secret secret -> blobsExist(state, secret);
+          case RemovedStack copy -> blobsExist(state, copy);
           case Stack stack ->
               revisions(stack).allMatch(id -> state.serviceRevision(id).isPresent());
           default -> true;
@@ -194,7 +196,7 @@ final class ReferenceInvariant implements Invariant {
   }
 
   private static Optional<Resource> findBlobOwner(ClusterState state, Blob blob) {
-    return Stream.of(Kind.CONFIG, Kind.SECRET)
+    return Stream.of(Kind.CONFIG, Kind.SECRET, Kind.REMOVED_STACK)
         .flatMap(state::resources)
         .filter(holder ->
             versions(holder).stream().anyMatch(version -> version.blob().equals(blob.id())))
@@ -205,6 +207,10 @@ final class ReferenceInvariant implements Invariant {
     return switch (holder) {
       case Config config -> config.versions();
       case Secret secret -> secret.versions();
+      case RemovedStack copy ->
+          Stream.concat(copy.secrets().stream(), copy.configs().stream())
+              .map(RemovedStack.Content::version)
+              .toList();
       default -> List.of();
     };
   }

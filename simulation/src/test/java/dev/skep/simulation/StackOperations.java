@@ -9,10 +9,12 @@ import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Samples;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import java.util.List;
 import java.util.Map;
@@ -57,11 +59,18 @@ final class StackOperations {
             .anyMatch(service -> service.meta().name().startsWith(stack + "_"));
   }
 
-  /** Randomly returns an operation that immediately reapplies the most recently removed stack. */
+  /**
+   * Randomly returns an operation that immediately reapplies or restores the most recently removed
+   * stack.
+   */
   Optional<Operation> reapplyRemoved() {
     Optional<String> lastRemoved = Optional.ofNullable(removed);
     removed = null;
-    return lastRemoved.filter(stack -> world.random().withProbability(0.5)).map(this::apply);
+    return lastRemoved
+        .filter(stack -> world.random().withProbability(0.5))
+        .map(this::apply)
+        .or(() ->
+            lastRemoved.filter(_ -> world.random().withProbability(0.5)).flatMap(this::rollBack));
   }
 
   Operation apply() {
@@ -164,14 +173,25 @@ final class StackOperations {
     return Optional.of(operation.then(() -> removed = stack));
   }
 
-  /** Returns an operation that rolls a random stack back to its previous revision. */
+  /**
+   * Returns an operation that rolls a random stack back to its previous revision, or restores it.
+   */
   private Optional<Operation> rollBack() {
-    String name = anyStack();
+    return rollBack(anyStack());
+  }
+
+  private Optional<Operation> rollBack(String name) {
     return Optional.of(
         Operation.stateDependent(
             "roll back stack " + name,
             (state, request) -> StackAdmission.rollback(state, request, name, OptionalLong.empty()),
             (state, expected) -> {
+              if (!state.activeStackNames().contains(name)
+                  && ObjectLookup.findByName(state, Kind.REMOVED_STACK, name).orElse(null)
+                      instanceof RemovedStack copy) {
+                expect(expected, name, copy.services(), copy.manifest());
+                return;
+              }
               Stack stack = ObjectLookup.stack(state, name);
               Stack.Revision before = stack.revisions().get(stack.revisions().size() - 2);
               expect(expected, name, services(state, before), stack.manifestOf(before));

@@ -177,8 +177,14 @@ public final class ServiceAdmission {
   public static AdmittedRequest remove(ClusterState state, Request request, String reference) {
     Service service = ObjectLookup.service(state, reference);
     TransactionBuilder tx = new TransactionBuilder(request, "service rm");
+    remove(tx, service);
+    return tx.build();
+  }
+
+  /** Removes a service as part of a larger transaction. */
+  public static void remove(TransactionBuilder tx, Service service) {
     tx.remove(service, service.markRemoving());
-    return tx.event(service, "ServiceRemoved", "removed").build();
+    tx.event(service, "ServiceRemoved", "removed");
   }
 
   /**

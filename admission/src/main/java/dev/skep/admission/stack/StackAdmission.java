@@ -8,50 +8,113 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.service.PortTransfers;
+import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.api.Id;
+import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.NameRules;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Stream;
 
-/** Admission rules for rolling back and removing stacks. */
+/** Admission rules for rolling back, removing and restoring stacks. */
 public final class StackAdmission {
   private StackAdmission() {}
 
   /**
-   * Rolls a stack back to an earlier revision. The result is recorded as a new revision.
+   * Rolls a stack back to an earlier revision. The result is recorded as a new revision. A removed
+   * stack is restored to its last state.
    *
    * @param targetRevision the number of the target revision, or empty for the previous revision
    */
   public static AdmittedRequest rollback(
       ClusterState state, Request request, String name, OptionalLong targetRevision) {
-    Stack stack = ObjectLookup.stack(state, name);
     TransactionBuilder tx = new TransactionBuilder(request, "stack rollback");
-    new StackRollback(state, tx, stack, RollbackTarget.of(stack, targetRevision)).apply();
+    Optional<RemovedStack> removed = StackRetention.findRestorable(state, name);
+    if (removed.isEmpty()) {
+      Stack stack = ObjectLookup.stack(state, name);
+      new StackRollback(state, tx, stack, RollbackTarget.of(stack, targetRevision)).apply();
+    } else if (targetRevision.isEmpty()) {
+      new StackRestore(state, tx, removed.get()).apply();
+    } else {
+      throw Rejection.failedPrecondition(
+          "stack " + name + " was removed, and only its last state can be restored",
+          "Run 'skep rollback stack %s' without --to.".formatted(name));
+    }
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
-    return RestoredLogins.of(state, name).applyTo(state, tx.build()).withRestoresPriorState(true);
+    return removed
+        .map(copy -> new RestoredLogins(copy.logins()))
+        .orElseGet(() -> RestoredLogins.of(state, name))
+        .applyTo(state, tx.build())
+        .withRestoresPriorState(true);
   }
 
   /**
    * Removes the stack's services and marks the stack for removal. Its networks, secrets and configs
    * are deleted after the last service. A stack that was deployed through the Docker API has no
-   * stack object, so one is created to drive the same cleanup.
+   * stack object, so one is created to drive the same cleanup. A copy is retained, from which
+   * {@link #rollback} can restore the stack.
    */
   public static AdmittedRequest remove(ClusterState state, Request request, String name) {
-    Optional<Stack> existing = state.stackByName(name);
-    if (StackServices.of(state, name).isEmpty()
-        && existing.filter(stack -> !stack.isRemoving()).isEmpty()) {
+    if (!exists(state, name)) {
       throw ObjectLookup.stackNotFound(name);
     }
     TransactionBuilder tx = new TransactionBuilder(request, "stack rm");
     remove(state, tx, name);
+    return tx.build();
+  }
+
+  /** Removes a stack without retaining a copy, and discards the copy from an earlier removal. */
+  public static AdmittedRequest purge(ClusterState state, Request request, String name) {
+    TransactionBuilder tx = new TransactionBuilder(request, "stack rm");
+    Optional<RemovedStack> copy = StackRetention.find(state, name);
+    if (exists(state, name)) {
+      markRemoving(state, tx, name, StackServices.of(state, name));
+    } else if (copy.isEmpty()) {
+      throw ObjectLookup.stackNotFound(name);
+    }
+    copy.ifPresent(found -> {
+      StackRetention.discard(tx, found);
+      tx.event(found.asStack(), "StackPurged", "can no longer be restored: purged");
+    });
+    return tx.build();
+  }
+
+  private static boolean exists(ClusterState state, String name) {
+    return state.stackByName(name).filter(stack -> !stack.isRemoving()).isPresent()
+        || state.activeStackNames().contains(name);
+  }
+
+  /**
+   * Removes a service that might be the first step of {@code docker stack rm}, which sends one
+   * request per object. The service's stack is retained, unless an earlier step has already
+   * retained it.
+   */
+  public static AdmittedRequest removeService(
+      ClusterState state, Request request, String reference) {
+    Service service = ObjectLookup.service(state, reference);
+    TransactionBuilder tx = new TransactionBuilder(request, "service rm");
+    ServiceAdmission.remove(tx, service);
+    String name = service.meta().labels().get(Stack.NAMESPACE_LABEL);
+    if (name != null && NameRules.validateObjectName(name).isEmpty()) {
+      List<Service> services = StackServices.of(state, name);
+      Set<Id> retained =
+          StackRetention.find(state, name)
+              .map(copy -> Set.copyOf(copy.revisions()))
+              .orElse(Set.of());
+      if (!services.stream().map(Service::revision).allMatch(retained::contains)) {
+        StackRetention.retain(state, tx, name, services);
+      }
+    }
     return tx.build();
   }
 
@@ -92,8 +155,16 @@ public final class StackAdmission {
 
   /** Removes a stack as part of a larger transaction. */
   public static void remove(ClusterState state, TransactionBuilder tx, String name) {
-    Optional<Stack> existing = state.stackByName(name);
     List<Service> services = StackServices.of(state, name);
+    if (!services.isEmpty()) {
+      StackRetention.retain(state, tx, name, services);
+    }
+    markRemoving(state, tx, name, services);
+  }
+
+  private static void markRemoving(
+      ClusterState state, TransactionBuilder tx, String name, List<Service> services) {
+    Optional<Stack> existing = state.stackByName(name);
     services.forEach(service -> tx.remove(service, service.markRemoving()));
     Stack stack =
         existing.orElseGet(

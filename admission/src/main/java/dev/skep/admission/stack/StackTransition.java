@@ -8,9 +8,11 @@ import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.service.ServiceReferences;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import java.util.ArrayList;
@@ -63,6 +65,9 @@ public final class StackTransition {
   /** Adds all required changes to the transaction. */
   public void apply(StagedPayloads staged) {
     applyWithCause(staged, StackWriter.Cause.APPLIED);
+    // The name now belongs to a new stack.
+    StackRetention.findRestorable(state, desired.name())
+        .ifPresent(copy -> StackRetention.discard(tx, copy));
   }
 
   /** Adds the changes that restore an earlier revision to the transaction. */
@@ -70,7 +75,27 @@ public final class StackTransition {
     applyWithCause(staged, StackWriter.Cause.rolledBackTo(earlier));
   }
 
-  private void applyWithCause(StagedPayloads staged, StackWriter.Cause cause) {
+  /** Adds the changes that restore a removed stack to the transaction. */
+  void restore(StagedPayloads staged, RemovedStack copy) {
+    StackWriter.Cause cause = StackWriter.Cause.RESTORED;
+    if (copy.manifest().isEmpty()) {
+      // A stack from the Docker API has a stack object only while it is being removed.
+      applyObjects(staged);
+      state
+          .stackByName(desired.name())
+          .ifPresent(removing -> {
+            tx.requireUnchanged(removing);
+            tx.mutate(new Mutation.Delete(Kind.STACK, removing.id()));
+          });
+      tx.event(copy.asStack(), cause.eventReason(), "restored after its removal");
+    } else {
+      applyWithCause(staged, cause);
+    }
+    StackRetention.discard(tx, copy);
+  }
+
+  /** Adds the changes to the stack's objects, and returns its service revisions by name. */
+  private Map<String, Id> applyObjects(StagedPayloads staged) {
     Rejection.check(NameRules.validateObjectName(desired.name()));
     checkNames();
     networks.apply(desired.name(), desired.networks());
@@ -81,6 +106,11 @@ public final class StackTransition {
     Map<String, Id> applied = stack.before().map(Stack.Revision::services).orElse(Map.of());
     StackServices services = new StackServices(state, tx, desired.name(), applied, prune);
     services.apply(specs);
+    return services.revisions();
+  }
+
+  private void applyWithCause(StagedPayloads staged, StackWriter.Cause cause) {
+    Map<String, Id> revisions = applyObjects(staged);
     // Handle removed objects last, so that they are reported after created and updated ones.
     List<Stack.PrunedResource> pruned = new ArrayList<>();
     stack
@@ -92,7 +122,7 @@ public final class StackTransition {
         });
     stack.write(
         new StackWriter.StackContents(
-            services.revisions(), networks.parts(), secrets.parts(), configs.parts()),
+            revisions, networks.parts(), secrets.parts(), configs.parts()),
         pruned,
         files,
         cause);

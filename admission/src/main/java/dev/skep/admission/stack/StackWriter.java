@@ -52,6 +52,7 @@ final class StackWriter {
    */
   record Cause(String eventReason, String prefix) {
     static final Cause APPLIED = new Cause("StackApplied", "");
+    static final Cause RESTORED = new Cause("StackRestored", "restored after its removal; ");
 
     static Cause rolledBackTo(Stack.Revision earlier) {
       return new Cause("StackRolledBack", "rolled back to revision " + earlier.number() + "; ");

@@ -25,6 +25,7 @@ import java.util.Set;
   @Type(value = Config.class, name = "config"),
   @Type(value = Policy.class, name = "policy"),
   @Type(value = Stack.class, name = "stack"),
+  @Type(value = RemovedStack.class, name = "removed-stack"),
   @Type(value = Blob.class, name = "blob"),
   @Type(value = ApplySet.class, name = "set"),
   @Type(value = Notification.class, name = "notification"),
@@ -40,12 +41,14 @@ public sealed interface Resource
         Payload,
         Policy,
         Stack,
+        RemovedStack,
         Blob,
         ApplySet,
         Notification,
         Volume {
   /** The resource kinds for which {@link #contents} can be non-empty. */
-  Set<Kind> KINDS_WITH_CONTENTS = Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER);
+  Set<Kind> KINDS_WITH_CONTENTS =
+      Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER, Kind.REMOVED_STACK);
 
   /** Returns the resource's ID, name, labels, version, and timestamps. */
   Metadata meta();
@@ -68,6 +71,7 @@ public sealed interface Resource
       case Config ignored -> Kind.CONFIG;
       case Policy ignored -> Kind.POLICY;
       case Stack ignored -> Kind.STACK;
+      case RemovedStack ignored -> Kind.REMOVED_STACK;
       case Blob ignored -> Kind.BLOB;
       case ApplySet ignored -> Kind.SET;
       case Notification ignored -> Kind.NOTIFICATION;
@@ -101,6 +105,7 @@ public sealed interface Resource
       case Config config -> config.withMeta(newMeta);
       case Policy policy -> policy.withMeta(newMeta);
       case Stack stack -> stack.withMeta(newMeta);
+      case RemovedStack stack -> stack.withMeta(newMeta);
       case Blob blob -> blob.withMeta(newMeta);
       case ApplySet set -> set.withMeta(newMeta);
       case Notification notification -> notification.withMeta(newMeta);

@@ -30,6 +30,8 @@ import java.time.Instant;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -341,6 +343,13 @@ public final class ClusterState {
   /** Returns the volumes that are bound to a node or were released. */
   public Stream<Volume> volumes() {
     return findAll(Kind.VOLUME, Volume.class);
+  }
+
+  /** Returns the names of the stacks that have a service which is not being removed. */
+  public Set<String> activeStackNames() {
+    return activeServices()
+        .flatMap(service -> Stream.ofNullable(service.meta().labels().get(Stack.NAMESPACE_LABEL)))
+        .collect(Collectors.toSet());
   }
 
   /** Returns the services that are not being removed. */

@@ -4,6 +4,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Payload;
+import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -29,6 +30,7 @@ final class PutRules {
       case ServiceRevision revision when existing.isPresent() ->
           "service revision " + revision.id() + " already exists and is immutable";
       case ServiceRevision revision -> checkFileReferences(state, revision.spec());
+      case RemovedStack stack -> checkContents(state, stack);
       case Payload payload -> checkContents(state, payload);
       case Volume volume -> new VolumeRules(state).checkPut(volume, existing);
       default -> null;

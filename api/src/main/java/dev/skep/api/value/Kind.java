@@ -12,6 +12,7 @@ public enum Kind {
   CONFIG,
   POLICY,
   STACK,
+  REMOVED_STACK,
   BLOB,
   SET,
   NOTIFICATION,

@@ -2,6 +2,8 @@ package dev.skep.cli.text;
 
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.cli.text.TextTable.Column;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 
@@ -23,6 +25,20 @@ public final class StackTable {
   /** Builds the table, sorted by name. */
   public static TextTable of(List<StackView> stacks, boolean wide) {
     return TextTable.of(wide ? COLUMNS : COLUMNS.subList(0, DEFAULT_COLUMN_COUNT), sorted(stacks));
+  }
+
+  /** Builds the table of the removed stacks that can be restored. */
+  public static TextTable ofRemoved(List<StackView.Removed> stacks, Instant now) {
+    TextTable table = TextTable.of("NAME", "SERVICES", "SECRETS", "REMOVED", "BY", "EXPIRES IN");
+    stacks.forEach(stack ->
+        table.addRow(
+            stack.name(),
+            String.valueOf(stack.services()),
+            String.valueOf(stack.secrets()),
+            HumanDuration.since(stack.removedAt(), now),
+            stack.removedBy(),
+            HumanDuration.format(Duration.between(now, stack.expiresAt()))));
+    return table;
   }
 
   /** Sorts stacks by name. */

@@ -159,7 +159,7 @@ public final class EligibilityCheck {
 
   /**
    * Returns whether a task can stay or be replaced on its node, or another node passes the filters.
-   * Only the scheduler can tell whether a task with volumes may use another node.
+   * Only the scheduler can decide whether a task with volumes may use another node.
    */
   private boolean hasObviousNode(ClusterState nodes, Id service) {
     ServiceSpec spec = spec(service);

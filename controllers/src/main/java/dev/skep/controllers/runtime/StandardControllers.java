@@ -5,6 +5,7 @@ import dev.skep.controllers.gc.ApplySetGcController;
 import dev.skep.controllers.gc.BlobGcController;
 import dev.skep.controllers.gc.PayloadVersionGcController;
 import dev.skep.controllers.gc.PruneController;
+import dev.skep.controllers.gc.RemovedStackGcController;
 import dev.skep.controllers.gc.ServiceGcController;
 import dev.skep.controllers.gc.StackGcController;
 import dev.skep.controllers.gc.TaskGcController;
@@ -49,6 +50,7 @@ public final class StandardControllers {
         new TaskGcController(),
         new ServiceGcController(),
         new StackGcController(),
+        new RemovedStackGcController(),
         new ApplySetGcController(),
         new PruneController(),
         new PayloadVersionGcController(),

@@ -72,7 +72,7 @@ final class ServiceHandlers {
                 request
                     .ops()
                     .services()
-                    .remove(request.ref())
+                    .removeAndRetainStack(request.ref())
                     .thenApply(_ -> DockerResponse.ok())));
   }
 

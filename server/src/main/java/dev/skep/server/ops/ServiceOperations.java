@@ -7,6 +7,7 @@ import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceEdit;
+import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.Service;
@@ -164,6 +165,16 @@ public final class ServiceOperations {
     return authorizer
         .change()
         .commit((state, request) -> ServiceAdmission.remove(state, request, ref));
+  }
+
+  /**
+   * Removes a service and retains a copy of its stack, because Docker's tools remove a stack one
+   * service at a time.
+   */
+  public CompletionStage<?> removeAndRetainStack(String ref) {
+    return authorizer
+        .change()
+        .submit((state, request) -> StackAdmission.removeService(state, request, ref));
   }
 
   /**

@@ -40,7 +40,7 @@ public final class StackOperations {
         authorizer.change().withTarget("", set).withForce(force), images, files);
   }
 
-  /** Restores an earlier revision of a stack. */
+  /** Restores an earlier revision of a stack, or a removed stack. */
   public CompletionStage<ChangeReport> rollback(
       String stack, StackView.RollbackRequest body, boolean force) {
     OptionalLong revision = body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
@@ -54,12 +54,19 @@ public final class StackOperations {
             List.of());
   }
 
-  /** Removes a stack and its objects. */
-  public CompletionStage<ChangeReport> remove(String stack) {
+  /**
+   * Removes a stack and its objects.
+   *
+   * @param purge whether to prevent the stack from being restored, even if it was removed earlier
+   */
+  public CompletionStage<ChangeReport> remove(String stack, boolean purge) {
     return authorizer
         .change()
         .withTarget(stack, "")
-        .commit((state, request) -> StackAdmission.remove(state, request, stack));
+        .commit((state, request) ->
+            purge
+                ? StackAdmission.purge(state, request, stack)
+                : StackAdmission.remove(state, request, stack));
   }
 
   /** Removes objects that were created from an apply set's manifests. */

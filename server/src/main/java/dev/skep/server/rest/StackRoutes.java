@@ -29,6 +29,7 @@ final class StackRoutes {
   static List<ApiRoute> all() {
     return List.of(
         new Read("/stacks", (state, context) -> StackViews.all(state)),
+        new Read("/removed-stacks", (state, context) -> StackViews.removed(state)),
         new Read(
             "/stacks/{name}", (state, context) -> StackViews.detail(state, stack(state, context))),
         new Command(
@@ -41,7 +42,9 @@ final class StackRoutes {
                     .stacks()
                     .apply(context.name(), context.body(ApplyRequest.class), context.force())),
         new Command(
-            DELETE, "/stacks/{name}", context -> context.ops().stacks().remove(context.name())),
+            DELETE,
+            "/stacks/{name}",
+            context -> context.ops().stacks().remove(context.name(), context.isSet("purge"))),
         new Read(
             "/stacks/{name}/revisions",
             (state, context) -> StackViews.revisions(stack(state, context))),
@@ -61,13 +64,19 @@ final class StackRoutes {
             (state, context) ->
                 ServiceViews.all(
                     state,
-                    StackViews.belongsTo(stack(state, context).meta().name()),
+                    StackViews.belongsTo(existingName(state, context)),
                     context.changeOutcome())),
         new Read(
             "/stacks/{name}/tasks",
             (state, context) ->
-                TaskViews.all(
-                    state, StackViews.tasks(state, stack(state, context).meta().name()))));
+                TaskViews.all(state, StackViews.tasks(state, existingName(state, context)))));
+  }
+
+  /** Returns the name of the stack, which has no stack object if Docker's tools deployed it. */
+  private static String existingName(ClusterState state, RequestContext context) {
+    return state.services().anyMatch(StackViews.belongsTo(context.name()))
+        ? context.name()
+        : stack(state, context).meta().name();
   }
 
   private static Stack stack(ClusterState state, RequestContext context) {

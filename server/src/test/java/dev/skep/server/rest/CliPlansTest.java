@@ -201,4 +201,20 @@ class CliPlansTest {
         "-f",
         "cluster/nodes.yml");
   }
+
+  @Test
+  void prunedStackCanBeListedRestoredAndPurged() {
+    cli.runOk("apply", "--prune", "--force", "-f", "cluster/nodes.yml");
+    Polling.until(() -> cli.manager().store().state().stackByName("shop").isEmpty());
+    assertThat(cli.runOk("stack", "ls", "--removed")).containsPattern("shop +1 +0 .* 7 days\n");
+
+    assertThat(cli.runOk("rollback", "stack", "shop"))
+        .isEqualTo("Creating network shop_default\nCreating service shop_db\n");
+    awaitRunningOn("node-1");
+    assertThat(cli.skep("diff", "-R", "-f", "cluster").code()).isZero();
+
+    cli.runOk("stack", "rm", "shop");
+    assertThat(cli.runOk("stack", "rm", "--purge", "shop")).isEqualTo("Purging stack shop\n");
+    assertThat(cli.runOk("stack", "ls", "--removed", "-q")).isEmpty();
+  }
 }

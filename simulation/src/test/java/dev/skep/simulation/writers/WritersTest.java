@@ -26,6 +26,7 @@ import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -45,7 +46,6 @@ import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.gc.BlobGcController;
 import dev.skep.simulation.writers.WriterTable.Row;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
@@ -118,6 +118,15 @@ class WritersTest {
           "Stack.removingSince",
           "ApplySet.members",
           "Stack.pruned",
+          "RemovedStack.manifest",
+          "RemovedStack.revisions",
+          "RemovedStack.services",
+          "RemovedStack.logins",
+          "RemovedStack.networks",
+          "RemovedStack.secrets",
+          "RemovedStack.configs",
+          "RemovedStack.removedBy",
+          "RemovedStack.sizeBytes",
           "Blob.content");
 
   /** Immutable fields that identify a task and its purpose. */
@@ -240,7 +249,7 @@ class WritersTest {
     cluster.settle();
     cluster.commit(List.of(new Mutation.Put(set(PRUNED_NETWORK))));
     cluster.settle();
-    cluster.advanceTime(BlobGcController.GRACE_PERIOD);
+    cluster.advanceTime(RemovedStack.RETENTION);
     cluster.settle();
     assertThat(Stream.of(Kind.TASK, Kind.SERVICE, Kind.SERVICE_REVISION, Kind.STACK, Kind.BLOB))
         .allSatisfy(kind -> assertThat(cluster.count(kind)).isZero());

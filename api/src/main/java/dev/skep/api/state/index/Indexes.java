@@ -59,7 +59,16 @@ public record Indexes(
    */
   public static @Nullable NameKey nameOf(Resource resource) {
     return switch (resource.kind()) {
-      case NETWORK, SECRET, CONFIG, POLICY, STACK, CLUSTER, SET, NOTIFICATION, VOLUME ->
+      case NETWORK,
+          SECRET,
+          CONFIG,
+          POLICY,
+          STACK,
+          REMOVED_STACK,
+          CLUSTER,
+          SET,
+          NOTIFICATION,
+          VOLUME ->
           new NameKey(resource.kind(), resource.meta().name());
       case SERVICE ->
           ((Service) resource).isRemoving()

@@ -55,4 +55,22 @@ public record StackView(
    * @param dryRun whether to report the changes without applying them
    */
   public record RollbackRequest(long to, boolean dryRun) {}
+
+  /**
+   * A removed stack that a rollback can restore.
+   *
+   * @param name the stack name
+   * @param services the number of retained services
+   * @param secrets the number of retained secrets
+   * @param removedBy the caller that removed the stack
+   * @param removedAt the commit time of the removal
+   * @param expiresAt the time until which the stack can be restored
+   */
+  public record Removed(
+      String name,
+      int services,
+      int secrets,
+      String removedBy,
+      Instant removedAt,
+      Instant expiresAt) {}
 }

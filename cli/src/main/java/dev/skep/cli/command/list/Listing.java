@@ -94,6 +94,13 @@ public record Listing<T extends Record>(
           StackView::name,
           StackView::name);
 
+  public static final Listing<StackView.Removed> REMOVED_STACKS =
+      ofTable(
+          "stack",
+          StackView.Removed.class,
+          (stacks, wide, now) -> StackTable.ofRemoved(stacks, now),
+          StackView.Removed::name,
+          StackView.Removed::name);
   public static final Listing<StackView.Revision> REVISIONS =
       ofTable(
           "revision",

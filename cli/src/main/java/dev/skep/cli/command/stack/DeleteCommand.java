@@ -44,6 +44,6 @@ public final class DeleteCommand extends ClientCommand {
     }
     List<String> names =
         stacks.isEmpty() ? List.of(manifest.load(invocation(), "").stack()) : stacks;
-    return forEachArgument(names, stack -> StackCommands.remove(this, stack));
+    return forEachArgument(names, stack -> StackCommands.remove(this, stack, false));
   }
 }

@@ -24,7 +24,8 @@ public final class RollbackCommands extends CommandGroup {
 
   @Command(
       name = "stack",
-      description = "Roll back a stack's services, networks, secrets and configs together")
+      description =
+          "Roll back a stack's services, networks, secrets and configs together, or restore a removed stack")
   static final class StackRollback extends ClientCommand {
     @Parameters(paramLabel = "STACK", description = "Stack name")
     private String stack = "";

@@ -10,11 +10,13 @@ import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.manifest.ChangeFormatter;
+import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.command.service.ServiceListCommand;
 import dev.skep.cli.command.service.TaskListCommand;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements the {@code skep stack} commands. */
@@ -32,13 +34,20 @@ public final class StackCommands extends CommandGroup {
   /**
    * Removes a stack and prints the removed resources. As in Docker, a missing stack is not an
    * error.
+   *
+   * @param purge whether to prevent the stack from being restored
    */
-  static void remove(ClientCommand command, String stack) {
+  static void remove(ClientCommand command, String stack, boolean purge) {
     try {
       ChangeReport changes =
           RecordMapper.read(
-              command.daemon().delete(DaemonClient.stackPath(stack)), ChangeReport.class);
+              command.daemon().delete(DaemonClient.stackPath(stack) + (purge ? "?purge=true" : "")),
+              ChangeReport.class);
+      ProblemFormatter.printWarnings(changes, command.invocation().err());
       command.print(ChangeFormatter.format(changes, false));
+      if (purge) {
+        command.println("Purging stack " + stack);
+      }
     } catch (DaemonException e) {
       handleNotFound(command, stack, e);
     }
@@ -55,9 +64,16 @@ public final class StackCommands extends CommandGroup {
 
   @Command(name = "ls", aliases = "list", description = "List stacks")
   static final class Ls extends ListCommand {
+    @Option(
+        names = "--removed",
+        description = "List the removed stacks that 'skep rollback stack' can restore")
+    private boolean removed;
+
     @Override
     public Integer call() {
-      print(Listing.STACKS, read("/stacks"));
+      print(
+          removed ? Listing.REMOVED_STACKS : Listing.STACKS,
+          read(removed ? "/removed-stacks" : "/stacks"));
       return ok();
     }
   }
@@ -105,14 +121,20 @@ public final class StackCommands extends CommandGroup {
   @Command(
       name = "rm",
       aliases = {"remove", "down"},
-      description = "Remove one or more stacks")
+      description = "Remove one or more stacks (restorable for 7 days)")
   static final class Rm extends ClientCommand {
+    @Option(
+        names = "--purge",
+        description =
+            "Keep no copy of the stack and its secrets, or delete the copy of a removed stack")
+    private boolean purge;
+
     @Parameters(paramLabel = "STACK", arity = "1..*", description = "Stack name")
     private List<String> stacks = new ArrayList<>();
 
     @Override
     public Integer call() {
-      return forEachArgument(stacks, stack -> remove(this, stack));
+      return forEachArgument(stacks, stack -> remove(this, stack, purge));
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
@@ -11,6 +12,7 @@ import dev.skep.manifests.yaml.YamlWriter;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -25,6 +27,25 @@ public final class StackViews {
         .filter(stack -> !stack.isRemoving())
         .sorted(Comparator.comparing((Stack stack) -> stack.meta().name()))
         .map(stack -> of(state, stack))
+        .toList();
+  }
+
+  /** Returns the removed stacks that can be restored, sorted by name. */
+  public static List<StackView.Removed> removed(ClusterState state) {
+    Set<String> active = state.activeStackNames();
+    return state
+        .resources(Kind.REMOVED_STACK)
+        .map(RemovedStack.class::cast)
+        .filter(copy -> !copy.services().isEmpty() && !active.contains(copy.meta().name()))
+        .map(copy ->
+            new StackView.Removed(
+                copy.meta().name(),
+                copy.services().size(),
+                copy.secrets().size(),
+                copy.removedBy(),
+                copy.meta().createdAt(),
+                copy.expiresAt()))
+        .sorted(Comparator.comparing(StackView.Removed::name))
         .toList();
   }
 

@@ -8,6 +8,7 @@ import dev.skep.api.model.ApplySet.Member;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -41,6 +42,7 @@ final class WatchSummaries {
               + ObjectViews.name(state, Kind.SERVICE, revision.service());
       case Task task -> "desired " + task.desired().wireName() + onNode(state, task.node());
       case Stack stack -> stack.revisions().isEmpty() ? "" : "applied";
+      case RemovedStack copy -> "copy of " + pluralize(copy.services().size(), "service");
       case ApplySet set -> "owns " + pluralize(set.members().size(), "object");
       case Blob _ -> "encrypted content of a secret or config";
       default -> "";

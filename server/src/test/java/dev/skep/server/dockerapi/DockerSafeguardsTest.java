@@ -1,0 +1,80 @@
+package dev.skep.server.dockerapi;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.StackView;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.dockerapi.DockerClient.Response;
+import dev.skep.server.ops.view.StackViews;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that the Docker API accepts harmful changes as Swarm does, but warns or keeps a copy. */
+class DockerSafeguardsTest {
+  private static final String WEB =
+      """
+      {"Name":"shop_web","Labels":{"com.docker.stack.namespace":"shop"},
+       "TaskTemplate":{"ContainerSpec":{"Image":"web:1"},"Placement":{"Constraints":["%s"]}},
+       "Mode":{"Replicated":{"Replicas":1}}}\
+      """;
+
+  private DockerClient docker;
+
+  @BeforeEach
+  void runService(@TempDir Path directory) {
+    docker = new DockerClient(directory);
+    docker.manager().init(InitRequest.defaults()).toCompletableFuture().join();
+    docker.post("/services/create", WEB.formatted("node.hostname==node-2"));
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> state().tasks().anyMatch(task -> task.state() == TaskState.RUNNING));
+  }
+
+  @AfterEach
+  void stop() {
+    docker.close();
+  }
+
+  private ClusterState state() {
+    return docker.manager().store().state();
+  }
+
+  private Response update(String path, String body) {
+    long version = docker.get(path).body().at("Version").at("Index").number();
+    return docker.post(path + "/update?version=" + version, body);
+  }
+
+  @Test
+  void serviceUpdateThatLeavesNoEligibleNodeSucceedsWithWarning() {
+    Response response = update("/services/shop_web", WEB.formatted("node.hostname==typo"));
+
+    assertThat(response.status()).isEqualTo(200);
+    assertThat(response.body().at("Warnings").strings())
+        .singleElement()
+        .asString()
+        .startsWith("running service shop_web would have no eligible node");
+  }
+
+  @Test
+  void drainOfTheOnlyEligibleNodeSucceeds() {
+    String drained = "{\"Role\":\"worker\",\"Availability\":\"drain\"}";
+
+    assertThat(update("/nodes/node-2", drained).status()).isEqualTo(200);
+  }
+
+  @Test
+  void removingTheServicesOfAStackRetainsIt() {
+    docker.delete("/services/shop_web");
+
+    assertThat(StackViews.removed(state()))
+        .extracting(StackView.Removed::name)
+        .containsExactly("shop");
+  }
+}
