@@ -127,12 +127,9 @@ final class TaskExecutor {
         .collect(Collectors.joining(", "));
   }
 
-  /**
-   * Returns whether the task's image is missing locally and may be pulled. A missing image is a
-   * possible cause of a failed container creation.
-   */
-  boolean needsPull(AssignedTask task) throws RuntimeFailure {
-    return task.spec().container().engine().pull() != PullPolicy.NEVER && !runtime.hasImage(task);
+  /** Returns whether the node has the task's image. */
+  boolean hasImage(AssignedTask task) throws RuntimeFailure {
+    return runtime.hasImage(task);
   }
 
   /** Pulls the task's image. Returns the error message, or an empty string on success. */

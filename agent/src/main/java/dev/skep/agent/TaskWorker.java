@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import dev.skep.agent.task.PullDecision;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.fencing.LeaseStatus;
 import dev.skep.agent.runtime.ContainerHandle;
@@ -265,14 +266,22 @@ final class TaskWorker {
     if (task == null) {
       return false;
     }
-    if (task.spec().container().engine().pull() == PullPolicy.ALWAYS) {
+    PullDecision pull = PullDecision.of(task.spec().container());
+    if (pull == PullDecision.BEFORE_CREATE) {
       return createAfterPull(task);
     }
     // The image is usually present, so try to create the container first and pull only if that
     // fails.
     Optional<Failure> failure = taskExecutor.create(task, "", record::recordCreated);
-    if (failure.isPresent() && taskExecutor.needsPull(task)) {
-      return createAfterPull(task);
+    if (failure.isPresent() && !taskExecutor.hasImage(task)) {
+      if (pull == PullDecision.IF_MISSING) {
+        return createAfterPull(task);
+      }
+      // The note is part of the error, because `service ps` shows only the error.
+      String note = PullDecision.missingImageNote(task.spec().container());
+      if (!note.isEmpty()) {
+        failure = Optional.of(new Failure(failure.get().error() + " (" + note + ")", ""));
+      }
     }
     failure.ifPresent(record::recordFailure);
     return true;

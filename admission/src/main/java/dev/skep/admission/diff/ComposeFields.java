@@ -1,5 +1,6 @@
 package dev.skep.admission.diff;
 
+import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
@@ -60,6 +61,11 @@ final class ComposeFields {
     service.addRecord("", "", ApiCodec.toTree(spec));
     service.fields.remove("name");
     service.fields.remove("swarm_syntax");
+    service.fields.keySet().removeIf(path -> path.startsWith("local_build."));
+    @Nullable LocalBuild build = spec.task().container().localBuild();
+    if (build != null) {
+      service.put("local image ID", ComposeValues.digest(build.id().replace("sha256:", "")));
+    }
     return service.fields;
   }
 

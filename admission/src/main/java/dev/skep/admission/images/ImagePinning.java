@@ -1,5 +1,7 @@
 package dev.skep.admission.images;
 
+import org.jspecify.annotations.Nullable;
+import dev.skep.api.model.LocalBuild;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
@@ -84,23 +86,57 @@ public record ImagePinning(ResolveImageMode mode, Map<String, ResolvedImage> res
     Optional<ResolvedImage> result =
         Optional.ofNullable(resolved.get(name.toString()))
             .filter(image -> unchanged.isEmpty() || mode == ResolveImageMode.ALWAYS);
-    String digest = result.map(ResolvedImage::digest).orElse("");
-    // A locally built image takes precedence over a previously pinned registry digest for the same
-    // name.
-    boolean builtLocally =
-        result.filter(a -> a.digest().isEmpty() && a.problem().isEmpty()).isPresent();
-    ImageName image =
-        name.isPinned() || (digest.isEmpty() && !builtLocally)
-            ? unchanged.map(ImagePinning::image).orElse(name)
-            : builtLocally ? name : name.withDigest(digest);
+    @Nullable LocalBuild liveBuild = unchanged.map(ImagePinning::localBuild).orElse(null);
+    // A manager that does not have the image must not replace another manager's build.
+    if (liveBuild != null && liveBuild.exclusive() && !alwaysPulls(desired)) {
+      result = result.filter(found -> !found.localId().isEmpty());
+    }
+    ImageName image = imageFor(name, unchanged.map(ImagePinning::image).orElse(name), result);
     List<String> platforms = result.map(ResolvedImage::platforms).orElse(List.of());
     return withImage(
         desired,
         image,
+        image.isPinned() || alwaysPulls(desired) ? null : buildFor(image, liveBuild, result),
         unchanged
             .filter(live -> image(live).equals(image))
             .map(live -> platforms(live.task().placement().platforms(), platforms))
             .orElse(platforms));
+  }
+
+  /**
+   * Returns the image reference to store.
+   *
+   * @param live the reference to keep if the lookup provides no better one
+   */
+  private static ImageName imageFor(ImageName name, ImageName live, Optional<ResolvedImage> result) {
+    if (name.isPinned() || result.isEmpty()) {
+      return live;
+    }
+    ResolvedImage found = result.get();
+    if (!found.digest().isEmpty()) {
+      return name.withDigest(found.digest());
+    }
+    // A locally built image takes precedence over a previously pinned registry digest.
+    boolean builtLocally = found.problem().isEmpty() && !found.localId().equals(live.digest());
+    return builtLocally ? name : live;
+  }
+
+  /** Returns the local build that a tag without a digest stands for, or null if there is none. */
+  private static @Nullable LocalBuild buildFor(
+      ImageName image, @Nullable LocalBuild live, Optional<ResolvedImage> result) {
+    String id = result.map(ResolvedImage::localId).orElse("");
+    if (id.isEmpty() || (live != null && live.id().equals(id))) {
+      return live;
+    }
+    return new LocalBuild(image.toString(), id, result.orElseThrow().exclusive());
+  }
+
+  private static @Nullable LocalBuild localBuild(ServiceSpec spec) {
+    return spec.task().container().localBuild();
+  }
+
+  private static boolean alwaysPulls(ServiceSpec spec) {
+    return spec.task().container().engine().pull() == PullPolicy.ALWAYS;
   }
 
   /**
@@ -112,11 +148,11 @@ public record ImagePinning(ResolveImageMode mode, Map<String, ResolvedImage> res
   }
 
   private static ServiceSpec withImage(
-      ServiceSpec desired, ImageName image, List<String> platforms) {
+      ServiceSpec desired, ImageName image, @Nullable LocalBuild build, List<String> platforms) {
     TaskSpec task = desired.task();
     Placement placement = task.placement();
     return desired.withTask(
-        task.withContainer(task.container().withImage(image.toString()))
+        task.withContainer(task.container().withImage(image.toString()).withLocalBuild(build))
             .withPlacement(
                 placement.platforms().isEmpty() ? placement.withPlatforms(platforms) : placement));
   }

@@ -143,6 +143,32 @@ class ImagePinningTest {
   }
 
   @Test
+  void rebuildingALocalImageReplacesTheTasks() {
+    ServiceSpec first = redeploy(Optional.empty(), ResolvedImage.builtLocally("a", "linux/amd64"));
+
+    assertThat(redeploy(Optional.of(first), ResolvedImage.builtLocally("a", "linux/amd64")))
+        .isEqualTo(first);
+    assertThat(redeploy(Optional.of(first), ResolvedImage.builtLocally("b", "linux/amd64")))
+        .matches(rebuilt -> !rebuilt.hasSameTaskConfig(first));
+  }
+
+  @Test
+  void publicImageReplacesLocalBuildOnlyOnAManagerThatHasPulledOrPushedIt() {
+    ServiceSpec built = redeploy(Optional.empty(), ResolvedImage.builtLocally("a", "linux/amd64"));
+    ResolvedImage published = resolved("@2", "linux/amd64", "linux/arm64");
+
+    assertThat(redeploy(Optional.of(built), published)).isEqualTo(built);
+    assertThat(redeploy(Optional.of(built), published.withLocalId("a")).task().container())
+        .extracting("image", "localBuild")
+        .containsExactly("app:1@2", null);
+  }
+
+  private static ServiceSpec redeploy(Optional<ServiceSpec> current, ResolvedImage found) {
+    return new ImagePinning(ResolveImageMode.ALWAYS, Map.of("app:1", found))
+        .applyTo(spec("app:1", "-"), current);
+  }
+
+  @Test
   void groupsUnresolvedTagsIntoOneWarningPerReason() {
     Map<String, ResolvedImage> resolved = new TreeMap<>();
     for (int i = 1; i <= 7; i++) {
@@ -150,7 +176,7 @@ class ImagePinningTest {
     }
     resolved.put("b:1", ResolvedImage.unknown("r: no such image"));
     resolved.put("b:2@1", ResolvedImage.unknown("r: no such image"));
-    resolved.put("c:1", ResolvedImage.builtLocally("linux/amd64"));
+    resolved.put("c:1", ResolvedImage.builtLocally("1", "linux/amd64"));
     resolved.put("d:1", resolved("@1"));
 
     assertThat(new ImagePinning(ResolveImageMode.ALWAYS, resolved).warnings())
@@ -162,25 +188,11 @@ class ImagePinningTest {
   }
 
   private static EngineOptions withPullPolicy(PullPolicy policy) {
-    EngineOptions none = EngineOptions.none();
-    return new EngineOptions(
-        false,
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        Map.of(),
-        Map.of(),
-        none.namespaces(),
-        none.tuning(),
-        0,
-        "",
-        "",
-        policy);
+    return EngineOptions.none().withPull(policy);
   }
 
   private static ResolvedImage resolved(String digest, String... platforms) {
-    return ResolvedImage.inRegistry(digest.replace("@", ""), List.of(platforms));
+    return digest.isEmpty() ? ResolvedImage.builtLocally("built", platforms[0]) : ResolvedImage.inRegistry(digest.replace("@", ""), List.of(platforms));
   }
 
   private static Optional<ServiceSpec> current(String image, String platforms) {

@@ -44,7 +44,6 @@ final class ContainerRequest {
   private final Endpoints endpoints;
   private final List<TaskFile> files;
   private final Id node;
-  private final String engineVersion;
   private final HostConfig hostConfig;
 
   /**
@@ -65,7 +64,6 @@ final class ContainerRequest {
     this.files = files;
     this.container = new PlaceholderExpander(task, host).expand(task.spec().container());
     this.attachment = HostNetworkConfig.of(task);
-    this.engineVersion = host.engineVersion();
     this.hostConfig = hostConfig();
   }
 
@@ -182,7 +180,7 @@ final class ContainerRequest {
     Mounts.checkDistinct(container.mounts());
     List<Mount> mounts = new ArrayList<>();
     for (ContainerSpec.Mount mount : container.mounts()) {
-      Mount mountSpec = Mounts.of(mount, engineVersion);
+      Mount mountSpec = Mounts.of(mount);
       if (Mounts.isStructured(mount)) {
         mounts.add(mountSpec);
       }

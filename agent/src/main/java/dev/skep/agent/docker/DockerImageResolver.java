@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import dev.skep.api.value.RegistryName;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 
@@ -21,6 +22,8 @@ public final class DockerImageResolver implements ImageResolver {
   /** The placeholder platform value used by attestation manifests. */
   private static final String NO_PLATFORM = "unknown";
 
+  private static final int HTTP_TOO_MANY_REQUESTS = 429;
+
   private final DockerEngine engine;
 
   /**
@@ -30,7 +33,11 @@ public final class DockerImageResolver implements ImageResolver {
    * @param timeout the timeout for each request
    */
   public DockerImageResolver(String engine, Duration timeout) {
-    this.engine = new DockerEngine(engine, new DockerEngine.Timeouts(timeout, timeout));
+    this(new DockerEngine(engine, new DockerEngine.Timeouts(timeout, timeout)));
+  }
+
+  DockerImageResolver(DockerEngine engine) {
+    this.engine = engine;
   }
 
   @Override
@@ -50,8 +57,9 @@ public final class DockerImageResolver implements ImageResolver {
           : e;
     } catch (RuntimeFailure.Rejected e) {
       // The engine forwards a registry's rejection with its original status. Any other error means
-      // that the registry could not be reached.
-      if (EngineApiException.statusOf(e) < HTTP_INTERNAL_ERROR) {
+      // that the registry could not be reached or is rate limiting this host.
+      int status = EngineApiException.statusOf(e);
+      if (status < HTTP_INTERNAL_ERROR && status != HTTP_TOO_MANY_REQUESTS) {
         throw e;
       }
       throw new RuntimeFailure.Unavailable(e.message(), e);
@@ -96,10 +104,28 @@ public final class DockerImageResolver implements ImageResolver {
   private static LocalImage parseLocal(String image, InspectImageResponse found) {
     // An image can have several names and may have been pulled under a different one.
     String repositoryPrefix = ImageName.of(image).familiar().repository() + "@";
-    List<String> digests = orEmpty(found.getRepoDigests());
-    return new LocalImage(
-        platform(found.getOs(), found.getArch()),
-        digests.stream().noneMatch(digest -> digest.startsWith(repositoryPrefix)));
+    List<String> digests =
+        orEmpty(found.getRepoDigests()).stream()
+            .filter(digest -> digest.startsWith(repositoryPrefix))
+            .toList();
+    String id = orEmpty(found.getId());
+    // The containerd image store lists the image ID as a digest, even if it was never pushed.
+    Origin origin =
+        digests.isEmpty()
+            ? Origin.BUILT
+            : digests.contains(repositoryPrefix + id) ? Origin.UNKNOWN : Origin.REGISTRY;
+    return new LocalImage(id, platform(found.getOs(), found.getArch()), origin);
+  }
+
+  /**
+   * Returns whether pulling a tag could replace a locally built image with an unrelated one from
+   * Docker Hub.
+   */
+  boolean mayBeLocalBuild(ImageName name, Optional<Bytes> credentials) throws RuntimeFailure {
+    return name.registry().equals(RegistryName.DOCKER_HUB)
+        && findLocal(name.withDefaultTag())
+            .filter(local -> verifyOrigin(name, local, credentials) != Origin.REGISTRY)
+            .isPresent();
   }
 
   @Override

@@ -1,5 +1,7 @@
 package dev.skep.agent.docker;
 
+import dev.skep.api.model.EngineOptions.PullPolicy;
+import dev.skep.api.model.EngineFeature;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_CONFLICT;
@@ -204,7 +206,13 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public void pullImage(AssignedTask task, Optional<Bytes> credentials)
       throws RuntimeFailure, InterruptedException {
-    new ImagePuller(engine).pullImage(ImageName.of(task.spec().container().image()), credentials);
+    ContainerSpec container = task.spec().container();
+    ImageName name = ImageName.of(container.image());
+    if (name.isPinned()
+        || container.engine().pull() == PullPolicy.ALWAYS
+        || !new DockerImageResolver(engine).mayBeLocalBuild(name, credentials)) {
+      new ImagePuller(engine).pullImage(name, credentials);
+    }
   }
 
   @Override
@@ -298,8 +306,8 @@ public final class DockerRuntime implements ContainerRuntime {
     Node.Description node = host();
     List<ContainerSpec.Mount> volumes;
     try {
-      if (EngineInfo.needsVersionCheck(container)) {
-        EngineInfo.check(container, version());
+      for (EngineFeature feature : EngineFeature.usedBy(container)) {
+        EngineInfo.check(feature, version());
       }
       volumes =
           new ContainerRequest(task, settings.node(), node, List.of(), Endpoints.none())

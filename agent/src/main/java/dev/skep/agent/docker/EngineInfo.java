@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import dev.skep.api.model.EngineFeature;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static dev.skep.agent.docker.EngineModel.orZero;
 
@@ -18,12 +19,6 @@ import java.util.Map;
 /** Interprets the engine's {@code /info} and {@code /version} responses. */
 final class EngineInfo {
   private static final long NANOS_PER_CPU = 1_000_000_000L;
-
-  /** The first API minor version that supports a health check start interval. */
-  private static final int START_INTERVAL_MINOR = 44;
-
-  /** The first API minor version that supports container annotations. */
-  private static final int ANNOTATIONS_MINOR = 43;
 
   /** The first API minor version that accepts multiple networks in a container create request. */
   private static final int MULTIPLE_NETWORKS_MINOR = 44;
@@ -57,24 +52,12 @@ final class EngineInfo {
         null);
   }
 
-  /** Rejects settings that an older engine would silently ignore. */
-  static void check(ContainerSpec container, Version version) throws RuntimeFailure.Rejected {
-    if (container.healthCheck() != null && container.healthCheck().startInterval() != null) {
-      requireVersion(
-          START_INTERVAL_MINOR,
-          version,
-          "a health check start interval requires Docker Engine 25 or later");
+  /** Rejects a container that uses a feature that the engine would silently ignore. */
+  static void check(EngineFeature feature, Version version) throws RuntimeFailure.Rejected {
+    if (!feature.isSupportedBy(orEmpty(version.getVersion()))) {
+      throw new RuntimeFailure.Rejected(
+          "the task needs %s, but this node runs %s".formatted(feature.requirement(), version.getVersion()));
     }
-    if (!container.engine().annotations().isEmpty()) {
-      requireVersion(ANNOTATIONS_MINOR, version, "annotations require Docker Engine 24 or later");
-    }
-  }
-
-  /** Returns whether the container uses a feature that requires a minimum engine version. */
-  static boolean needsVersionCheck(ContainerSpec container) {
-    ContainerSpec.HealthCheck check = container.healthCheck();
-    return check != null && check.startInterval() != null
-        || !container.engine().annotations().isEmpty();
   }
 
   /** Returns whether the engine can create a container with more than one network attached. */
@@ -91,13 +74,6 @@ final class EngineInfo {
     String api = orEmpty(version.getApiVersion());
     String minor = api.substring(api.indexOf('.') + 1);
     return !api.startsWith("1.") || Integer.parseInt(minor) >= requiredMinor;
-  }
-
-  private static void requireVersion(int requiredMinor, Version version, String problem)
-      throws RuntimeFailure.Rejected {
-    if (!isAtLeast(requiredMinor, version)) {
-      throw new RuntimeFailure.Rejected(problem + ", but this node runs " + version.getVersion());
-    }
   }
 
   private static Map<String, String> labels(SystemInfo info) {

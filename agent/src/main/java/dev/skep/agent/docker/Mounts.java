@@ -26,12 +26,6 @@ import org.jspecify.annotations.Nullable;
  * Swarm.
  */
 final class Mounts {
-  /**
-   * The first engine major version that supports volume subpaths. Older engines accept the option
-   * but mount the whole volume.
-   */
-  private static final int MIN_SUBPATH_VERSION = 26;
-
   private static final Map<String, BindPropagation> PROPAGATIONS =
       Map.ofEntries(
           Map.entry("private", BindPropagation.PRIVATE),
@@ -67,20 +61,8 @@ final class Mounts {
     return String.join(",", options);
   }
 
-  /**
-   * Converts a mount to the Engine API format.
-   *
-   * @param engineVersion the engine version, such as {@code 28.5.2}, used to reject options that an
-   *     older engine would ignore
-   */
-  static Mount of(ContainerSpec.Mount mount, String engineVersion) throws RuntimeFailure.Rejected {
-    if (!mount.subpath().isEmpty() && isBefore(engineVersion, MIN_SUBPATH_VERSION)) {
-      throw unsupported(
-          mount,
-          ("Docker Engine %s would mount the whole volume; volume subpaths require version %s or"
-                  + " later")
-              .formatted(engineVersion, MIN_SUBPATH_VERSION));
-    }
+  /** Converts a mount to the Engine API format. */
+  static Mount of(ContainerSpec.Mount mount) throws RuntimeFailure.Rejected {
     if (!mount.target().startsWith("/")) {
       throw new RuntimeFailure.Rejected(
           "invalid mount target, must be an absolute path: " + mount.target());
@@ -162,15 +144,6 @@ final class Mounts {
         .withSource(mount.source())
         .withTarget(mount.target())
         .withReadOnly(mount.readOnly());
-  }
-
-  private static boolean isBefore(String version, int major) {
-    int end = version.indexOf('.');
-    try {
-      return end > 0 && Integer.parseInt(version.substring(0, end)) < major;
-    } catch (NumberFormatException e) {
-      return false;
-    }
   }
 
   private static RuntimeFailure.Rejected unsupported(ContainerSpec.Mount mount, String reason) {

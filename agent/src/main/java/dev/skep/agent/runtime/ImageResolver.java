@@ -1,5 +1,6 @@
 package dev.skep.agent.runtime;
 
+import dev.skep.api.value.ImageName;
 import dev.skep.api.Bytes;
 import java.util.List;
 import java.util.Optional;
@@ -22,14 +23,25 @@ public interface ImageResolver extends AutoCloseable {
     }
   }
 
+  /** Where a local image came from. */
+  enum Origin {
+    /** The image was built or loaded on this host, and its registry does not have it. */
+    BUILT,
+    /** The image was pulled from or pushed to its registry. */
+    REGISTRY,
+    /** The engine does not record the origin, as with the containerd image store. */
+    UNKNOWN
+  }
+
   /**
    * An image found in this host's local image store.
    *
+   * @param id the image ID; if the origin is unknown, this is also the digest that the image has or
+   *     would have in a registry
    * @param platform the image's {@code os/architecture}
-   * @param localOnly whether the engine has no record of the image being pushed to or pulled from a
-   *     registry
+   * @param origin the origin according to the engine; see {@link #verifyOrigin}
    */
-  record LocalImage(String platform, boolean localOnly) {}
+  record LocalImage(String id, String platform, Origin origin) {}
 
   /**
    * Resolves an image in its registry.
@@ -42,6 +54,23 @@ public interface ImageResolver extends AutoCloseable {
 
   /** Looks up an image on this host. Returns empty if it is not present. */
   Optional<LocalImage> findLocal(String image) throws RuntimeFailure;
+
+  /**
+   * Returns the origin of a local image. If the engine does not record it, this method checks
+   * whether the registry has the image's digest. The origin stays unknown if the registry does not
+   * respond.
+   */
+  default Origin verifyOrigin(ImageName name, LocalImage local, Optional<Bytes> credentials) {
+    if (local.origin() != Origin.UNKNOWN) {
+      return local.origin();
+    }
+    try {
+      resolveRemote(name.repository() + "@" + local.id(), credentials);
+      return Origin.REGISTRY;
+    } catch (RuntimeFailure e) {
+      return e instanceof RuntimeFailure.Rejected ? Origin.BUILT : Origin.UNKNOWN;
+    }
+  }
 
   @Override
   void close();

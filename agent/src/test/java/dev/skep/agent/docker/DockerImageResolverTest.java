@@ -1,5 +1,9 @@
 package dev.skep.agent.docker;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import dev.skep.api.value.ImageName;
+import dev.skep.agent.runtime.ImageResolver.Origin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -94,11 +98,21 @@ class DockerImageResolverTest {
             200,
             "{\"Os\":\"linux\",\"Architecture\":\"amd64\",\"RepoDigests\":[\"app@sha256:ab\"]}");
 
-    assertThat(images.findLocal("app:1")).contains(new LocalImage("linux/amd64", true));
-    assertThat(images.findLocal("app:2")).contains(new LocalImage("linux/amd64", false));
+    assertThat(images.findLocal("app:1")).contains(new LocalImage("", "linux/amd64", Origin.BUILT));
+    assertThat(images.findLocal("app:2")).contains(new LocalImage("", "linux/amd64", Origin.REGISTRY));
     assertThat(images.findLocal("app:3")).isEmpty();
     assertThat(images.findLocal("mine:1"))
         .as("the digest belongs to a different repository")
-        .contains(new LocalImage("linux/amd64", true));
+        .contains(new LocalImage("", "linux/amd64", Origin.BUILT));
+  }
+
+  @ParameterizedTest(name = "status {0}: {1}")
+  @CsvSource({"200, false", "404, true", "429, true", "500, true"})
+  void containerdImageMayBeLocalBuildUnlessDockerHubHasItsDigest(int status, boolean expected)
+      throws RuntimeFailure {
+    fake.stub("/images/app:1/", 200, "{\"Id\":\"sha256:ab\",\"RepoDigests\":[\"app@sha256:ab\"]}")
+        .stub("/distribution/app@sha256:ab/json", status, "{\"message\":\"text\"}");
+
+    assertThat(images.mayBeLocalBuild(ImageName.of("app:1"), Optional.empty())).isEqualTo(expected);
   }
 }

@@ -443,7 +443,7 @@ class DockerRuntimeIT {
       await()
           .atMost(TIMEOUT)
           .untilAsserted(
-              () -> assertThat(node.state(reads)).contains("would mount the whole volume"));
+              () -> assertThat(node.state(reads)).contains("Docker Engine 26 or later for volume.subpath"));
     } else {
       node.awaitState(reads, "running");
       assertThat(engine.exec(reads, "cat", "/part/file")).isEqualTo("part");

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * or the engine's default is used.
  *
  * @param image the image reference, as the user specified it
+ * @param localBuild the locally built image that the reference stands for, or null if there is
+ *     none; it is discarded when the reference changes
  * @param command the command that overrides the image's entrypoint
  * @param args the arguments that override the image's command
  * @param env the environment variables, as {@code NAME=value}
@@ -46,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 @Withers
 public record ContainerSpec(
     String image,
+    @Nullable LocalBuild localBuild,
     List<String> command,
     List<String> args,
     List<String> env,
@@ -78,6 +81,7 @@ public record ContainerSpec(
   public static final Duration DEFAULT_STOP_GRACE_PERIOD = Duration.ofSeconds(10);
 
   public ContainerSpec {
+    localBuild = localBuild != null && localBuild.image().equals(image) ? localBuild : null;
     command = Immutable.list(command);
     args = Immutable.list(args);
     env = Immutable.list(env);

@@ -45,7 +45,7 @@ public record EngineOptions(
       EngineOptionsBuilder.builder()
           .namespaces(Namespaces.defaults())
           .tuning(Tuning.none())
-          .pull(PullPolicy.MISSING)
+          .pull(PullPolicy.DEFAULT)
           .build();
 
   public EngineOptions {
@@ -179,6 +179,11 @@ public record EngineOptions(
 
   /** Determines when a node pulls an image from its registry. */
   public enum PullPolicy {
+    /**
+     * Pull a digest only if it is missing. Pull a tag before starting each task, as Swarm does,
+     * unless that could replace a locally built image with one from Docker Hub.
+     */
+    DEFAULT,
     /** Pull only if the image is not present on the node. */
     MISSING,
     /**

@@ -159,6 +159,9 @@ final class CandidateNode implements Comparable<CandidateNode> {
     if (!PlatformFilter.supports(node, requirements.spec().task().placement().platforms())) {
       return NodeFilter.PLATFORM;
     }
+    if (requirements.findUnsupportedFeature(node) != null) {
+      return NodeFilter.ENGINE_VERSION;
+    }
     return checkPortsAndReplicaLimit(requirements);
   }
 

@@ -10,6 +10,7 @@ enum NodeFilter {
   PLUGINS("missing plugin"),
   CONSTRAINTS("scheduling constraints not satisfied"),
   PLATFORM("unsupported platform"),
+  ENGINE_VERSION("unsupported engine version"),
   HOST_PORTS("host-mode port already in use"),
   MAX_REPLICAS("max replicas per node limit exceed");
 
@@ -25,7 +26,7 @@ enum NodeFilter {
     return switch (this) {
       case READY -> nodeCount + " " + message;
       case MAX_REPLICAS -> message;
-      case RESOURCES, PLUGINS, CONSTRAINTS, PLATFORM, HOST_PORTS -> message + " on " + nodeCount;
+      case RESOURCES, PLUGINS, CONSTRAINTS, PLATFORM, ENGINE_VERSION, HOST_PORTS -> message + " on " + nodeCount;
     };
   }
 }

@@ -1,5 +1,8 @@
 package dev.skep.controllers.placement;
 
+import org.jspecify.annotations.Nullable;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.EngineFeature;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.TaskSpec.Amount;
@@ -12,6 +15,7 @@ import java.util.List;
  *
  * @param spec the service spec
  * @param plugins the required engine plugins; see {@link PluginFilter}
+ * @param engineFeatures the settings that require a minimum engine version
  * @param constraints the parsed placement constraints
  * @param hasReservations whether the tasks reserve resources
  * @param usesHostPorts whether the tasks need a specific host port
@@ -20,6 +24,7 @@ import java.util.List;
 record TaskRequirements(
     ServiceSpec spec,
     List<String> plugins,
+    List<EngineFeature> engineFeatures,
     List<Constraint> constraints,
     boolean hasReservations,
     boolean usesHostPorts,
@@ -29,11 +34,22 @@ record TaskRequirements(
     return new TaskRequirements(
         spec,
         PluginFilter.requiredBy(spec, state),
+        EngineFeature.usedBy(spec.task().container()),
         Constraint.of(spec),
         !spec.task().resources().reservations().equals(Amount.zero()),
         spec.endpoint().ports().stream()
             .anyMatch(port -> port.mode() == PublishMode.HOST && port.published() != 0),
         spec.task().placement().maxReplicasPerNode());
+  }
+
+  /** Returns a required feature that the node's engine lacks, or null if there is none. */
+  @Nullable EngineFeature findUnsupportedFeature(Node node) {
+    for (EngineFeature feature : engineFeatures) {
+      if (!feature.isSupportedBy(node.description().engineVersion())) {
+        return feature;
+      }
+    }
+    return null;
   }
 
   /** Returns whether a task consumes resources or host ports that other tasks then cannot use. */

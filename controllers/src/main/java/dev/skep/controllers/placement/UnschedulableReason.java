@@ -1,5 +1,6 @@
 package dev.skep.controllers.placement;
 
+import java.util.Objects;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.state.Capacity;
@@ -141,6 +142,9 @@ final class UnschedulableReason {
       case PLATFORM ->
           Cause.has(
               "platform " + node.description().os() + "/" + node.description().architecture());
+      case ENGINE_VERSION ->
+          Cause.doesNot(
+              "have " + Objects.requireNonNull(requirements.findUnsupportedFeature(node)).requirement());
       case HOST_PORTS ->
           Cause.has(
               Capacity.findHostPortConflict(candidate.reservations(), requirements.spec())

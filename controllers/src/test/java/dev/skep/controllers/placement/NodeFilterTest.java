@@ -1,5 +1,6 @@
 package dev.skep.controllers.placement;
 
+import dev.skep.api.model.EngineOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -96,6 +97,27 @@ class NodeFilterTest {
             "scheduling constraints not satisfied on %s",
             SpecModifier.constraints("node.role == worker")),
         arguments("unsupported platform on %s", SpecModifier.placement(platforms("linux/arm64"))));
+  }
+
+  @ParameterizedTest(name = "{0}: {1}")
+  @CsvSource({
+    "20.10.24+dfsg1, 0/1 nodes are available: 1 does not have Docker Engine 26 or later for volume.subpath",
+    "25.0.5, 0/1 nodes are available: 1 does not have Docker Engine 26 or later for volume.subpath",
+    "26.0.0-rc1, ''",
+    "dev, ''",
+    "0.1.0, ''"
+  })
+  void taskNeedsAnEngineThatSupportsAllItsSettings(String version, String expected) {
+    ContainerSpec container =
+        ContainerSpec.of("web:1")
+            .mounts(List.of(Mount.of(Mount.Type.VOLUME, "v", "/v", true).withSubpath("a")))
+            .engine(EngineOptions.none().withAnnotations(Map.of("a", "b")))
+            .build();
+    ClusterFixture cluster =
+        ClusterFixture.nodes("a")
+            .node("a", node -> node.withDescription(node.description().withEngineVersion(version)));
+
+    assertThat(detail(withPendingTask(cluster, container(container)))).isEqualTo(expected);
   }
 
   /** Mounts a volume that uses the given driver. */

@@ -190,7 +190,8 @@ record EngineConverter(Fields service) {
 
   private PullPolicy pullPolicy() {
     return switch (service.text("pull_policy")) {
-      case "", "missing", "if_not_present" -> PullPolicy.MISSING;
+      case "" -> PullPolicy.DEFAULT;
+      case "missing", "if_not_present" -> PullPolicy.MISSING;
       case "always" -> PullPolicy.ALWAYS;
       case "never" -> PullPolicy.NEVER;
       case "build" -> {
@@ -200,7 +201,7 @@ record EngineConverter(Fields service) {
                 service.at("pull_policy"),
                 "'pull_policy: build' is ignored because the cluster does not build images; build"
                     + " and push the image first");
-        yield PullPolicy.MISSING;
+        yield PullPolicy.DEFAULT;
       }
       default -> {
         service.reject(
@@ -208,7 +209,7 @@ record EngineConverter(Fields service) {
             "'pull_policy' must be one of always, missing, never, not '"
                 + service.text("pull_policy")
                 + "'; time-based pull policies are not supported");
-        yield PullPolicy.MISSING;
+        yield PullPolicy.DEFAULT;
       }
     };
   }

@@ -71,8 +71,8 @@ class ImageTagsIT {
    * Returns the environment variables of the service's only running container. They identify the
    * image version.
    */
-  private static String containerEnvironment() {
-    List<String> running = containers(host(), SERVICE);
+  private static String containerEnvironment(String service) {
+    List<String> running = containers(host(), service);
     return running.size() != 1
         ? ""
         : host()
@@ -80,11 +80,11 @@ class ImageTagsIT {
             .stdout();
   }
 
-  private static void awaitImageVersion(String version) {
+  private static void awaitImageVersion(String service, String version) {
     cluster()
         .await(
             "image version " + version,
-            () -> containerEnvironment().contains("CONTENT=" + version + " "));
+            () -> containerEnvironment(service).contains("CONTENT=" + version + " "));
   }
 
   @Test
@@ -92,14 +92,29 @@ class ImageTagsIT {
   void updatesServiceWhenTagMovesAndRollsBackToOldDigest() throws IOException {
     push(app("old"));
     assertThat(apply("s", cluster().image(APP)).stderr()).isEmpty();
-    awaitImageVersion("old");
+    awaitImageVersion(SERVICE, "old");
 
     push(app("new"));
     apply("s", cluster().image(APP));
-    awaitImageVersion("new");
+    awaitImageVersion(SERVICE, "new");
 
     skep(host(), "service", "rollback", SERVICE).orThrow();
-    awaitImageVersion("old");
+    awaitImageVersion(SERVICE, "old");
+  }
+
+  @Test
+  @Order(2)
+  void newTaskPullsMovedTagOfServiceWithoutDigest() {
+    for (String version : List.of("one", "two")) {
+      push(Image.of("team/moved:1", "skep-pause").env("CONTENT", version));
+      if (version.equals("one")) {
+        docker("service", "create", "-d", "--no-resolve-image", "--name=moved", cluster().image("team/moved:1"));
+      } else {
+        docker("service", "update", "-d", "--no-resolve-image", "--force", "moved");
+      }
+      awaitImageVersion("moved", version);
+    }
+    docker("service", "rm", "moved");
   }
 
   @Test
@@ -222,7 +237,7 @@ class ImageTagsIT {
   @Order(5)
   void keepsDigestAndStartsLocalImageWhenRegistryIsUnreachable() throws IOException {
     apply("s", cluster().image(APP));
-    awaitImageVersion("new");
+    awaitImageVersion(SERVICE, "new");
     List<String> before = containers(host(), SERVICE);
     assertThat(timedApply("with a registry").stderr()).isEmpty();
     cluster().bed().registry().orElseThrow().host().cutLink();
@@ -250,12 +265,14 @@ class ImageTagsIT {
 
   @Test
   @Order(6)
-  void localOnlyImageStartsWithoutRegistry() throws IOException {
-    host().docker("tag", cluster().bed().images().id(app("new")), "mine:1").orThrow();
+  void localImageStartsWithoutRegistryAndIsUpdatedWhenItChanges() throws IOException {
+    for (String version : List.of("new", "old")) {
+      host().docker("tag", cluster().bed().images().id(app(version)), "mine:1").orThrow();
 
-    assertThat(apply("mine", "mine:1").stderr()).isEmpty();
+      assertThat(apply("mine", "mine:1").stderr()).isEmpty();
 
-    cluster().await("the container", () -> containers(host(), "mine_web").size() == 1);
+      awaitImageVersion("mine_web", version);
+    }
   }
 
   private static String registry() {

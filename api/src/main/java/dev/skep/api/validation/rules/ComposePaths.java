@@ -125,7 +125,7 @@ public final class ComposePaths {
    */
   public static boolean isUnset(String modelPath, Object value) {
     boolean empty = value instanceof Number number ? number.longValue() == 0 : value.equals(false);
-    return (empty || modelPath.equals(ENGINE + "pull") && value.equals("MISSING"))
+    return (empty || modelPath.equals(ENGINE + "pull") && value.equals("DEFAULT"))
         && OPTIONAL_PATHS.stream().anyMatch(modelPath::startsWith)
         && !modelPath.equals(ENGINE + "tuning.memorySwappiness");
   }

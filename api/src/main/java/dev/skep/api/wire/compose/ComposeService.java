@@ -49,6 +49,7 @@ public final class ComposeService {
           "name",
           "swarmSyntax",
           "task.forceUpdate",
+          "task.container.localBuild",
           "task.container.secrets.object",
           "task.container.secrets.digest",
           "task.container.configs.object",

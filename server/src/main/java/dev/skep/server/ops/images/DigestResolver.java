@@ -1,5 +1,8 @@
 package dev.skep.server.ops.images;
 
+import org.jspecify.annotations.Nullable;
+import dev.skep.agent.runtime.ImageResolver.Origin;
+import dev.skep.agent.runtime.ImageResolver.LocalImage;
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.images.ResolvedImage;
@@ -110,22 +113,52 @@ public final class DigestResolver implements ImageLookup {
   }
 
   /**
-   * Resolves one image. A locally built image with a Docker Hub name is never looked up remotely,
-   * so that an unrelated public image with the same name cannot replace it.
+   * Resolves one image. A locally built image with a Docker Hub name takes precedence, so that an
+   * unrelated public image with the same name cannot replace it.
    */
   private ResolvedImage find(ImageName image, Function<ImageName, Optional<Bytes>> logins) {
-    Optional<ImageResolver.LocalImage> local =
-        local(image).filter(ImageResolver.LocalImage::localOnly);
-    if (local.isPresent() && image.registry().equals(RegistryName.DOCKER_HUB)) {
-      return ResolvedImage.builtLocally(local.get().platform());
+    @Nullable LocalImage local = image.isPinned() ? null : local(image).orElse(null);
+    boolean onHub = image.registry().equals(RegistryName.DOCKER_HUB);
+    if (local != null && onHub && local.origin() == Origin.BUILT) {
+      return ResolvedImage.builtLocally(local.id(), local.platform());
     }
     ResolvedImage found = findInRegistry(image, logins);
-    return found.digest().isEmpty() && local.isPresent()
-        ? new ResolvedImage("", List.of(local.get().platform()), found.problem())
-        : found;
+    if (local == null) {
+      return found;
+    }
+    if (found.digest().isEmpty()) {
+      return withoutDigest(image, local, found, logins);
+    }
+    Origin origin =
+        !onHub || found.digest().equals(local.id())
+            ? Origin.REGISTRY
+            : source.verifyOrigin(image, local, logins.apply(image));
+    return switch (origin) {
+      case REGISTRY -> found.withLocalId(local.id());
+      case BUILT -> ResolvedImage.builtLocally(local.id(), local.platform());
+      case UNKNOWN ->
+          ResolvedImage.unknown(problem(image, "cannot check whether the local image was pulled from it"))
+              .withLocalId(local.id());
+    };
   }
 
-  private Optional<ImageResolver.LocalImage> local(ImageName image) {
+  /** Returns the result for an image that this host has, but that the registry did not resolve. */
+  private ResolvedImage withoutDigest(
+      ImageName image, LocalImage local, ResolvedImage failure, Function<ImageName, Optional<Bytes>> logins) {
+    return switch (local.origin()) {
+      case REGISTRY -> failure;
+      case BUILT -> failure.withLocalId(local.id()).withPlatforms(List.of(local.platform()));
+      // With credentials, a rejection can also mean that they have expired.
+      case UNKNOWN ->
+          image.registry().equals(RegistryName.DOCKER_HUB)
+                  && unreachableRegistries.problem(image.registry().host()).isEmpty()
+                  && logins.apply(image).isEmpty()
+              ? ResolvedImage.builtLocally(local.id(), local.platform()).withExclusive(false)
+              : failure.withLocalId(local.id());
+    };
+  }
+
+  private Optional<LocalImage> local(ImageName image) {
     try {
       return source.findLocal(image.toString());
     } catch (RuntimeFailure e) {

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.images;
 
+import dev.skep.agent.runtime.ImageResolver.Origin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.images.ResolveImageMode;
@@ -68,19 +69,19 @@ class DigestResolverTest {
 
   @Test
   void doesNotQueryDockerHubForLocallyBuiltImage() {
-    host.load("team/app:1", "linux/amd64", true);
+    host.load("team/app:1", "sha256:mine", Origin.BUILT);
     host.push("team/app:1", "sha256:unrelated");
 
     assertThat(find(resolver, "team/app:1"))
-        .containsEntry("team/app:1", ResolvedImage.builtLocally("linux/amd64"));
+        .containsEntry("team/app:1", ResolvedImage.builtLocally("sha256:mine", "linux/amd64"));
     assertThat(host.requestCount()).isZero();
   }
 
   @Test
   void usesPlatformOfLocallyBuiltImageWhenRegistryIsUnreachable() {
     host.setUnreachable(true);
-    host.load(APP, "linux/amd64", true);
-    host.load("registry.example/pulled:1", "linux/amd64", false);
+    host.load(APP, "sha256:mine", Origin.BUILT);
+    host.load("registry.example/pulled:1", "sha256:1", Origin.REGISTRY);
 
     Map<String, ResolvedImage> found = find(resolver, APP, "registry.example/pulled:1");
 
@@ -89,6 +90,37 @@ class DigestResolverTest {
         .as("other nodes may have the image for other platforms")
         .extracting("platforms")
         .isEqualTo(List.of());
+  }
+
+  @Test
+  void containerdStoreKeepsLocalBuildWhenDockerHubHasTheSameName() {
+    host.load("web:1", "sha256:mine", Origin.UNKNOWN);
+    host.push("web:1", "sha256:unrelated");
+
+    assertThat(find(resolver, "web:1"))
+        .containsEntry("web:1", ResolvedImage.builtLocally("sha256:mine", "linux/amd64"));
+  }
+
+  @Test
+  void containerdStoreFollowsTagThatMovedAfterThePull() {
+    host.push("web:1", "sha256:old");
+    host.load("web:1", "sha256:old", Origin.UNKNOWN);
+    host.push("web:1", "sha256:new");
+
+    assertThat(find(resolver, "web:1").get("web:1")).extracting("digest").isEqualTo("sha256:new");
+  }
+
+  @Test
+  void containerdStoreWarnsOnlyIfDockerHubIsUnreachable() {
+    host.load("web:1", "sha256:mine", Origin.UNKNOWN);
+    assertThat(find(resolver, "web:1").get("web:1"))
+        .extracting("localId", "exclusive", "problem")
+        .containsExactly("sha256:mine", false, "");
+
+    host.setUnreachable(true);
+    assertThat(find(resolver, "web:1").get("web:1"))
+        .extracting("localId", "exclusive", "problem")
+        .containsExactly("sha256:mine", false, "Docker Hub: no route to host");
   }
 
   @Test

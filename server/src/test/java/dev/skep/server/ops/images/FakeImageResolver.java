@@ -1,5 +1,6 @@
 package dev.skep.server.ops.images;
 
+import dev.skep.api.value.ImageName;
 import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
@@ -18,12 +19,14 @@ public final class FakeImageResolver implements ImageResolver {
 
   /** Points a tag in the registry to the given digest, replacing any previous one. */
   public void push(String image, String digest, String... platforms) {
-    registry.put(image, new RemoteImage(digest, List.of(platforms)));
+    RemoteImage pushed = new RemoteImage(digest, List.of(platforms));
+    registry.put(image, pushed);
+    registry.put(ImageName.of(image).repository() + "@" + digest, pushed);
   }
 
   /** Adds an image to the local engine. */
-  void load(String image, String platform, boolean builtLocally) {
-    localImages.put(image, new LocalImage(platform, builtLocally));
+  void load(String image, String id, Origin origin) {
+    localImages.put(image, new LocalImage(id, "linux/amd64", origin));
   }
 
   /** Sets whether the registry is unreachable. */
