@@ -30,6 +30,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
+      - uses: mamba-org/setup-micromamba@v2
       - run: sudo env "JAVA_HOME=$JAVA_HOME" "PATH=$PATH" make "$TARGET"
         env:
           TARGET: ${{ matrix.target }}

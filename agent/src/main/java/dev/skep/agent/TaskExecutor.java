@@ -8,7 +8,6 @@ import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
-import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Map;

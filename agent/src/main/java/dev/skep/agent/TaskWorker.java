@@ -1,16 +1,15 @@
 package dev.skep.agent;
 
-import dev.skep.agent.task.PullDecision;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.fencing.LeaseStatus;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.PullDecision;
 import dev.skep.agent.task.TaskAction;
 import dev.skep.agent.task.TaskContext;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
-import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Task;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.util.CoalescingTask;

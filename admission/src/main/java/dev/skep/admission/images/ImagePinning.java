@@ -1,11 +1,10 @@
 package dev.skep.admission.images;
 
-import org.jspecify.annotations.Nullable;
-import dev.skep.api.model.LocalBuild;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.EngineOptions.PullPolicy;
+import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Placement;
@@ -19,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the resolved digest and the supported platforms of each image into service specs.
@@ -108,7 +108,8 @@ public record ImagePinning(ResolveImageMode mode, Map<String, ResolvedImage> res
    *
    * @param live the reference to keep if the lookup provides no better one
    */
-  private static ImageName imageFor(ImageName name, ImageName live, Optional<ResolvedImage> result) {
+  private static ImageName imageFor(
+      ImageName name, ImageName live, Optional<ResolvedImage> result) {
     if (name.isPinned() || result.isEmpty()) {
       return live;
     }

@@ -15,7 +15,9 @@ import java.util.List;
  * @param exclusive whether the local image is known to be unrelated to Docker Hub's image
  */
 @Withers
-public record ResolvedImage(String digest, List<String> platforms, String problem, String localId, boolean exclusive) implements ResolvedImageBuilder.With {
+public record ResolvedImage(
+    String digest, List<String> platforms, String problem, String localId, boolean exclusive)
+    implements ResolvedImageBuilder.With {
   public ResolvedImage {
     platforms = List.copyOf(platforms);
   }

@@ -192,7 +192,9 @@ class ImagePinningTest {
   }
 
   private static ResolvedImage resolved(String digest, String... platforms) {
-    return digest.isEmpty() ? ResolvedImage.builtLocally("built", platforms[0]) : ResolvedImage.inRegistry(digest.replace("@", ""), List.of(platforms));
+    return digest.isEmpty()
+        ? ResolvedImage.builtLocally("built", platforms[0])
+        : ResolvedImage.inRegistry(digest.replace("@", ""), List.of(platforms));
   }
 
   private static Optional<ServiceSpec> current(String image, String platforms) {

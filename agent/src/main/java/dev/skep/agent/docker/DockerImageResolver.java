@@ -1,6 +1,5 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.value.RegistryName;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 
@@ -10,6 +9,7 @@ import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.RegistryName;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

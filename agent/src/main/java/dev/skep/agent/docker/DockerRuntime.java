@@ -1,7 +1,5 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.model.EngineOptions.PullPolicy;
-import dev.skep.api.model.EngineFeature;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_CONFLICT;
@@ -29,6 +27,8 @@ import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.EngineFeature;
+import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.ImageName;
@@ -84,14 +84,15 @@ public final class DockerRuntime implements ContainerRuntime {
    *     must see the same directory.
    * @param skepVersion the skep version to report in the node description
    * @param procRoot the proc(5) file system of the engine's PID namespace
+   * @param taskSocket the socket that replaces the Docker socket in tasks
    */
   public record Settings(
-      Id node, String engine, Path directory, String skepVersion, Path procRoot) {
-    /** Creates settings for an engine that shares this process's PID namespace. */
-    public Settings(Id node, String engine, Path directory, String skepVersion) {
-      this(node, engine, directory, skepVersion, Path.of("/proc"));
-    }
-  }
+      Id node,
+      String engine,
+      Path directory,
+      String skepVersion,
+      Path procRoot,
+      TaskSocket taskSocket) {}
 
   /**
    * Creates a runtime. The engine does not have to be running yet.
@@ -228,7 +229,8 @@ public final class DockerRuntime implements ContainerRuntime {
     Endpoints endpoints = Endpoints.of(task, networks.ensureForTask(task), networks::nameOf);
     List<TaskFile> written = writeFiles(task, payloads, endpoints);
     ContainerRequest request =
-        new ContainerRequest(task, settings.node(), host(), written, endpoints);
+        new ContainerRequest(
+            settings.taskSocket().redirect(task), settings.node(), host(), written, endpoints);
     int initialCount = canCreateWithAllNetworks(endpoints) ? endpoints.all().size() : 1;
     ObservedContainer created = createContainer(task, request.command(initialCount));
     connect(task, endpoints.all().subList(initialCount, endpoints.all().size()));

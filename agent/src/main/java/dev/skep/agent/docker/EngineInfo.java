@@ -1,6 +1,5 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.model.EngineFeature;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static dev.skep.agent.docker.EngineModel.orZero;
 
@@ -9,7 +8,7 @@ import com.github.dockerjava.api.model.Version;
 import dev.skep.agent.docker.EngineModel.GenericResource;
 import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.EngineFeature;
 import dev.skep.api.model.Node;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -56,7 +55,8 @@ final class EngineInfo {
   static void check(EngineFeature feature, Version version) throws RuntimeFailure.Rejected {
     if (!feature.isSupportedBy(orEmpty(version.getVersion()))) {
       throw new RuntimeFailure.Rejected(
-          "the task needs %s, but this node runs %s".formatted(feature.requirement(), version.getVersion()));
+          "the task needs %s, but this node runs %s"
+              .formatted(feature.requirement(), version.getVersion()));
     }
   }
 

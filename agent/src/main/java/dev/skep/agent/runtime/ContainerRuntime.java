@@ -79,8 +79,8 @@ public interface ContainerRuntime extends AutoCloseable {
 
   /**
    * Pulls the task's image. This can take minutes; interrupting the calling thread cancels the
-   * pull. Unless the pull policy is {@code always}, an image from Docker Hub never replaces one that
-   * was built on this host.
+   * pull. Unless the pull policy is {@code always}, an image from Docker Hub never replaces one
+   * that was built on this host.
    *
    * @param credentials the registry credentials, encoded as an {@code X-Registry-Auth} header
    *     value; if empty, the host's credentials are used if it has any

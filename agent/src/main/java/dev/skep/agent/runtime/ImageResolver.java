@@ -1,7 +1,7 @@
 package dev.skep.agent.runtime;
 
-import dev.skep.api.value.ImageName;
 import dev.skep.api.Bytes;
+import dev.skep.api.value.ImageName;
 import java.util.List;
 import java.util.Optional;
 

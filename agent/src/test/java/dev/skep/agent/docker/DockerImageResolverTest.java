@@ -1,15 +1,13 @@
 package dev.skep.agent.docker;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.skep.api.value.ImageName;
-import dev.skep.agent.runtime.ImageResolver.Origin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.runtime.ImageResolver.LocalImage;
+import dev.skep.agent.runtime.ImageResolver.Origin;
 import dev.skep.agent.runtime.ImageResolver.RemoteImage;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.value.ImageName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +18,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(120)
 class DockerImageResolverTest {
@@ -99,7 +99,8 @@ class DockerImageResolverTest {
             "{\"Os\":\"linux\",\"Architecture\":\"amd64\",\"RepoDigests\":[\"app@sha256:ab\"]}");
 
     assertThat(images.findLocal("app:1")).contains(new LocalImage("", "linux/amd64", Origin.BUILT));
-    assertThat(images.findLocal("app:2")).contains(new LocalImage("", "linux/amd64", Origin.REGISTRY));
+    assertThat(images.findLocal("app:2"))
+        .contains(new LocalImage("", "linux/amd64", Origin.REGISTRY));
     assertThat(images.findLocal("app:3")).isEmpty();
     assertThat(images.findLocal("mine:1"))
         .as("the digest belongs to a different repository")

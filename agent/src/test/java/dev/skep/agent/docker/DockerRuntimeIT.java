@@ -442,8 +442,9 @@ class DockerRuntimeIT {
     if (Integer.parseInt(version.substring(0, version.indexOf('.'))) < 26) {
       await()
           .atMost(TIMEOUT)
-          .untilAsserted(
-              () -> assertThat(node.state(reads)).contains("Docker Engine 26 or later for volume.subpath"));
+          .untilAsserted(() ->
+              assertThat(node.state(reads))
+                  .contains("Docker Engine 26 or later for volume.subpath"));
     } else {
       node.awaitState(reads, "running");
       assertThat(engine.exec(reads, "cat", "/part/file")).isEqualTo("part");

@@ -85,7 +85,12 @@ final class EngineUnderTest implements AutoCloseable {
       runtime =
           new DockerRuntime(
               new DockerRuntime.Settings(
-                  Tasks.NODE, "unix://" + socket, directory, "test", procDirectory.get()),
+                  Tasks.NODE,
+                  "unix://" + socket,
+                  directory,
+                  "test",
+                  procDirectory.get(),
+                  new TaskSocket(directory.resolve("skep.sock"), "unix://" + socket)),
               DockerRuntime::defaultMtu);
       agent =
           new Agent(

@@ -25,7 +25,8 @@ class PullDecisionTest {
   void pullsTagsThatCanMove(String image, PullPolicy policy, String build, PullDecision expected) {
     ContainerSpec container =
         ContainerSpec.of(image)
-            .localBuild(build.equals("none") ? null : new LocalBuild(image, "1", build.equals("exclusive")))
+            .localBuild(
+                build.equals("none") ? null : new LocalBuild(image, "1", build.equals("exclusive")))
             .engine(EngineOptions.none().withPull(policy))
             .build();
 

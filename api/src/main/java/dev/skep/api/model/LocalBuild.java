@@ -6,7 +6,7 @@ package dev.skep.api.model;
  *
  * @param image the image reference, as in the container spec
  * @param id the image ID, as {@code sha256:…}
- * @param exclusive whether Docker Hub's image of the same name, if any, is known to be unrelated, so
- *     that nodes must not pull it
+ * @param exclusive whether Docker Hub's image of the same name, if any, is known to be unrelated,
+ *     so that nodes must not pull it
  */
 public record LocalBuild(String image, String id, boolean exclusive) {}

@@ -26,7 +26,8 @@ enum NodeFilter {
     return switch (this) {
       case READY -> nodeCount + " " + message;
       case MAX_REPLICAS -> message;
-      case RESOURCES, PLUGINS, CONSTRAINTS, PLATFORM, ENGINE_VERSION, HOST_PORTS -> message + " on " + nodeCount;
+      case RESOURCES, PLUGINS, CONSTRAINTS, PLATFORM, ENGINE_VERSION, HOST_PORTS ->
+          message + " on " + nodeCount;
     };
   }
 }

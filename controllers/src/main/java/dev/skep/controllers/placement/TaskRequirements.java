@@ -1,13 +1,13 @@
 package dev.skep.controllers.placement;
 
-import org.jspecify.annotations.Nullable;
-import dev.skep.api.model.Node;
 import dev.skep.api.model.EngineFeature;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.state.ClusterState;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The scheduling requirements of the tasks of one revision, computed once for all nodes. Most tasks

@@ -1,6 +1,5 @@
 package dev.skep.controllers.placement;
 
-import java.util.Objects;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.state.Capacity;
@@ -12,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -144,7 +144,9 @@ final class UnschedulableReason {
               "platform " + node.description().os() + "/" + node.description().architecture());
       case ENGINE_VERSION ->
           Cause.doesNot(
-              "have " + Objects.requireNonNull(requirements.findUnsupportedFeature(node)).requirement());
+              "have "
+                  + Objects.requireNonNull(requirements.findUnsupportedFeature(node))
+                      .requirement());
       case HOST_PORTS ->
           Cause.has(
               Capacity.findHostPortConflict(candidate.reservations(), requirements.spec())

@@ -1,11 +1,11 @@
 package dev.skep.controllers.placement;
 
-import dev.skep.api.model.EngineOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;

@@ -10,7 +10,6 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.docker.Namespace;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -25,9 +24,6 @@ record ServiceReader(SwarmSnapshot swarm, ImportReport report) {
    */
   private static final Pattern IGNORED_PATHS =
       Pattern.compile("TaskTemplate\\.Runtime|.*\\.(Secret|Config)ID");
-
-  private static final Set<String> ENGINE_SOCKETS =
-      Set.of("/var/run/docker.sock", "/run/docker.sock");
 
   /**
    * Reads a service, replacing network IDs with names and restoring the image reference from the
@@ -50,7 +46,6 @@ record ServiceReader(SwarmSnapshot swarm, ImportReport report) {
     RoundTripDiff.between(service, ServiceCodec.write(spec)).stream()
         .filter(path -> !IGNORED_PATHS.matcher(path).matches())
         .forEach(path -> report.notImported(title, reason(path)));
-    reportEngineSocket(spec);
     return Optional.of(restoreUserSpec(service, spec));
   }
 
@@ -107,16 +102,6 @@ record ServiceReader(SwarmSnapshot swarm, ImportReport report) {
     } catch (IllegalArgumentException e) {
       return false;
     }
-  }
-
-  private void reportEngineSocket(ServiceSpec spec) {
-    spec.task().container().mounts().stream()
-        .filter(mount -> ENGINE_SOCKETS.contains(mount.source()))
-        .forEach(mount ->
-            report.manualStep(
-                "Services that would still connect to the old swarm: mount the directory"
-                    + " `/run/skep` instead and configure them to use `unix:///run/skep/skep.sock`",
-                spec.name() + " mounts `" + mount.source() + "`"));
   }
 
   private String nameOf(String network) {

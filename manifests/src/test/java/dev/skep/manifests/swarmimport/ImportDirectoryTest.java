@@ -279,20 +279,6 @@ class ImportDirectoryTest {
   }
 
   @Test
-  void reportsServicesThatMountDockerSocket() {
-    assertThat(
-            report(
-                new FakeSwarm()
-                    .deploy(
-                        "edge",
-                        """
-                        services:
-                          proxy: {image: proxy, volumes: ["/var/run/docker.sock:/var/run/docker.sock:ro"]}
-                        """)))
-        .contains("unix:///run/skep/skep.sock", "- edge_proxy mounts `/var/run/docker.sock`");
-  }
-
-  @Test
   void reportsIpamSettingsThatAreNotImported() {
     assertThat(
             report(

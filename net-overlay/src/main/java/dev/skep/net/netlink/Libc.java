@@ -24,6 +24,15 @@ public final class Libc {
   private static final int SOCK_RAW = 3;
   private static final int CLOSE_ON_EXEC = 0x80000;
   private static final int CLONE_NEWNET = 0x40000000;
+  private static final int CLONE_NEWNS = 0x20000;
+  private static final int CLONE_FS = 0x200;
+  private static final int AT_FDCWD = -100;
+  private static final long SYS_OPEN_TREE = 428;
+  private static final long SYS_MOVE_MOUNT = 429;
+  private static final int OPEN_TREE_CLONE = 1;
+  private static final int MOVE_MOUNT_F_EMPTY_PATH = 4;
+  private static final int MS_RDONLY = 1;
+  private static final int MS_REMOUNT = 0x20;
   private static final int MS_BIND = 0x1000;
   private static final int MNT_DETACH = 2;
 
@@ -53,6 +62,17 @@ public final class Libc {
           FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT),
           Linker.Option.firstVariadicArg(2),
           Linker.Option.captureCallState("errno"));
+
+  /** Calls open_tree(2) and move_mount(2), for which glibc before 2.36 has no wrappers. */
+  private static final class MountApi {
+    static final MethodHandle SYSCALL =
+        LINKER.downcallHandle(
+            LINKER.defaultLookup().findOrThrow("syscall"),
+            FunctionDescriptor.of(
+                JAVA_LONG, JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG, ADDRESS, JAVA_LONG),
+            Linker.Option.firstVariadicArg(1),
+            Linker.Option.captureCallState("errno"));
+  }
 
   private Libc() {}
 
@@ -176,6 +196,52 @@ public final class Libc {
   /** Moves the calling thread into a new network namespace. */
   static void unshareNetworkNamespace() {
     call("create a network namespace", errno -> (int) UNSHARE.invokeExact(errno, CLONE_NEWNET));
+  }
+
+  /**
+   * Moves the calling thread into a mount namespace. The thread first gets its own root and working
+   * directory, which setns(2) requires in a multithreaded process.
+   */
+  static void enterMountNamespace(int fd) {
+    call("unshare file system attributes", errno -> (int) UNSHARE.invokeExact(errno, CLONE_FS));
+    call("enter a mount namespace", errno -> (int) SETNS.invokeExact(errno, fd, CLONE_NEWNS));
+  }
+
+  /** Returns a file descriptor for a bind mount of the path that is not attached anywhere yet. */
+  static int openDetachedMount(String path) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment name = arena.allocateFrom(path);
+      long flags = OPEN_TREE_CLONE | CLOSE_ON_EXEC;
+      return call(
+          "clone the mount of " + path,
+          errno ->
+              (long)
+                  MountApi.SYSCALL.invokeExact(
+                      errno, SYS_OPEN_TREE, (long) AT_FDCWD, name, flags, MemorySegment.NULL, 0L));
+    }
+  }
+
+  /** Attaches a mount from {@link #openDetachedMount} in the calling thread's mount namespace. */
+  static void attachMount(int fd, String target, boolean readOnly) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment empty = arena.allocateFrom("");
+      MemorySegment to = arena.allocateFrom(target);
+      call(
+          "attach a mount at " + target,
+          errno ->
+              (long)
+                  MountApi.SYSCALL.invokeExact(
+                      errno,
+                      SYS_MOVE_MOUNT,
+                      (long) fd,
+                      empty,
+                      (long) AT_FDCWD,
+                      to,
+                      (long) MOVE_MOUNT_F_EMPTY_PATH));
+    }
+    if (readOnly) {
+      mount("none", target, "none", MS_REMOUNT | MS_BIND | MS_RDONLY, "");
+    }
   }
 
   static void bindMount(String source, String target) {

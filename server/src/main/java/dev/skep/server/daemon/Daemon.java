@@ -2,6 +2,7 @@ package dev.skep.server.daemon;
 
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
+import dev.skep.agent.docker.TaskSocket;
 import dev.skep.api.util.Futures;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;
@@ -32,7 +33,9 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.ext.web.Router;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -156,8 +159,15 @@ final class Daemon implements AutoCloseable {
       DockerApi docker = new DockerApi(vertx, ops, runtime.engineAddress());
       resources.push(docker);
       docker.addTo(router);
+      // The agent can start a task that mounts this socket as soon as the node resumes.
+      if (!settings.simulated()) {
+        listenForTasks(vertx, settings.taskSocket().path());
+      }
       resume(node);
-      listen(vertx, settings);
+      listen(vertx, settings.socket());
+      if (!settings.simulated()) {
+        remountInBackground(settings.taskSocket());
+      }
       linkIdentity(settings);
       settings
           .metrics()
@@ -210,17 +220,43 @@ final class Daemon implements AutoCloseable {
     }
   }
 
-  private void listen(Vertx vertx, Settings settings) throws StartupException {
+  private void listen(Vertx vertx, Path socket) throws StartupException {
     try {
-      await(
-          UnixListener.listen(vertx, settings.socket(), router).toCompletionStage(),
-          LISTEN_TIMEOUT);
+      await(UnixListener.listen(vertx, socket, router).toCompletionStage(), LISTEN_TIMEOUT);
     } catch (ExecutionException e) {
       throw StartupException.failure(
-          "cannot listen on " + settings.socket() + ": " + Futures.unwrap(e).getMessage());
+          "cannot listen on " + socket + ": " + Futures.unwrap(e).getMessage());
     } catch (TimeoutException | InterruptedException e) {
-      throw StartupException.failure("cannot listen on " + settings.socket() + ": timed out");
+      throw StartupException.failure("cannot listen on " + socket + ": timed out");
     }
+  }
+
+  private void listenForTasks(Vertx vertx, Path socket) throws StartupException {
+    Path directory = socket.resolveSibling("");
+    try {
+      Files.createDirectories(directory);
+      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+    } catch (IOException e) {
+      throw StartupException.failure(
+          "cannot create "
+              + directory
+              + ": "
+              + e
+              + "; run skepd as root, or use another path with --socket");
+    }
+    listen(vertx, socket);
+  }
+
+  private void remountInBackground(TaskSocket socket) {
+    Thread thread =
+        Thread.startVirtualThread(() -> {
+          try {
+            socket.remount();
+          } catch (InterruptedException e) {
+            // The daemon is shutting down.
+          }
+        });
+    resources.push(thread::interrupt);
   }
 
   /**

@@ -89,7 +89,13 @@ record HostRuntime(
 
   private static ContainerRuntime dockerRuntime(Settings settings, Id node, HostNetwork network) {
     return new DockerRuntime(
-        new DockerRuntime.Settings(node, settings.engine(), settings.dataDir(), Skepd.VERSION),
+        new DockerRuntime.Settings(
+            node,
+            settings.engine(),
+            settings.dataDir(),
+            Skepd.VERSION,
+            Path.of("/proc"),
+            settings.taskSocket()),
         network.mtu());
   }
 

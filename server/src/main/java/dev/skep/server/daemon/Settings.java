@@ -1,5 +1,6 @@
 package dev.skep.server.daemon;
 
+import dev.skep.agent.docker.TaskSocket;
 import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.engineproxy.EngineAddress;
@@ -235,5 +236,10 @@ record Settings(
       line += " " + word;
     }
     return text.append(line).append('\n').toString();
+  }
+
+  /** Returns the socket that tasks get when they mount the Docker socket. */
+  TaskSocket taskSocket() {
+    return new TaskSocket(socket.toAbsolutePath(), engine);
   }
 }

@@ -108,7 +108,13 @@ class ImageTagsIT {
     for (String version : List.of("one", "two")) {
       push(Image.of("team/moved:1", "skep-pause").env("CONTENT", version));
       if (version.equals("one")) {
-        docker("service", "create", "-d", "--no-resolve-image", "--name=moved", cluster().image("team/moved:1"));
+        docker(
+            "service",
+            "create",
+            "-d",
+            "--no-resolve-image",
+            "--name=moved",
+            cluster().image("team/moved:1"));
       } else {
         docker("service", "update", "-d", "--no-resolve-image", "--force", "moved");
       }

@@ -25,6 +25,8 @@ public final class Prerequisites {
   private static final Duration INSTALL_TIMEOUT = Duration.ofMinutes(10);
 
   /** The lock file for apt-get calls. The shell scripts of the test bed use the same file. */
+  private static final String TRAEFIK_VERSION = "3.7.1";
+
   private static final String APT_LOCK = "/run/skep-apt.lock";
 
   /**
@@ -161,6 +163,32 @@ public final class Prerequisites {
     ensure(
         "shell completion tests",
         () -> findMissing(List.of(TERMINAL, new Tool("zsh", "zsh"), new Tool("fish", "fish"))));
+  }
+
+  /**
+   * Returns the Traefik executable. Debian has no package, so unless it is on the search path, it
+   * is installed from conda-forge with micromamba.
+   */
+  public static Path traefik() {
+    Optional<Path> installed = Command.find("traefik");
+    Path prefix = Path.of("/var/cache/skep/traefik-" + TRAEFIK_VERSION);
+    Path executable = installed.orElse(prefix.resolve("bin/traefik"));
+    if (!Files.isExecutable(executable)) {
+      if (Command.find("micromamba").isEmpty()) {
+        throw new TestBedException("the Traefik test requires traefik or micromamba on the PATH");
+      }
+      Command.of(
+              "micromamba",
+              "create",
+              "--quiet",
+              "--yes",
+              "--prefix=" + prefix,
+              "--channel=conda-forge",
+              "traefik=" + TRAEFIK_VERSION)
+          .run(Duration.ofMinutes(10))
+          .orThrow();
+    }
+    return executable;
   }
 
   private static void ensure(String purpose, Supplier<List<Tool>> missing) {

@@ -71,11 +71,12 @@ public final class ServiceCodec {
     // OomScoreAdj is not preserved, because it is the only engine option that Swarm clients send.
     ContainerSpec container =
         ContainerSpec.of("").engine(task.container().engine().withOomScoreAdj(0)).build();
-    ServiceSpec read = spec(
-        new FieldReader("", tree, listener),
-        DEFAULTS
-            .withTask(DEFAULTS.task().withContainer(container).withIsolation(task.isolation()))
-            .withDependencies(current.dependencies()));
+    ServiceSpec read =
+        spec(
+            new FieldReader("", tree, listener),
+            DEFAULTS
+                .withTask(DEFAULTS.task().withContainer(container).withIsolation(task.isolation()))
+                .withDependencies(current.dependencies()));
     ContainerSpec updated = read.task().container().withLocalBuild(task.container().localBuild());
     return read.withTask(read.task().withContainer(updated));
   }

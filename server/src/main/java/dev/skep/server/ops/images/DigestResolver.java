@@ -1,12 +1,11 @@
 package dev.skep.server.ops.images;
 
-import org.jspecify.annotations.Nullable;
-import dev.skep.agent.runtime.ImageResolver.Origin;
-import dev.skep.agent.runtime.ImageResolver.LocalImage;
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.images.ResolvedImage;
 import dev.skep.agent.runtime.ImageResolver;
+import dev.skep.agent.runtime.ImageResolver.LocalImage;
+import dev.skep.agent.runtime.ImageResolver.Origin;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
@@ -26,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves images by querying their registries through this host's Docker Engine. All images in a
@@ -137,14 +137,18 @@ public final class DigestResolver implements ImageLookup {
       case REGISTRY -> found.withLocalId(local.id());
       case BUILT -> ResolvedImage.builtLocally(local.id(), local.platform());
       case UNKNOWN ->
-          ResolvedImage.unknown(problem(image, "cannot check whether the local image was pulled from it"))
+          ResolvedImage.unknown(
+                  problem(image, "cannot check whether the local image was pulled from it"))
               .withLocalId(local.id());
     };
   }
 
   /** Returns the result for an image that this host has, but that the registry did not resolve. */
   private ResolvedImage withoutDigest(
-      ImageName image, LocalImage local, ResolvedImage failure, Function<ImageName, Optional<Bytes>> logins) {
+      ImageName image,
+      LocalImage local,
+      ResolvedImage failure,
+      Function<ImageName, Optional<Bytes>> logins) {
     return switch (local.origin()) {
       case REGISTRY -> failure;
       case BUILT -> failure.withLocalId(local.id()).withPlatforms(List.of(local.platform()));

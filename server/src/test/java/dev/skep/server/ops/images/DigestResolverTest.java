@@ -1,11 +1,11 @@
 package dev.skep.server.ops.images;
 
-import dev.skep.agent.runtime.ImageResolver.Origin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.images.ResolvedImage;
 import dev.skep.agent.runtime.ImageResolver;
+import dev.skep.agent.runtime.ImageResolver.Origin;
 import dev.skep.api.Bytes;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,9 +1,9 @@
 package dev.skep.server.ops.images;
 
-import dev.skep.api.value.ImageName;
 import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
+import dev.skep.api.value.ImageName;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
