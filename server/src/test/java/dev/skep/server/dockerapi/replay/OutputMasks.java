@@ -71,7 +71,7 @@ final class OutputMasks {
           // Swarm reports this field only after the first leader change.
           new Mask("\"DefaultAddrPool\": ?(null|\\[[^\\]]*\\])", "POOL"),
           // skep appends the cause of the failure to this message.
-          new Mask("(?<=early termination of task ID): [^\"\n]*", ""),
+          new Mask("(?m)(?<=early termination of task ID): .*?(?=\",?$|$)", ""),
           // Nodes that have left are counted until they are removed.
           new Mask("\\(\\d+ matches found\\)", "(MANY)"),
           // skep marks a worker as down as soon as it leaves, whereas Swarm does so later.
