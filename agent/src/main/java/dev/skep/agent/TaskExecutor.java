@@ -36,6 +36,10 @@ final class TaskExecutor {
   private final RuntimeReachability reachability = new RuntimeReachability();
   private final Semaphore taskPermits;
   private final Semaphore pullPermits;
+
+  /** Limits pulls of images that are present, which must not wait for other images to download. */
+  private final Semaphore refreshPermits;
+
   private volatile Node.@Nullable Description lastDescription;
 
   /**
@@ -58,6 +62,7 @@ final class TaskExecutor {
     this.onImagePulled = onImagePulled;
     this.taskPermits = new Semaphore(settings.parallelTasks());
     this.pullPermits = new Semaphore(settings.parallelPulls());
+    this.refreshPermits = new Semaphore(settings.parallelPulls());
   }
 
   /**
@@ -133,11 +138,12 @@ final class TaskExecutor {
 
   /** Pulls the task's image. Returns the error message, or an empty string on success. */
   String pullImage(AssignedTask task) throws RuntimeFailure, InterruptedException {
+    boolean wasPresent = runtime.hasImage(task);
+    Semaphore permits = wasPresent ? refreshPermits : pullPermits;
     taskPermits.release();
     try {
-      pullPermits.acquire();
+      permits.acquire();
       try {
-        boolean wasPresent = runtime.hasImage(task);
         runtime.pullImage(task, payloads.credentialsFor(task));
         if (!wasPresent) {
           onImagePulled.accept(task.spec().container().image());
@@ -149,7 +155,7 @@ final class TaskExecutor {
         LOG.warn("task {}: {}", task.name(), e.message());
         return e.message();
       } finally {
-        pullPermits.release();
+        permits.release();
       }
     } finally {
       taskPermits.acquireUninterruptibly();
