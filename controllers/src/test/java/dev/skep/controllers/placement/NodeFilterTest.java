@@ -114,7 +114,7 @@ class NodeFilterTest {
             .engine(EngineOptions.none().withAnnotations(Map.of("a", "b")))
             .build();
     ClusterFixture cluster =
-        ClusterFixture.nodes("a")
+        ClusterFixture.nodes()
             .node("a", node -> node.withDescription(node.description().withEngineVersion(version)));
 
     assertThat(detail(withPendingTask(cluster, container(container)))).isEqualTo(expected);

@@ -71,7 +71,7 @@ class DockerSocketIT {
         }
         String expected = host == manager ? "tool_probe" : "not a swarm manager";
         cluster.await(
-            expected, () -> dockerInTask(host, container, "service", "ls").contains(expected));
+            expected, () -> dockerInTask(host, container, "service ls").contains(expected));
         assertThat(dockerInTask(host, container, "ps")).contains("tool_probe");
       }
       assertThat(
@@ -85,10 +85,10 @@ class DockerSocketIT {
   }
 
   /** Runs the docker CLI against the socket that a container has, and returns all of its output. */
-  private static String dockerInTask(Host host, String container, String... arguments) {
+  private static String dockerInTask(Host host, String container, String arguments) {
     String pid =
         host.docker("inspect", "-f", "{{.State.Pid}}", container).orThrow().stdout().strip();
-    ExecResult result = host.docker(Path.of("/proc", pid, "root/api/docker.sock"), arguments);
+    ExecResult result = host.exec("sh", "-c", "docker -H unix:///proc/%s/root/api/docker.sock %s".formatted(pid, arguments));
     return result.stdout() + result.stderr();
   }
 
