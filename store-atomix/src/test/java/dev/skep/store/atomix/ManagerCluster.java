@@ -1,5 +1,10 @@
 package dev.skep.store.atomix;
 
+import java.util.Random;
+import java.util.Collections;
+import java.lang.management.ManagementFactory;
+import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.AotCache;
 import dev.skep.api.Id;
 import dev.skep.api.state.Samples;
 import java.io.IOException;
@@ -37,7 +42,7 @@ final class ManagerCluster implements AutoCloseable {
    */
   ManagerCluster(Path directory, int count, Map<Integer, Path> directories, String... jvmOptions)
       throws IOException, GeneralSecurityException {
-    this(directory, count, directories, List.of(), jvmOptions);
+    this(directory, directories, Collections.nCopies(count, cachedCommand(List.of())), jvmOptions);
   }
 
   /**
@@ -45,25 +50,55 @@ final class ManagerCluster implements AutoCloseable {
    */
   ManagerCluster(Path directory, int count, List<String> launcher, String... jvmOptions)
       throws IOException, GeneralSecurityException {
-    this(directory, count, Map.of(), launcher, jvmOptions);
+    this(directory, Map.of(), Collections.nCopies(count, cachedCommand(launcher)), jvmOptions);
   }
 
   private ManagerCluster(
       Path directory,
-      int count,
       Map<Integer, Path> directories,
-      List<String> launcher,
+      List<List<String>> commands,
       String... jvmOptions)
       throws IOException, GeneralSecurityException {
     TestAuthority authority = new TestAuthority();
-    Map<Id, Integer> ports = freePorts(count);
+    Map<Id, Integer> ports = freePorts(commands.size());
     int number = 0;
     for (Id id : ports.keySet()) {
       Path managerDirectory = directories.getOrDefault(number, directory.resolve("m" + number));
       Files.createDirectories(managerDirectory);
       authority.writeManager(id.toString(), managerDirectory.resolve("keys.p12"));
-      managers.add(new ManagerProcess(id, managerDirectory, ports, launcher, List.of(jvmOptions)));
+      managers.add(new ManagerProcess(id, managerDirectory, ports, commands.get(number), List.of(jvmOptions)));
       number++;
+    }
+  }
+
+  /**
+   * Returns the command that starts a manager with this JVM's options and a class cache. Without the
+   * cache, tests that restart managers spend most of their time loading classes.
+   */
+  private static List<String> cachedCommand(List<String> launcher) {
+    List<String> options =
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+            .filter(a -> a.startsWith("--") || a.startsWith("-XX:") || a.startsWith("-Dio.netty."))
+            .toList();
+    String classPath =
+        System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+    List<String> command = new ArrayList<>(launcher);
+    command.addAll(
+        AotCache.forCurrentModule().command(options, classPath, ManagerMain.class, ManagerCluster::runTraining));
+    return command;
+  }
+
+  private static void runTraining(List<String> command) throws IOException, InterruptedException {
+    Path directory = Files.createTempDirectory("manager-training");
+    List<String> peer = command.stream().filter(word -> !word.startsWith("-XX:AOT")).toList();
+    try (ManagerCluster cluster = new ManagerCluster(directory, Map.of(), List.of(command, peer));
+        Ledger ledger = new Ledger(cluster, new Random(0))) {
+      ledger.write(20);
+      cluster.all().getFirst().stop();
+    } catch (GeneralSecurityException e) {
+      throw new IOException(e);
+    } finally {
+      Command.of("rm", "-r", directory.toString()).run().orThrow();
     }
   }
 

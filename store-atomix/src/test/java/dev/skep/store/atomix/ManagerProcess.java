@@ -7,7 +7,6 @@ import java.io.InputStreamReader;
 import java.io.OutputStreamWriter;
 import java.io.UncheckedIOException;
 import java.io.Writer;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,24 +41,16 @@ final class ManagerProcess implements AutoCloseable {
   /**
    * Starts the manager process.
    *
-   * @param launcher a command prefix; each program in it must replace itself with the next one by
-   *     calling exec
+   * @param java the command that runs {@link ManagerMain}, without its arguments; each program
+   *     before {@code java} must replace itself with the next one by calling exec
    */
   ManagerProcess(
-      Id id, Path directory, Map<Id, Integer> ports, List<String> launcher, List<String> jvmOptions)
+      Id id, Path directory, Map<Id, Integer> ports, List<String> java, List<String> jvmOptions)
       throws IOException {
     this.id = id;
     this.directory = directory;
-    this.command = new ArrayList<>(launcher);
-    command.add(ProcessHandle.current().info().command().orElse("java"));
-    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-        .filter(a -> a.startsWith("--") || a.startsWith("-XX:") || a.startsWith("-Dio.netty."))
-        .forEach(command::add);
-    command.addAll(jvmOptions);
-    command.add("-cp");
-    command.add(
-        System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")));
-    command.add(ManagerMain.class.getName());
+    this.command = new ArrayList<>(java);
+    command.addAll(command.indexOf("-cp"), jvmOptions);
     command.add(directory.toString());
     command.add(id.toString());
     ports.forEach((peer, port) -> command.add(peer + "=" + port));
@@ -96,6 +87,12 @@ final class ManagerProcess implements AutoCloseable {
   /** Sends SIGKILL and waits for the process to exit. */
   void kill() {
     current.process.destroyForcibly().onExit().join();
+  }
+
+  /** Closes the process's input and waits for it to exit normally. */
+  void stop() throws IOException, InterruptedException {
+    current.in.close();
+    current.process.waitFor();
   }
 
   /** Suspends the process with SIGSTOP, so that it stays alive but does not respond. */
