@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import dev.skep.api.model.EngineOptions;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
@@ -37,6 +38,11 @@ public final class Tasks {
   /** Returns a task of the service {@code web} whose desired state is running. */
   public static AssignedTask task(int number) {
     return task(number, container -> container);
+  }
+
+  /** Sets an image that is pulled only if it is missing, like one that has a digest. */
+  public static ContainerSpecBuilder withFixedImage(ContainerSpecBuilder container, String image) {
+    return container.image(image).engine(EngineOptions.none().withPull(EngineOptions.PullPolicy.MISSING));
   }
 
   /** Returns a task with a customized container spec. */

@@ -1,5 +1,7 @@
 package dev.skep.agent.docker;
 
+import org.jspecify.annotations.Nullable;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static dev.skep.agent.docker.EngineModel.orZero;
 
@@ -119,18 +121,19 @@ public record TaskSocket(Path apiSocket, String engine) {
   }
 
   private void remount(DockerEngine client, Container container) throws RuntimeFailure {
-    long pid = pidOf(client, container);
-    if (pid == 0) {
+    @Nullable Inspection found =
+        client.find("/containers/" + container.getId() + "/json", Inspection.class).orElse(null);
+    if (found == null || found.state().pid() == 0) {
       return;
     }
-    Path process = Path.of("/proc", Long.toString(pid));
+    Path process = Path.of("/proc", Long.toString(found.state().pid()));
     try (MountNamespace namespace = MountNamespace.open(process.resolve("ns/mnt"))) {
       // This check also protects an unrelated process that has reused the container's process ID.
       String mounts = Files.readString(process.resolve("mountinfo"), StandardCharsets.ISO_8859_1);
       if (!mounts.contains("/" + FILE_NAME + "//deleted ")) {
         return;
       }
-      for (ContainerMount mount : orEmpty(container.getMounts())) {
+      for (ContainerMount mount : orEmpty(found.mounts())) {
         if (path().toString().equals(mount.getSource())) {
           namespace.replaceBindMount(
               path(), orEmpty(mount.getDestination()), !Boolean.TRUE.equals(mount.getRw()));
@@ -145,12 +148,9 @@ public record TaskSocket(Path apiSocket, String engine) {
     }
   }
 
-  /** Returns the ID of the container's main process, or 0 if it is not running. */
-  private static long pidOf(DockerEngine client, Container container) throws RuntimeFailure {
-    return client
-        .find(docker -> docker.inspectContainerCmd(container.getId()))
-        .map(InspectContainerResponse::getState)
-        .map(state -> orZero(state.getPidLong()))
-        .orElse(0L);
+  /** A container inspect response with the mounts, which {@link EngineModel} does not read. */
+  private record Inspection(
+      @JsonProperty("State") State state, @JsonProperty("Mounts") @Nullable List<ContainerMount> mounts) {
+    record State(@JsonProperty("Pid") long pid) {}
   }
 }

@@ -96,15 +96,8 @@ class DockerSocketIT {
   void traefikFollowsAnUpdateAfterSkepdRestarts() throws IOException {
     Path traefik = Prerequisites.traefik().toRealPath();
     Path archive = files.resolve("traefik.tar");
-    manager
-        .exec(
-            "tar",
-            "-cf",
-            archive.toString(),
-            "-C",
-            traefik.resolveSibling("").toString(),
-            "traefik")
-        .orThrow();
+    // The executable needs no libraries, but it does need the dynamic loader.
+    manager.exec("sh", "-c", "cd / && tar -chf %s lib*/ld-linux* -C %s traefik".formatted(archive, traefik.resolveSibling(""))).orThrow();
     manager
         .docker(
             "import", "--change", "ENTRYPOINT [\"/traefik\"]", archive.toString(), "traefik:v3.7")
