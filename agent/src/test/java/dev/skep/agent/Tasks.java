@@ -1,11 +1,11 @@
 package dev.skep.agent;
 
-import dev.skep.api.model.EngineOptions;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpecBuilder;
+import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -42,7 +42,9 @@ public final class Tasks {
 
   /** Sets an image that is pulled only if it is missing, like one that has a digest. */
   public static ContainerSpecBuilder withFixedImage(ContainerSpecBuilder container, String image) {
-    return container.image(image).engine(EngineOptions.none().withPull(EngineOptions.PullPolicy.MISSING));
+    return container
+        .image(image)
+        .engine(EngineOptions.none().withPull(EngineOptions.PullPolicy.MISSING));
   }
 
   /** Returns a task with a customized container spec. */

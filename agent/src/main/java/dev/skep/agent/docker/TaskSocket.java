@@ -1,11 +1,8 @@
 package dev.skep.agent.docker;
 
-import org.jspecify.annotations.Nullable;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
-import static dev.skep.agent.docker.EngineModel.orZero;
 
-import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.github.dockerjava.api.model.Container;
 import com.github.dockerjava.api.model.ContainerMount;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -25,6 +22,7 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -150,7 +148,8 @@ public record TaskSocket(Path apiSocket, String engine) {
 
   /** A container inspect response with the mounts, which {@link EngineModel} does not read. */
   private record Inspection(
-      @JsonProperty("State") State state, @JsonProperty("Mounts") @Nullable List<ContainerMount> mounts) {
+      @JsonProperty("State") State state,
+      @JsonProperty("Mounts") @Nullable List<ContainerMount> mounts) {
     record State(@JsonProperty("Pid") long pid) {}
   }
 }

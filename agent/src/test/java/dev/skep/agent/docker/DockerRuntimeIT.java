@@ -662,7 +662,8 @@ class DockerRuntimeIT {
 
   private static AssignedTask task(
       int number, String image, UnaryOperator<ContainerSpecBuilder> settings) {
-    return Tasks.task(number, container -> settings.apply(Tasks.withFixedImage(container, fixture.image(image))));
+    return Tasks.task(
+        number, container -> settings.apply(Tasks.withFixedImage(container, fixture.image(image))));
   }
 
   private static AssignedTask shell(

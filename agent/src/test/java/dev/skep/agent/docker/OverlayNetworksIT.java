@@ -123,7 +123,9 @@ class OverlayNetworksIT {
 
   private static AssignedTask taskOn(int number, Overlay... overlays) {
     AssignedTask task =
-        Tasks.task(number, container -> Tasks.withFixedImage(container, bed.images().reference("skep/pause:1")));
+        Tasks.task(
+            number,
+            container -> Tasks.withFixedImage(container, bed.images().reference("skep/pause:1")));
     return onNetwork(task, overlays);
   }
 

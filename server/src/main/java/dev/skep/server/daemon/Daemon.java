@@ -1,8 +1,8 @@
 package dev.skep.server.daemon;
 
+import dev.skep.agent.docker.TaskSocket;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
-import dev.skep.agent.docker.TaskSocket;
 import dev.skep.api.util.Futures;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;

@@ -88,7 +88,11 @@ class DockerSocketIT {
   private static String dockerInTask(Host host, String container, String arguments) {
     String pid =
         host.docker("inspect", "-f", "{{.State.Pid}}", container).orThrow().stdout().strip();
-    ExecResult result = host.exec("sh", "-c", "docker -H unix:///proc/%s/root/api/docker.sock %s".formatted(pid, arguments));
+    ExecResult result =
+        host.exec(
+            "sh",
+            "-c",
+            "docker -H unix:///proc/%s/root/api/docker.sock %s".formatted(pid, arguments));
     return result.stdout() + result.stderr();
   }
 
@@ -97,7 +101,13 @@ class DockerSocketIT {
     Path traefik = Prerequisites.traefik().toRealPath();
     Path archive = files.resolve("traefik.tar");
     // The executable needs no libraries, but it does need the dynamic loader.
-    manager.exec("sh", "-c", "cd / && tar -chf %s lib*/ld-linux* -C %s traefik".formatted(archive, traefik.resolveSibling(""))).orThrow();
+    manager
+        .exec(
+            "sh",
+            "-c",
+            "cd / && tar -chf %s lib*/ld-linux* -C %s traefik"
+                .formatted(archive, traefik.resolveSibling("")))
+        .orThrow();
     manager
         .docker(
             "import", "--change", "ENTRYPOINT [\"/traefik\"]", archive.toString(), "traefik:v3.7")

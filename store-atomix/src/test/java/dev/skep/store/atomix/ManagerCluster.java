@@ -1,23 +1,23 @@
 package dev.skep.store.atomix;
 
-import java.util.Random;
-import java.util.Collections;
-import java.lang.management.ManagementFactory;
-import dev.skep.testbed.process.Command;
-import dev.skep.testbed.process.AotCache;
 import dev.skep.api.Id;
 import dev.skep.api.state.Samples;
+import dev.skep.testbed.process.AotCache;
+import dev.skep.testbed.process.Command;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -66,14 +66,16 @@ final class ManagerCluster implements AutoCloseable {
       Path managerDirectory = directories.getOrDefault(number, directory.resolve("m" + number));
       Files.createDirectories(managerDirectory);
       authority.writeManager(id.toString(), managerDirectory.resolve("keys.p12"));
-      managers.add(new ManagerProcess(id, managerDirectory, ports, commands.get(number), List.of(jvmOptions)));
+      managers.add(
+          new ManagerProcess(
+              id, managerDirectory, ports, commands.get(number), List.of(jvmOptions)));
       number++;
     }
   }
 
   /**
-   * Returns the command that starts a manager with this JVM's options and a class cache. Without the
-   * cache, tests that restart managers spend most of their time loading classes.
+   * Returns the command that starts a manager with this JVM's options and a class cache. Without
+   * the cache, tests that restart managers spend most of their time loading classes.
    */
   private static List<String> cachedCommand(List<String> launcher) {
     List<String> options =
@@ -84,7 +86,8 @@ final class ManagerCluster implements AutoCloseable {
         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
     List<String> command = new ArrayList<>(launcher);
     command.addAll(
-        AotCache.forCurrentModule().command(options, classPath, ManagerMain.class, ManagerCluster::runTraining));
+        AotCache.forCurrentModule()
+            .command(options, classPath, ManagerMain.class, ManagerCluster::runTraining));
     return command;
   }
 

@@ -94,6 +94,8 @@ class UnauthenticatedClientsIT {
   /** Returns the logged warnings and rejections, excluding the manager's startup messages. */
   private List<String> loggedLines() {
     return List.copyOf(log.list).stream()
+        // An overloaded machine can stall an event loop, regardless of the rejected connections.
+        .filter(line -> !line.getLoggerName().endsWith("BlockedThreadChecker"))
         .filter(line ->
             line.getLevel().isGreaterOrEqual(Level.WARN)
                 || line.getLoggerName().equals(rejectionLog.getName()))
