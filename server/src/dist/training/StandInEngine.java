@@ -97,6 +97,12 @@ final class StandInEngine {
   }
 
   private void list(RoutingContext context) {
+    // All nodes share this engine. Hide their containers from a node that searches for those of its
+    // previous IDs, because it would remove them.
+    if (!context.request().getParam("filters", "").contains("dev.skep.node=")) {
+      context.end("[]");
+      return;
+    }
     context.end(
         containers.values().stream()
             .map(Container::summaryJson)
