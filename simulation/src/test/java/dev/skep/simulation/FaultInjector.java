@@ -70,7 +70,8 @@ final class FaultInjector {
     SimHost host = world.random().pick(world.hosts());
     note(host.name(), "agent crashes");
     host.stopAgent();
-    after(200, 20_000, host::startAgent);
+    // Occasionally keep the agent down for much longer than the grace period of a reachable host.
+    after(200, world.random().withProbability(0.3) ? 70_000 : 20_000, host::startAgent);
   }
 
   /** Reduces the resources of a virtual machine while its containers keep running. */
