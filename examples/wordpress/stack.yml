@@ -58,7 +58,10 @@ networks:
 
 volumes:
   posts: {}
-  uploads: {}
+  # WordPress can share its uploads between the old and the new task, so it opts out of pinning to update start-first.
+  # Its placement constraint keeps it on the node that has the volume.
+  uploads:
+    x-skep: {pin: false}
 
 secrets:
   db_password:

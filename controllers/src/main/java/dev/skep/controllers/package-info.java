@@ -20,6 +20,8 @@
  *   <li>A task is <em>dead</em> if it is the newest desired task in its slot and it has terminated,
  *       or its node is down, drained or removed. A running task of a replicated {@code start-first}
  *       service is evicted from a drained node instead.
+ *   <li>A task with a pinned volume is not dead while its node is down. It is dead if the volume is
+ *       being moved or is bound to another node.
  *   <li>A node is <em>ineligible</em> if it has a task of a global service or global job that
  *       should not run on it.
  *   <li>A task is <em>evicted</em> if its node no longer meets its requirements. Its wait reason
@@ -27,9 +29,10 @@
  * </ul>
  *
  * <p>Allocating addresses also moves a task to {@code pending}, and assigning a node moves it to
- * {@code assigned}. Admission writes the members of an apply set; controllers only remove members
- * that no longer exist. Any controller can record events. The writer {@code Eviction} means the
- * controllers that use that class, and {@code gc} means the controllers in that package.
+ * {@code assigned} and binds its volumes. Admission writes the members of an apply set; controllers
+ * only remove members that no longer exist. Any controller can record events. The writer {@code
+ * Eviction} means the controllers that use that class, and {@code gc} means the controllers in that
+ * package.
  *
  * <table>
  * <caption>Writers of system-managed state</caption>
@@ -69,6 +72,8 @@
  * <tr><td>Task.waitingOn</td><td>unassigned</td><td>SetWaitReason</td><td>SchedulerController</td></tr>
  * <tr><td>Task.waitingOn</td><td>being evicted</td><td>SetWaitReason</td><td>Eviction</td></tr>
  * <tr><td>Task.waitingOn</td><td>assigned</td><td>SetWaitReason</td><td>RestartController</td></tr>
+ * <tr><td>Volume</td><td>a running task uses it</td><td>Put</td><td>VolumeAdoptionController</td></tr>
+ * <tr><td>Volume</td><td>its host joined again</td><td>Put</td><td>VolumeTakeoverController</td></tr>
  * <tr><td>Network</td><td>ingress network needed</td><td>Put</td><td>AllocationController</td></tr>
  * <tr><td>Network.status</td><td>unallocated</td><td>AllocateNetwork</td><td>AllocationController</td></tr>
  * <tr><td>Network.status</td><td>node set changed</td><td>AllocateLoadBalancers</td><td>AllocationController</td></tr>

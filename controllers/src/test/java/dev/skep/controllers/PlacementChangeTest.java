@@ -264,7 +264,7 @@ class PlacementChangeTest {
     cluster.updateService("web", ZONE_B);
     run(1);
     assertThat(cluster.tasks("web")).containsExactly("1 running@a");
-    assertThat(cluster.waitReason(WEB)).endsWith("volume data is on node a");
+    assertThat(cluster.waitReason(WEB)).contains("volume data on node a, which does not match");
   }
 
   @Test

@@ -40,6 +40,7 @@ final class Invariants {
             new RollbackInvariant(),
             new StalledRolloutInvariant(eventQueue),
             new PlacementInvariant(),
+            new VolumeInvariant(),
             new LostNodeInvariant(eventQueue),
             new ConstraintEnforcementInvariant(eventQueue),
             new StartDeadlineInvariant(eventQueue),

@@ -5,6 +5,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
@@ -95,7 +96,13 @@ final class LostNodeInvariant implements Invariant {
     });
     long orphanTimeout = ORPHANED_AFTER.toMillis() + TIMEOUT;
     downSince.forEach((node, since) -> {
-      Optional<Task> occupying = state.tasksOnNode(node).filter(Task::occupiesNode).findFirst();
+      // A task that is or was pinned to the node guards its volume instead.
+      Optional<Task> occupying =
+          state
+              .tasksOnNode(node)
+              .filter(Task::occupiesNode)
+              .filter(task -> VolumeUse.of(state, task).isEmpty())
+              .findFirst();
       if (occupying.isPresent() && eventQueue.millis() - since > orphanTimeout) {
         throw new InvariantViolation(
             "tasks on down nodes eventually release their resources",
@@ -109,6 +116,9 @@ final class LostNodeInvariant implements Invariant {
         .tasksOnNode(node)
         .filter(task -> task.shouldRun() && !task.state().isTerminal())
         .filter(task -> !PlacedTask.of(task, state).outlastsDrain())
+        .filter(task ->
+            PlacedTask.of(task, state).isOnDrainedNode()
+                || !VolumeInvariant.isPinnedToItsNode(task, state))
         .findFirst();
   }
 }

@@ -6,8 +6,8 @@ import java.util.stream.Stream;
 
 /**
  * A simulated user who submits one operation after another through admission on random managers.
- * The operations come from {@link StackOperations}, {@link ServiceOperations} and {@link
- * NodeOperations}.
+ * The operations come from {@link StackOperations}, {@link ServiceOperations}, {@link
+ * VolumeOperations} and {@link NodeOperations}.
  */
 final class Operator {
   private static final long MIN_THINK_TIME = 1_000;
@@ -28,6 +28,7 @@ final class Operator {
         Stream.of(
                 stacks.weightedOperations(),
                 new ServiceOperations(world, generator).weightedOperations(),
+                new VolumeOperations(world).weightedOperations(),
                 new NodeOperations(world).weightedOperations())
             .flatMap(List::stream)
             .toList();

@@ -234,7 +234,10 @@ final class ServiceConvergenceCheck {
   private boolean isUpdateBlocked(Id service) {
     @Nullable UpdateStatus update = state.service(service).orElseThrow().update();
     if ((update != null && update.isPaused())
-        || state.waitReason(service).orElse("").contains("no suitable node")) {
+        || state
+            .waitReason(service)
+            .orElse("")
+            .matches(".*(no suitable node|waiting for volume).*")) {
       return true;
     }
     return state

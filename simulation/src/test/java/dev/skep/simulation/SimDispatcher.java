@@ -255,7 +255,8 @@ final class SimDispatcher {
       case SessionMessage.Heartbeat heartbeat -> {
         @Nullable NodeObservation known = nodeObservations.get(session.node());
         if (known != null) {
-          recordHeartbeat(session.node(), heartbeat.engineError(), known.description());
+          recordHeartbeat(
+              session.node(), heartbeat.engineError(), withCurrentVolumes(session.node(), known));
           schedulePublish();
         }
       }
@@ -304,6 +305,14 @@ final class SimDispatcher {
         new NodeObservation(leaseExpiry, true, address, description, 0)
             .withEngineOutage(before == null ? null : before.engineOutage())
             .withEngineError(engineError, now()));
+  }
+
+  /** Returns a node's description with its current volumes, as if each heartbeat listed them. */
+  private Node.Description withCurrentVolumes(Id node, NodeObservation known) {
+    return world
+        .hostOf(node)
+        .map(host -> known.description().withVolumes(host.engine().inventory()))
+        .orElse(known.description());
   }
 
   private void schedulePublish() {

@@ -2,6 +2,7 @@ package dev.skep.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Collection;
 import java.util.HashSet;
@@ -30,6 +31,8 @@ final class SimEngine {
   private final SimWorld world;
   private final TreeMap<Id, Container> containers = new TreeMap<>();
   private final Set<Id> stalledPulls = new HashSet<>();
+  private final Set<String> volumes = new HashSet<>();
+  private VolumeInventory inventory = VolumeInventory.EMPTY;
   private Consumer<Id> listener = task -> {};
   private int boots;
   private boolean available = true;
@@ -138,6 +141,8 @@ final class SimEngine {
         () -> {
           if (!fails) {
             containers.putIfAbsent(task.id(), new Container(task));
+            VolumeInvariant.mountOf(task.spec().container().mounts(), task.slot())
+                .ifPresent(mount -> createVolume(mount.source()));
           }
           done.accept(fails ? "No such image: " + task.spec().container().image() : "");
           listener.accept(task.id());
@@ -166,6 +171,21 @@ final class SimEngine {
             create(task, done);
           }
         });
+  }
+
+  /** Creates a volume if it does not exist. Volumes survive crashes and leaving the cluster. */
+  void createVolume(String name) {
+    if (volumes.add(name)) {
+      inventory = VolumeInventory.of(volumes, Set.of());
+    }
+  }
+
+  boolean hasVolume(String name) {
+    return volumes.contains(name);
+  }
+
+  VolumeInventory inventory() {
+    return inventory;
   }
 
   /** Returns whether an image pull is stalled. */

@@ -35,7 +35,7 @@ final class SimHost {
   }
 
   Node.Description description() {
-    return description;
+    return description.withVolumes(engine.inventory());
   }
 
   /** Changes the machine's CPU and memory capacity. */

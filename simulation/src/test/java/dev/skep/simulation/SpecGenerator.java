@@ -7,6 +7,7 @@ import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
@@ -36,6 +37,10 @@ import java.util.Map;
  */
 final class SpecGenerator {
   static final List<String> STACKS = List.of("a", "b", "c");
+
+  /** The placeholder that gives each slot its own volume. */
+  static final String SLOT = "{{.Task.Slot}}";
+
   private static final List<String> SERVICES = List.of("web", "db", "job");
   private static final List<String> STANDALONE_NAMES = List.of("lone", "solo");
   private static final List<String> CONSTRAINTS =
@@ -55,6 +60,8 @@ final class SpecGenerator {
   private final double reservationProbability;
   private final double constraintProbability;
   private final double publishProbability;
+  private final double volumeProbability;
+  private final Map<String, List<Mount>> mounts = new HashMap<>();
   private int manifestCount;
 
   SpecGenerator(SimRandom random) {
@@ -64,6 +71,7 @@ final class SpecGenerator {
     reservationProbability = random.pick(List.of(0.1, 0.3, 0.7));
     constraintProbability = random.pick(List.of(0.1, 0.3, 0.6));
     publishProbability = random.pick(List.of(0.1, 0.4, 0.8));
+    volumeProbability = random.pick(List.of(0.0, 0.4, 0.9));
   }
 
   /** Returns the name of one of the four test images. */
@@ -191,7 +199,11 @@ final class SpecGenerator {
     Mode mode = mode(name);
     TaskSpec task =
         new TaskSpec(
-            ContainerSpec.of(image(random.below(4))).secrets(secrets).configs(configs).build(),
+            ContainerSpec.of(image(random.below(4)))
+                .secrets(secrets)
+                .configs(configs)
+                .mounts(mounts(stack, name))
+                .build(),
             resources(),
             restart(),
             placement(),
@@ -208,6 +220,19 @@ final class SpecGenerator {
         singleton ? stopFirst(policy()) : policy(),
         endpoint(),
         dependencies);
+  }
+
+  /**
+   * Returns the mounts of a service. They rarely change, so that its data outlives most updates.
+   */
+  private List<Mount> mounts(String stack, String service) {
+    if (!mounts.containsKey(service) || random.withProbability(0.05)) {
+      String volume =
+          random.pick(List.of(service + "_data", stack + "shared", service + "-" + SLOT));
+      Mount mount = Mount.of(Mount.Type.VOLUME, volume, "/data", random.withProbability(0.15));
+      mounts.put(service, random.withProbability(volumeProbability) ? List.of(mount) : List.of());
+    }
+    return mounts.getOrDefault(service, List.of());
   }
 
   private ServiceSpec.Endpoint endpoint() {

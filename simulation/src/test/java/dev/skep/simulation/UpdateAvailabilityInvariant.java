@@ -11,6 +11,7 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.SlotId;
 import java.util.HashSet;
 import java.util.Optional;
@@ -63,11 +64,13 @@ final class UpdateAvailabilityInvariant implements Invariant {
     ServiceSpec spec = planned.spec(task.service()).orElseThrow();
     if (spec.replicas().isEmpty()
         || !isServing(task.id(), planned)
+        || PlacedTask.of(task, planned).isDisplaced()
         || desiredTasks(slot, after).anyMatch(other -> isServing(other.id(), planned))) {
       return;
     }
     Service service = planned.service(task.service()).orElseThrow();
     if (startsFirst(spec, service)
+        && VolumeInvariant.pinnedMount(task, planned).isEmpty()
         && desiredTasks(slot, planned)
             .allMatch(other -> startsFirst(specOf(other, planned), service))) {
       throw new InvariantViolation(
@@ -106,6 +109,7 @@ final class UpdateAvailabilityInvariant implements Invariant {
   private static boolean startsFirst(ServiceSpec spec, Service service) {
     RestartPolicy restart = spec.restart();
     return spec.policyFor(service.update()).order() == Order.START_FIRST
+        && !VolumeUse.pinsVolumes(spec)
         && !VolumeUse.pinsVolumes(spec)
         && restart.condition() == RestartPolicy.Condition.ANY
         && restart.maxAttempts() == 0;

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.node.PinnedTaskWarnings;
 import dev.skep.api.intent.DesiredNode;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -88,6 +89,7 @@ final class NodeSettings {
       tx.reportUnchanged(node);
     } else {
       tx.update(node, updated, false, FieldOwnership.between(fields(node), fields(updated)));
+      PinnedTaskWarnings.checkUpdate(state, tx, node, updated);
       tx.event(node, "NodeUpdated", String.join(", ", NodeAdmission.differences(node, updated)));
     }
   }

@@ -119,6 +119,7 @@ public final class NodeAdmission {
       return tx.build();
     }
     ManagerAdmission.checkRole(state, node, updated.role(), tx);
+    PinnedTaskWarnings.checkUpdate(state, tx, node, updated);
     tx.update(node, updated, false, FieldDiff.changed(node, updated));
     return tx.event(node, "NodeUpdated", String.join(", ", differences(node, updated))).build();
   }
@@ -183,6 +184,7 @@ public final class NodeAdmission {
         .map(task -> task.id())
         .sorted()
         .forEach(task -> tx.mutate(new Mutation.Delete(Kind.TASK, task)));
+    PinnedTaskWarnings.checkRemoval(state, tx, node);
     tx.delete(node);
     return tx.event(node, "NodeRemoved", "removed" + (force ? " with --force" : "")).build();
   }

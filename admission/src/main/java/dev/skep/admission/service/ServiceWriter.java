@@ -1,5 +1,6 @@
 package dev.skep.admission.service;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.api.Id;
@@ -13,6 +14,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.slots.ServiceSlots;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Writes services and their revisions, and determines whether a change starts a rollout. */
@@ -31,6 +33,7 @@ public final class ServiceWriter {
         ServiceRevision.of(tx.newId(Kind.SERVICE_REVISION, spec.name()), id, 1, spec)
             .withCause(tx.cause());
     tx.mutate(new Mutation.Put(first));
+    warn(tx, VolumeWarnings.of(id, spec).stream());
     tx.create(Service.create(Metadata.of(id, spec.name(), spec.labels()), first.id()), fields);
     return first;
   }
@@ -49,6 +52,8 @@ public final class ServiceWriter {
     ServiceSpec current = state.spec(service.id()).orElseThrow();
     boolean replacesTasks = !spec.hasSameTaskConfig(current);
     ServiceRevision next = tx.createRevision(service, spec);
+    List<String> known = VolumeWarnings.of(service.id(), current);
+    warn(tx, VolumeWarnings.of(service.id(), spec).stream().filter(text -> !known.contains(text)));
     Service revised =
         replacesTasks || resumesRollout(service, current, spec)
             ? service.startRollout(next)
@@ -96,5 +101,9 @@ public final class ServiceWriter {
     return ServiceSlots.of(state, service.id()).stream()
         .anyMatch(
             slots -> slots.inUse().stream().anyMatch(slot -> slot.isOutdated(slots.attempts())));
+  }
+
+  private static void warn(TransactionBuilder tx, Stream<String> messages) {
+    messages.forEach(message -> tx.warn(new AdmissionWarning(message, false)));
   }
 }

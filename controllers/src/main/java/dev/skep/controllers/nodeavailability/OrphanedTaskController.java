@@ -11,6 +11,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Marks the tasks of a node that has been down for a long time as {@code orphaned}, as Swarm does.
  * This applies to all tasks that are still assigned to or running on the node, and releases their
- * reservations, ports and addresses.
+ * reservations, ports and addresses. Tasks that are pinned to the node by a volume are exempt until
+ * they are marked for removal.
  */
 public final class OrphanedTaskController implements Controller<Id, OrphanedTaskController.View> {
   /** Maximum number of tasks orphaned in one plan, so that the plan fits in one transaction. */
@@ -80,7 +82,7 @@ public final class OrphanedTaskController implements Controller<Id, OrphanedTask
     List<Task> tasks =
         state
             .tasksOnNode(key)
-            .filter(task -> !task.state().isTerminal())
+            .filter(task -> !task.state().isTerminal() && !guardsVolume(PlacedTask.of(task, state)))
             .sorted(Comparator.comparing(Task::id))
             .limit(MAX_TASKS_PER_PLAN + 1L)
             .toList();
@@ -88,6 +90,14 @@ public final class OrphanedTaskController implements Controller<Id, OrphanedTask
     return tasks.isEmpty()
         ? Optional.empty()
         : Optional.of(new View(node.get(), since, timeout, tasks));
+  }
+
+  /**
+   * Returns whether a task must stay assigned, so that its replacement cannot start on the same
+   * volume while its container is still running when the node returns.
+   */
+  private static boolean guardsVolume(PlacedTask placed) {
+    return placed.isOnVolumeNode() && !placed.isMarkedForRemoval();
   }
 
   @Override

@@ -80,7 +80,8 @@ final class CandidateNode implements Comparable<CandidateNode> {
         : Integer.compare(index, other.index);
   }
 
-  private int countedFailures() {
+  /** Returns the number of recent failures, or 0 if it is below the threshold. */
+  int countedFailures() {
     return failures < FAILURE_THRESHOLD ? 0 : failures;
   }
 

@@ -6,7 +6,11 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
+import dev.skep.controllers.placement.VolumeRequirement.Blocked;
+import dev.skep.controllers.placement.VolumeRequirement.OnNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,6 +19,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -30,16 +36,39 @@ public record Placement(
   /** Time window in which task failures count against a node. The value is the same as in Swarm. */
   static final Duration FAILURE_WINDOW = Duration.ofMinutes(5);
 
-  /** The assignment of a task to a node. */
-  public record Assignment(Task task, Node node) {}
+  /**
+   * The assignment of a task to a node.
+   *
+   * @param volumes the names of the volumes that are bound to the node or that the assignment binds
+   */
+  public record Assignment(Task task, Node node, List<String> volumes) {
+    Assignment(Task task, Node node) {
+      this(task, node, List.of());
+    }
+  }
 
   /**
    * Unschedulable tasks that belong to the same service revision.
    *
    * @param reason a message that lists how many nodes were excluded for each cause; see {@link
-   *     UnschedulableReason}
+   *     UnschedulableReason}, or that names the volume that the tasks wait for
+   * @param obstacle the kind of cause
    */
-  public record Unschedulable(List<Task> tasks, String reason) {}
+  public record Unschedulable(List<Task> tasks, String reason, Obstacle obstacle) {
+    Unschedulable(List<Task> tasks, String reason) {
+      this(tasks, reason, Obstacle.NO_SUITABLE_NODE);
+    }
+  }
+
+  /** The kinds of causes that keep a task from being assigned. */
+  public enum Obstacle {
+    /** No node passes the filters. */
+    NO_SUITABLE_NODE,
+    /** The task cannot run where its volume is, or the volume's location is unclear. */
+    VOLUME_UNAVAILABLE,
+    /** The task's predecessor still uses its volume, which is normal during an update. */
+    VOLUME_IN_USE
+  }
 
   /**
    * Schedules the unassigned tasks of a state, one service at a time and oldest first.
@@ -61,6 +90,7 @@ public record Placement(
     private final ClusterState state;
     private final Instant failuresSince;
     private final int limit;
+    private final VolumePlacement volumes;
     private final Map<Id, CandidateNode> candidates = new LinkedHashMap<>();
     private final List<Assignment> assignments = new ArrayList<>();
     private final List<Unschedulable> unschedulable = new ArrayList<>();
@@ -69,6 +99,7 @@ public record Placement(
       this.state = state;
       this.failuresSince = now.minus(FAILURE_WINDOW);
       this.limit = limit;
+      this.volumes = new VolumePlacement(state);
     }
 
     Placement place() {
@@ -155,6 +186,9 @@ public record Placement(
       placePreassigned(
           pending.stream().filter(task -> task.slotNode() != null).toList(), requirements);
       List<Task> tasks = pending.stream().filter(task -> task.slotNode() == null).toList();
+      if (PreviousNode.isPreferredBy(spec)) {
+        tasks = placeWithData(tasks, requirements);
+      }
       if (tasks.isEmpty()) {
         return;
       }
@@ -173,6 +207,81 @@ public record Placement(
         assignments.add(new Assignment(tasks.get(placed), chosen.node()));
         placed++;
       }
+    }
+
+    /**
+     * Schedules the tasks that have pinned volumes or can return to their previous node. Returns
+     * the remaining tasks.
+     */
+    private List<Task> placeWithData(List<Task> tasks, TaskRequirements requirements) {
+      List<Task> remaining = new ArrayList<>();
+      for (Task task : tasks) {
+        if (assignments.size() >= limit) {
+          break;
+        }
+        switch (volumes.requirementOf(VolumeUse.of(state, task), requirements.constraints())) {
+          case Blocked(String reason) -> hold(task, reason, Obstacle.VOLUME_UNAVAILABLE);
+          case OnNode required -> placeOnVolumeNode(task, required, requirements);
+          case AnyNode any when !any.volumes().isEmpty() -> placeAndBind(task, any, requirements);
+          case AnyNode _ ->
+              previousNode(task, requirements)
+                  .ifPresentOrElse(
+                      node -> assign(task, node, List.of(), requirements),
+                      () -> remaining.add(task));
+        }
+      }
+      return remaining;
+    }
+
+    private void placeOnVolumeNode(Task task, OnNode required, TaskRequirements requirements) {
+      CandidateNode node = Objects.requireNonNull(candidates.get(required.node().id()));
+      Optional<String> unsuitable = UnschedulableReason.forVolume(required, node, requirements);
+      Optional<String> inUse =
+          node.node().acceptsTasks() ? volumes.findVolumeInUse(task, required) : Optional.empty();
+      if (inUse.isPresent()) {
+        hold(task, VolumeWaitReasons.inUse(inUse.get(), node.node()), Obstacle.VOLUME_IN_USE);
+      } else if (unsuitable.isPresent()) {
+        hold(task, unsuitable.get(), Obstacle.VOLUME_UNAVAILABLE);
+      } else {
+        assign(task, node, required.volumes(), requirements);
+      }
+    }
+
+    /** Selects the node for new volumes, preferably one that suits all services that share them. */
+    private void placeAndBind(Task task, AnyNode any, TaskRequirements requirements) {
+      List<CandidateNode> feasible = feasibleNodes(requirements, candidates.values());
+      List<CandidateNode> shared =
+          feasible.stream()
+              .filter(
+                  node -> any.sharedConstraints().stream().allMatch(c -> c.matches(node.node())))
+              .toList();
+      List<String> spread = requirements.spec().task().placement().spread();
+      @Nullable CandidateNode chosen =
+          SpreadTree.of(shared.isEmpty() ? feasible : shared, spread).selectNode(_ -> false);
+      if (chosen == null) {
+        String reason = UnschedulableReason.of(candidates.values(), requirements);
+        hold(task, reason, Obstacle.NO_SUITABLE_NODE);
+      } else {
+        assign(task, chosen, any.volumes(), requirements);
+      }
+    }
+
+    private Optional<CandidateNode> previousNode(Task task, TaskRequirements requirements) {
+      return PreviousNode.of(task, state)
+          .map(candidates::get)
+          .filter(node -> node.countedFailures() == 0)
+          .filter(node -> node.firstFailedFilter(requirements) == null);
+    }
+
+    private void assign(
+        Task task, CandidateNode node, List<String> names, TaskRequirements requirements) {
+      node.assign(requirements);
+      volumes.recordAssignment(task, node.node(), names);
+      assignments.add(new Assignment(task, node.node(), names));
+    }
+
+    private void hold(Task task, String reason, Obstacle obstacle) {
+      unschedulable.add(new Unschedulable(List.of(task), reason, obstacle));
     }
 
     /**

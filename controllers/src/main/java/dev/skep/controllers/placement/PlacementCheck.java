@@ -4,10 +4,12 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
-import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.NodeReservations;
+import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
+import dev.skep.controllers.placement.VolumeRequirement.Blocked;
+import dev.skep.controllers.placement.VolumeRequirement.OnNode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -23,6 +25,7 @@ public final class PlacementCheck {
   private final ClusterState state;
   private final Id service;
   private final TaskRequirements requirements;
+  private final VolumePlacement volumes;
   private final Map<Id, Boolean> currentRevisions = new HashMap<>();
   private final Map<Optional<Id>, Optional<String>> unschedulable = new HashMap<>();
   private final Map<Optional<Id>, Optional<String>> unsatisfiable = new HashMap<>();
@@ -31,6 +34,7 @@ public final class PlacementCheck {
   public PlacementCheck(ClusterState state, Id service) {
     this.state = state;
     this.service = service;
+    this.volumes = new VolumePlacement(state);
     this.requirements = TaskRequirements.of(state.spec(service).orElseThrow(), state);
   }
 
@@ -49,33 +53,30 @@ public final class PlacementCheck {
    * spec or the nodes.
    */
   public Optional<String> whyUnsatisfiable(Task task) {
-    return findReason(task, unsatisfiable, PlacementCheck::availableAndEmpty);
+    // A move ends, and a host can join again, without a change to the spec.
+    return volumeRequirement(task) instanceof Blocked
+        ? Optional.empty()
+        : findReason(task, unsatisfiable, PlacementCheck::availableAndEmpty);
+  }
+
+  private VolumeRequirement volumeRequirement(Task task) {
+    ServiceSpec spec = requirements.spec();
+    return volumes.requirementOf(
+        VolumeUse.of(service, spec, spec.mode(), task.slot()), requirements.constraints());
   }
 
   private Optional<String> findReason(
       Task task,
       Map<Optional<Id>, Optional<String>> cache,
       Function<Node, CandidateNode> toCandidate) {
-    Optional<Volume> volume = boundVolume(task);
-    Optional<Id> requiredNode =
-        Optional.ofNullable(task.slotNode()).or(() -> volume.map(Volume::node));
-    String suffix =
-        volume
-            .map(bound -> "; volume " + bound.meta().name() + " is on node " + bound.hostname())
-            .orElse("");
-    return cache
-        .computeIfAbsent(requiredNode, node -> findReason(node, toCandidate))
-        .map(reason -> reason + suffix);
-  }
-
-  /** Returns a volume that confines the task's replacement to a node of the cluster. */
-  private Optional<Volume> boundVolume(Task task) {
-    ServiceSpec spec = requirements.spec();
-    return VolumeUse.of(service, spec, spec.mode(), task.slot()).stream()
-        .filter(VolumeUse::followsBinding)
-        .flatMap(use -> state.volumeByName(use.name()).stream())
-        .filter(volume -> Optional.ofNullable(volume.node()).flatMap(state::node).isPresent())
-        .findFirst();
+    return switch (volumeRequirement(task)) {
+      case Blocked(String reason) -> Optional.of(reason);
+      case OnNode required ->
+          UnschedulableReason.forVolume(required, toCandidate.apply(required.node()), requirements);
+      case AnyNode _ ->
+          cache.computeIfAbsent(
+              Optional.ofNullable(task.slotNode()), node -> findReason(node, toCandidate));
+    };
   }
 
   private Optional<String> findReason(

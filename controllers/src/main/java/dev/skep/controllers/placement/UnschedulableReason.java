@@ -75,6 +75,15 @@ final class UnschedulableReason {
     return explanation.toMessage(1);
   }
 
+  /** Returns why the node that has a task's volume cannot run the task, or empty if it can. */
+  static Optional<String> forVolume(
+      VolumeRequirement.OnNode required, CandidateNode node, TaskRequirements requirements) {
+    return Optional.ofNullable(node.firstFailedFilter(requirements))
+        .map(failed -> detail(failed, node, requirements).singular())
+        .map(cause ->
+            VolumeWaitReasons.nodeUnsuitable(required.decidingVolume(), required.node(), cause));
+  }
+
   private void count(NodeFilter failed, CandidateNode node, TaskRequirements requirements) {
     filters.merge(failed, 1, Integer::sum);
     details.merge(detail(failed, node, requirements), 1, Integer::sum);

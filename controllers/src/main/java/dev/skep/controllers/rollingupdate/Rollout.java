@@ -7,6 +7,7 @@ import dev.skep.api.model.Task.ContainerStatus;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.RolloutAttempts;
@@ -49,7 +50,8 @@ record Rollout(
           .filter(eligibility::canAcceptTask)
           .forEach(node -> unavailable.remove(SlotKey.forNode(node.id())));
     }
-    return new Rollout(service, status, service.spec().policyFor(status), slots, unavailable);
+    return new Rollout(
+        service, status, EffectivePolicy.of(service.spec(), status), slots, unavailable);
   }
 
   private RolloutAttempts attempts() {

@@ -21,6 +21,8 @@ import dev.skep.controllers.task.ConstraintEnforcementController;
 import dev.skep.controllers.task.RestartController;
 import dev.skep.controllers.task.SchedulerController;
 import dev.skep.controllers.task.StartDeadlineController;
+import dev.skep.controllers.task.VolumeAdoptionController;
+import dev.skep.controllers.task.VolumeTakeoverController;
 import java.util.List;
 
 /** Provides the controllers that a manager runs. */
@@ -47,6 +49,8 @@ public final class StandardControllers {
         new SchedulerController(),
         new ConstraintEnforcementController(),
         new StartDeadlineController(timeouts),
+        new VolumeAdoptionController(),
+        new VolumeTakeoverController(),
         new TaskGcController(),
         new ServiceGcController(),
         new StackGcController(),

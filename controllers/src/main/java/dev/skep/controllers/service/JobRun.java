@@ -55,7 +55,11 @@ record JobRun(ServiceSlots slots) {
     return all.stream()
         .map(placed ->
             earlierRunTasks.contains(placed)
-                ? new PlacedTask(placed.task().withDesired(TaskState.REMOVE), placed.node(), false)
+                ? new PlacedTask(
+                    placed.task().withDesired(TaskState.REMOVE),
+                    placed.node(),
+                    false,
+                    placed.volume())
                 : placed)
         .toList();
   }

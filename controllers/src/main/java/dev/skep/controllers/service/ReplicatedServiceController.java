@@ -61,7 +61,7 @@ public final class ReplicatedServiceController implements Controller<Id, Service
     }
     long desired = view.spec().replicas().orElseThrow();
     if (inUse.size() > desired) {
-      List<Slot> ranked = ReplicaScaler.inRetentionOrder(inUse);
+      List<Slot> ranked = ReplicaScaler.inRetentionOrder(view, inUse);
       String reason = "removing tasks to scale down from " + inUse.size() + " to " + desired;
       changes.remove(ranked.subList((int) desired, ranked.size()), "ScaledDown", reason);
     } else if (inUse.size() < desired) {

@@ -7,7 +7,6 @@ import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +19,11 @@ import org.jspecify.annotations.Nullable;
  * @param outlastsDrain whether the task keeps running on its drained node until an eviction has
  *     replaced it. This applies to the running tasks of replicated {@code start-first} services
  *     that pin no volume.
+ * @param volume the binding that confines the task; empty if there is none, or if the task is
+ *     unassigned or has terminated
  */
-public record PlacedTask(Task task, Optional<Node> node, boolean outlastsDrain) {
+public record PlacedTask(
+    Task task, Optional<Node> node, boolean outlastsDrain, Optional<VolumeStatus> volume) {
 
   /** Returns the task together with its node in the given state. */
   public static PlacedTask of(Task task, ClusterState state) {
@@ -31,15 +33,19 @@ public record PlacedTask(Task task, Optional<Node> node, boolean outlastsDrain) 
             && node.get().availability() == Node.Availability.DRAIN
             && !node.get().isDown()
             && task.state() == TaskState.RUNNING;
-    return new PlacedTask(task, node, runsOnDrainedNode && startsFirst(task.service(), state));
+    Optional<VolumeStatus> volume = VolumeStatus.of(task, state);
+    // The replacement of a pinned task cannot start on another node.
+    boolean outlastsDrain =
+        runsOnDrainedNode && volume.isEmpty() && startsFirst(task.service(), state);
+    return new PlacedTask(task, node, outlastsDrain, volume);
   }
 
   private static boolean startsFirst(Id service, ClusterState state) {
     @Nullable UpdateStatus update = state.service(service).map(Service::update).orElse(null);
     return state
         .spec(service)
-        .filter(spec -> spec.replicas().isPresent() && !VolumeUse.pinsVolumes(spec))
-        .filter(spec -> spec.policyFor(update).order() == Order.START_FIRST)
+        .filter(spec -> spec.replicas().isPresent())
+        .filter(spec -> EffectivePolicy.of(spec, update).order() == Order.START_FIRST)
         .isPresent();
   }
 
@@ -61,6 +67,25 @@ public record PlacedTask(Task task, Optional<Node> node, boolean outlastsDrain) 
     return node.map(n -> n.availability() == Node.Availability.DRAIN).orElse(false);
   }
 
+  /** Returns whether the task occupies a node to which its volume is bound. */
+  public boolean isOnVolumeNode() {
+    return node.isPresent()
+        && volume.filter(status -> node.get().id().equals(status.volume().node())).isPresent();
+  }
+
+  /** Returns whether the task's volume is being moved or is bound to another node. */
+  public boolean isDisplaced() {
+    return volume.filter(VolumeStatus::displaced).isPresent();
+  }
+
+  /**
+   * Returns whether the task is kept although its node is down, because a replacement could not run
+   * anywhere else.
+   */
+  public boolean waitsForVolumeNode() {
+    return isOnVolumeNode() && isOnLostNode() && task.shouldRun() && !needsReplacement();
+  }
+
   /** Returns whether the task's container might be running, according to the cluster state. */
   public boolean mayBeRunning() {
     return task.node() != null && !hasTerminated() && !isOnLostNode();
@@ -68,18 +93,23 @@ public record PlacedTask(Task task, Optional<Node> node, boolean outlastsDrain) 
 
   /**
    * Returns whether the task must not be deleted yet, because its container might be running, or
-   * might reappear with its addresses when its node reconnects.
+   * might reappear with its addresses or its pinned volume when its node reconnects.
    */
   public boolean mustBeKept() {
-    return mayBeRunning() || (task.holdsAddresses() && node.isPresent());
+    return mayBeRunning() || (task.holdsAddresses() && node.isPresent()) || isOnVolumeNode();
   }
 
   /**
-   * Returns whether the task is desired but has terminated, is on a lost node, or is on a drained
-   * node and must stop immediately.
+   * Returns whether the task is desired but has terminated, is on a lost node to which it is not
+   * pinned, is on a drained node and must stop immediately, or must follow its volume.
    */
   public boolean needsReplacement() {
-    return task.shouldRun() && (task.state().isTerminal() || isOnLostNode() || mustStopForDrain());
+    return task.shouldRun()
+        && (task.state().isTerminal() || canLeaveLostNode() || mustStopForDrain() || isDisplaced());
+  }
+
+  private boolean canLeaveLostNode() {
+    return isOnLostNode() && !isOnVolumeNode();
   }
 
   private boolean mustStopForDrain() {

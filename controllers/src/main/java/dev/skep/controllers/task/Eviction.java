@@ -9,6 +9,7 @@ import dev.skep.api.util.Backoff;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.EvictionReason;
+import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
 import java.time.Instant;
@@ -77,7 +78,8 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
 
   private boolean canOverlap() {
     return evicted.task().slotNode() == null
-        && slot.spec().policyFor(slot.service().update()).order() == Order.START_FIRST
+        && evicted.volume().isEmpty()
+        && EffectivePolicy.of(slot.spec(), slot.service().update()).order() == Order.START_FIRST
         && evicted.task().state() == TaskState.RUNNING;
   }
 

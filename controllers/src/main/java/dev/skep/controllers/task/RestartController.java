@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -15,6 +16,7 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.WaitReason;
 import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.placement.VolumeWaitReasons;
 import dev.skep.controllers.slots.Dependents;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.SingletonFence;
@@ -31,8 +33,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces tasks that have terminated or lost their node, and allows the replacements to start when
- * they are due.
+ * Replaces tasks that have terminated, lost their node or must follow their volume, and allows the
+ * replacements to start when they are due.
  */
 public final class RestartController implements Controller<SlotId, SlotView> {
   /**
@@ -45,13 +47,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
 
   @Override
   public Stream<SlotId> allKeys(ClusterState state, Observations observations) {
-    return state
-        .tasks()
-        .map(task -> PlacedTask.of(task, state))
-        .filter(candidate ->
-            candidate.needsReplacement() || candidate.task().desired() == TaskState.READY)
-        .map(candidate -> SlotId.of(candidate.task()))
-        .distinct();
+    return state.tasks().filter(task -> needsAction(task, state)).map(SlotId::of).distinct();
   }
 
   @Override
@@ -64,7 +60,8 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       case Change.Deleted(Node removed) ->
           state.tasksOnNode(removed.id()).forEach(task -> affected.add(SlotId.of(task)));
       // Once a waiting task is assigned to a node, this controller provides its wait reason.
-      case Change.Updated(Task before, Task after) when wasAssignedWhileWaiting(after, before) ->
+      case Change.Updated(Task before, Task after)
+          when before.node() == null && after.node() != null && needsAction(after, state) ->
           affected.add(SlotId.of(after));
       default ->
           SlotId.affectedBy(change).ifPresent(slot -> addWithSingletonPeers(slot, state, affected));
@@ -75,6 +72,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
           .tasksOfService(after.id())
           .filter(task -> PlacedTask.of(task, state).needsReplacement())
           .forEach(task -> affected.add(SlotId.of(task)));
+    }
+    if (change.resource() instanceof Volume volume) {
+      VolumeUsers.followersOf(state, volume.name()).forEach(task -> affected.add(SlotId.of(task)));
     }
     for (Service service : Dependents.affectedBy(change, state)) {
       state
@@ -100,10 +100,6 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     }
   }
 
-  private static boolean wasAssignedWhileWaiting(Task placed, Task before) {
-    return placed.desired() == TaskState.READY && placed.node() != null && before.node() == null;
-  }
-
   @Override
   public Optional<SlotView> observe(ClusterState state, Observations observations, SlotId slot) {
     return needsNoAction(state, slot)
@@ -117,9 +113,16 @@ public final class RestartController implements Controller<SlotId, SlotView> {
   private static boolean needsNoAction(ClusterState state, SlotId slot) {
     return state
         .tasksInSlot(slot.service(), slot.key())
-        .filter(Task::shouldRun)
-        .noneMatch(task ->
-            task.desired() == TaskState.READY || PlacedTask.of(task, state).needsReplacement());
+        .noneMatch(task -> needsAction(task, state));
+  }
+
+  /** Returns whether a task must be started or replaced, or its wait reason might be outdated. */
+  private static boolean needsAction(Task task, ClusterState state) {
+    PlacedTask placed = PlacedTask.of(task, state);
+    return task.desired() == TaskState.READY
+        || placed.needsReplacement()
+        || placed.waitsForVolumeNode()
+        || (task.shouldRun() && task.node() != null && state.waitReason(task.id()).isPresent());
   }
 
   /**
@@ -146,9 +149,23 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     if (desiredTask.get().needsReplacement()) {
       return planReplacement(view, desiredTask.get(), now);
     }
-    return desiredTask.get().task().desired() == TaskState.READY
+    Task task = desiredTask.get().task();
+    if (desiredTask.get().waitsForVolumeNode()) {
+      return waitForVolumeNode(view, desiredTask.get());
+    }
+    return task.desired() == TaskState.READY
         ? planStart(view, desiredTask.get(), now)
-        : Plan.empty();
+        : withWaitReason(view, task, "", Plan.empty());
+  }
+
+  private static Plan waitForVolumeNode(SlotView view, PlacedTask placed) {
+    String reason =
+        VolumeWaitReasons.nodeDown(
+            placed.volume().orElseThrow().volume().name(), placed.node().orElseThrow());
+    Plan plan = Plan.of(List.of(view.event(placed.task(), "WaitingForVolume", reason)));
+    return reason.equals(view.waitReason())
+        ? Plan.empty()
+        : withWaitReason(view, placed.task(), reason, plan);
   }
 
   private static Plan planReplacement(SlotView view, PlacedTask old, Instant now) {
@@ -170,7 +187,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       mutations.add(
           view.event(
               task, "AttemptFailed", describeCause(view, old) + "; keeping the previous task"));
-    } else if (view.mayBeReplaced()) {
+    } else if (view.mayBeReplaced() || old.isDisplaced()) {
       Duration delay = view.delayAfter(old, now);
       TaskState desired =
           startsImmediately(view, old, delay) ? view.spec().targetState() : TaskState.READY;
@@ -349,6 +366,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
           + " terminated in state "
           + old.task().state().wireName()
           + (error.isEmpty() ? "" : ": " + error);
+    }
+    if (old.isDisplaced()) {
+      return "task " + name + " " + old.volume().orElseThrow().describeDisplacement();
     }
     return host.isEmpty()
         ? "task " + name + " was on a node that left the cluster"

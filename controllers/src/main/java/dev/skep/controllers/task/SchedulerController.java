@@ -4,6 +4,7 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -15,6 +16,7 @@ import dev.skep.controllers.Plan;
 import dev.skep.controllers.WaitReason;
 import dev.skep.controllers.placement.Placement;
 import dev.skep.controllers.placement.Placement.Assignment;
+import dev.skep.controllers.placement.Placement.Obstacle;
 import dev.skep.controllers.placement.Placement.Unschedulable;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,8 +38,8 @@ public final class SchedulerController
   static final int MAX_WAIT_REASONS = 1_000;
 
   /**
-   * Maximum number of assignment events per plan. The limit prevents them from pushing other events
-   * out of the history.
+   * Maximum number of assignment events, and of events about pending tasks, per plan. The limit
+   * prevents them from pushing other events out of the history.
    */
   static final int MAX_EVENTS = 50;
 
@@ -73,7 +75,7 @@ public final class SchedulerController
           case Change.Deleted(Task task) -> task.node() != null;
           // Removing a node changes the wait reasons of pending tasks.
           case Change.Deleted(Node ignored) -> true;
-          default -> false;
+          default -> change.resource() instanceof Volume;
         };
     return relevant ? Set.of(Scope.CLUSTER) : Set.of();
   }
@@ -92,7 +94,8 @@ public final class SchedulerController
           new Mutation.AssignTask(
               assignment.task().id(),
               assignment.node().id(),
-              assignment.task().slotNode() == null ? ASSIGNED : CONFIRMED));
+              assignment.task().slotNode() == null ? ASSIGNED : CONFIRMED,
+              assignment.volumes()));
     }
     mutations.addAll(events(state, placement.assignments()));
     List<WaitReason> waitReasons = new ArrayList<>();
@@ -123,7 +126,10 @@ public final class SchedulerController
     for (Assignment assignment : assignments.stream().limit(MAX_EVENTS).toList()) {
       Task task = assignment.task();
       String name = task.shortName(serviceName(state, task));
-      String message = "assigned to node " + assignment.node().meta().name();
+      String message =
+          "assigned to node "
+              + assignment.node().meta().name()
+              + describeVolumes(assignment.volumes());
       events.add(
           new Mutation.EmitEvent(
               Event.of(EVENT_SOURCE, Kind.TASK, task.id(), name, "TaskAssigned", message)));
@@ -138,12 +144,21 @@ public final class SchedulerController
     return events;
   }
 
+  private static String describeVolumes(List<String> names) {
+    return switch (names.size()) {
+      case 0 -> "";
+      case 1 -> ", to which volume " + names.getFirst() + " is bound";
+      default -> ", to which volumes " + String.join(", ", names) + " are bound";
+    };
+  }
+
   /** Adds the wait reasons that changed. Returns false if they do not all fit in one plan. */
   private static boolean addWaitReasons(
       ClusterState state,
       List<Unschedulable> unschedulable,
       List<WaitReason> waitReasons,
       List<Mutation> mutations) {
+    int events = 0;
     for (Unschedulable group : unschedulable) {
       int capacity = MAX_WAIT_REASONS - waitReasons.size();
       List<Task> changed =
@@ -157,19 +172,24 @@ public final class SchedulerController
       if (changed.size() > capacity) {
         return false;
       }
-      if (!changed.isEmpty()) {
-        mutations.add(noSuitableNode(state, group));
+      // Tasks with volumes form one group each, so their events need a limit.
+      if (!changed.isEmpty()
+          && group.obstacle() != Obstacle.VOLUME_IN_USE
+          && events++ < MAX_EVENTS) {
+        mutations.add(pendingEvent(state, group));
       }
     }
     return true;
   }
 
-  private static Mutation noSuitableNode(ClusterState state, Unschedulable group) {
+  private static Mutation pendingEvent(ClusterState state, Unschedulable group) {
     Task first = group.tasks().getFirst();
     int number = group.tasks().size();
     String message =
         number + (number == 1 ? " task is pending: " : " tasks are pending: ") + group.reason();
-    return serviceEvent(state, first, "NoSuitableNode", message);
+    String reason =
+        group.obstacle() == Obstacle.NO_SUITABLE_NODE ? "NoSuitableNode" : "WaitingForVolume";
+    return serviceEvent(state, first, reason, message);
   }
 
   private static Mutation serviceEvent(

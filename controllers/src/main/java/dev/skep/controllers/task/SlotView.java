@@ -13,6 +13,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.slots.DependencyGate;
+import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.RolloutAttempts;
@@ -120,7 +121,7 @@ public record SlotView(
             ? SingletonFence.forService(service.id(), state, observations)
             : SingletonFence.none(),
         spec(state, service.revision())
-            .filter(spec -> spec.policyFor(service.update()).order() == Order.START_FIRST)
+            .filter(spec -> EffectivePolicy.of(spec, service.update()).order() == Order.START_FIRST)
             .isPresent(),
         newestDesired.flatMap(placed -> state.waitReason(placed.task().id())).orElse(""));
   }

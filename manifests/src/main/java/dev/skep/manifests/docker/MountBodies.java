@@ -1,5 +1,6 @@
 package dev.skep.manifests.docker;
 
+import dev.skep.api.model.Volume;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
@@ -11,7 +12,9 @@ import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.values.TmpfsSpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** Builds the mounts of a service's containers. */
 record MountBodies(Namespace namespace, Fields volumes, Dialect dialect) {
@@ -64,8 +67,17 @@ record MountBodies(Namespace namespace, Fields volumes, Dialect dialect) {
     Optional<Fields> declared = declared(mount, source);
     Fields volume = declared.orElse(volumes.within(source));
     BodyBuilder options = volumeOptions(mount);
+    Map<String, String> labels = new TreeMap<>();
     if (!volume.isSet("external")) {
-      options.stringMap("Labels", namespace.withNamespaceLabel(volume.pairs("labels")));
+      labels.putAll(namespace.withNamespaceLabel(volume.pairs("labels")));
+    }
+    if (dialect.appliesAllKeys() && !volume.within("x-skep").flag("pin").orElse(true)) {
+      labels.put(Volume.PIN_LABEL, "false");
+    }
+    if (!labels.isEmpty()) {
+      options.stringMap("Labels", labels);
+    }
+    if (!volume.isSet("external")) {
       driver(volume, options);
     }
     return base(mount, namespace.nameOf(source, volume)).set("VolumeOptions", options).build();

@@ -2,11 +2,11 @@ package dev.skep.manifests.swarmimport;
 
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.wire.json.Tree;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -18,9 +18,6 @@ import java.util.regex.Pattern;
 record PlacementReader(SwarmSnapshot swarm, ImportReport report) {
   private static final Pattern CONSTRAINT = Pattern.compile("\\s*(\\S+?)\\s*(==|!=)\\s*(.*?)\\s*");
   private static final String LABEL_PREFIX = "node.labels.";
-
-  /** Mount types of the {@code local} volume driver whose data is shared between hosts. */
-  private static final Set<String> SHARED_VOLUME_TYPES = Set.of("nfs", "nfs4", "cifs");
 
   /** Returns the placement constraints for the new cluster. */
   List<String> constraints(ServiceSpec spec) {
@@ -82,8 +79,7 @@ record PlacementReader(SwarmSnapshot swarm, ImportReport report) {
   private static boolean isHostLocalVolume(Mount mount) {
     return mount.type() == Mount.Type.VOLUME
         && !mount.source().isEmpty()
-        && (mount.volumeDriver().isEmpty() || mount.volumeDriver().equals("local"))
-        && !SHARED_VOLUME_TYPES.contains(mount.volumeOptions().getOrDefault("type", ""));
+        && VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions());
   }
 
   /**

@@ -53,6 +53,7 @@ final class ComposeSchema {
           .with(oneOf(flag(), EXTERNAL), "external")
           .with(PAIRS, "labels")
           .since(10, ClusterVolumeSchema.SPEC, "x-cluster-spec")
+          .composeSpec(objectSchema().with(flag(), "pin"), "x-skep")
           .extensionsSince(7);
 
   /** The keys that secrets and configs have in common. */

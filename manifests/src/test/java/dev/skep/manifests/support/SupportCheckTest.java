@@ -2,6 +2,7 @@ package dev.skep.manifests.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Volume;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.TestManifests;
 import org.jspecify.annotations.Nullable;
@@ -358,5 +359,40 @@ class SupportCheckTest {
     assertThat(TestManifests.warnings(result).stream().filter(text -> text.contains("forever")))
         .hasSize(warning == null ? 0 : 1)
         .allMatch(text -> text.startsWith(String.valueOf(warning)));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "{x-skep: {pin: false}} | false",
+        "{external: true, x-skep: {pin: 'false'}} | false",
+        "{x-skep: {pin: true}} |",
+        "{} |"
+      })
+  void volumeCanOptOutOfPinning(String declaration, @Nullable String label) {
+    String file =
+        "services: {a: {image: x, volumes: ['vv:/a']}}\nvolumes: {vv: " + declaration + "}";
+
+    assertThat(TestManifests.warnings(TestManifests.read(file))).isEmpty();
+    assertThat(
+            TestManifests.stack(TestManifests.read(file))
+                .services()
+                .getFirst()
+                .task()
+                .container()
+                .mounts())
+        .extracting(mount -> mount.volumeLabels().get(Volume.PIN_LABEL))
+        .containsExactly(label);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{pinned: false}", "{pin: never}"})
+  void rejectsInvalidVolumeExtension(String extension) {
+    assertThat(
+            TestManifests.errors(TestManifests.read("volumes: {vv: {x-skep: " + extension + "}}")))
+        .singleElement()
+        .asString()
+        .contains("pin");
   }
 }

@@ -12,7 +12,7 @@ import { formatBytes } from './format.js';
 const AVAILABILITIES = [
   ['active', 'Activate', 'New tasks can be scheduled on this node again. Existing tasks are not rebalanced.'],
   ['pause', 'Pause', 'Existing tasks keep running, but no new tasks are scheduled on this node.'],
-  ['drain', 'Drain', 'Existing tasks are rescheduled on other nodes, and no new tasks are scheduled on this node.'],
+  ['drain', 'Drain', 'Existing tasks are rescheduled on other nodes, and no new tasks are scheduled on this node. Tasks with pinned volumes stop and wait.'],
 ];
 
 /** Returns the argument that identifies a node in a CLI command: its hostname if that is unique, otherwise its ID. */

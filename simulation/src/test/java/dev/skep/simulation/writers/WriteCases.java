@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
@@ -49,6 +50,13 @@ final class WriteCases {
           writeCase("ServiceRevision", UPDATE_FAILED, mutation);
       case Mutation.Put(Network ignored) ->
           writeCase("Network", "ingress network needed", mutation);
+      case Mutation.Put(Volume volume) ->
+          writeCase(
+              "Volume",
+              state.volumeByName(volume.name()).map(Volume::node).isPresent()
+                  ? "its host joined again"
+                  : "a running task uses it",
+              mutation);
       case Mutation.Put put -> writeCase(kindName(put.resource().kind()), ALWAYS, mutation);
       case Mutation.Delete delete ->
           writeCase(kindName(delete.kind()), "garbage-collected", mutation);

@@ -40,6 +40,8 @@ import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.TaskSpec.RestartPolicy.Condition;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -242,6 +244,7 @@ class WritersTest {
     apply(cluster, content, SpecModifier.constraints("node.hostname != n9").apply(web("web:2", 1)));
     runOtherModes(cluster, content);
     failUpdateWithoutRollbackTarget(cluster);
+    adoptAndTakeOverVolume(cluster);
     cluster.request((state, request) -> StackAdmission.remove(state, request, SHOP));
     cluster.commit(
         List.of(
@@ -371,6 +374,24 @@ class WritersTest {
     cluster.commit(List.of(new Mutation.ReportUpdate(lone.id(), failed)));
     cluster.settle();
     cluster.request((state, request) -> ServiceAdmission.remove(state, request, "lone"));
+  }
+
+  /** Scales a service with a volume down to one replica, and lets its host join with a new ID. */
+  private static void adoptAndTakeOverVolume(RecordingCluster cluster) {
+    ServiceSpec spec = SpecModifier.volume("data").apply(Samples.spec("db", 2));
+    cluster.request((state, request) -> ServiceAdmission.create(state, request, spec));
+    cluster.settle();
+    cluster.request((state, request) -> ServiceAdmission.scale(state, request, "db", 1));
+    cluster.settle();
+    cluster.request((state, request) -> ServiceAdmission.remove(state, request, "db"));
+    cluster.settle();
+    Volume volume = cluster.state().volumeByName("data").orElseThrow();
+    Node again =
+        N2.withMeta(N2.meta().withId(Samples.id("n2 again")))
+            .withDescription(
+                N2.description().withVolumes(VolumeInventory.of(List.of("data"), List.of())));
+    cluster.commit(List.of(new Mutation.Put(volume.boundTo(N2)), new Mutation.Put(again)));
+    cluster.settle();
   }
 
   private static ServiceSpec withRollbackOnFailure(ServiceSpec spec) {

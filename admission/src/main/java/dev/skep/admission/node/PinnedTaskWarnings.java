@@ -1,0 +1,57 @@
+package dev.skep.admission.node;
+
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import java.util.stream.Stream;
+
+/** Warns about the tasks and volumes that cannot leave a node that is drained or removed. */
+public final class PinnedTaskWarnings {
+  private PinnedTaskWarnings() {}
+
+  /** Adds a warning for each pinned task that stops because a node update drains its node. */
+  public static void checkUpdate(
+      ClusterState state, TransactionBuilder tx, Node before, Node after) {
+    if (after.availability() == Node.Availability.DRAIN
+        && before.availability() != Node.Availability.DRAIN) {
+      warn(
+          tx,
+          state
+              .tasksOnNode(before.id())
+              .filter(Task::shouldRun)
+              .flatMap(task ->
+                  VolumeUse.bindings(state, task).stream()
+                      .limit(1)
+                      .map(volume -> drainWarning(state, task, volume))));
+    }
+  }
+
+  private static String drainWarning(ClusterState state, Task task, Volume volume) {
+    String service = state.spec(task.service()).map(ServiceSpec::name).orElse("");
+    return ("task %s stops and is not rescheduled, because volume %s is on node %s; activate the"
+            + " node again or run 'skep volume move %s NODE'")
+        .formatted(task.shortName(service), volume.name(), volume.hostname(), volume.name());
+  }
+
+  /** Adds a warning for each volume that is bound to a node that is being removed. */
+  static void checkRemoval(ClusterState state, TransactionBuilder tx, Node node) {
+    warn(
+        tx,
+        state
+            .volumes()
+            .filter(volume -> node.id().equals(volume.node()))
+            .map(volume ->
+                ("volume %s stays bound to node %s, and its tasks wait until the host joins again or"
+                        + " you run 'skep volume release %s'")
+                    .formatted(volume.name(), volume.hostname(), volume.name())));
+  }
+
+  private static void warn(TransactionBuilder tx, Stream<String> messages) {
+    messages.sorted().forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+  }
+}

@@ -1,0 +1,87 @@
+package dev.skep.admission.service;
+
+import static dev.skep.api.state.SpecModifier.mount;
+import static dev.skep.api.state.SpecModifier.startFirst;
+import static dev.skep.api.state.SpecModifier.volume;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.admission.AdmissionFixture;
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.node.NodeUpdate;
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class VolumeWarningsTest {
+  private final AdmissionFixture fixture =
+      AdmissionFixture.with(
+          new Mutation.Put(Samples.cluster()),
+          new Mutation.Put(Samples.node("a").withRole(Node.Role.WORKER)));
+
+  private static List<String> warnings(AdmittedRequest admitted) {
+    return admitted.warnings().stream().map(AdmissionWarning::message).toList();
+  }
+
+  private List<String> apply(long replicas, SpecModifier... modifiers) {
+    return warnings(
+        fixture.apply(
+            AdmissionFixture.services(
+                SpecModifier.applyAll(AdmissionFixture.inStack("db", replicas), modifiers))));
+  }
+
+  @Test
+  void scalingBeyondOneReplicaWarnsOnceAboutSeparateCopies() {
+    assertThat(apply(1, volume("data"))).isEmpty();
+    assertThat(apply(2, volume("data")))
+        .singleElement()
+        .asString()
+        .contains("each node has its own copy of volume data");
+    assertThat(apply(3, volume("data"))).isEmpty();
+  }
+
+  @Test
+  void startFirstWithAPinnedVolumeGetsAWarning() {
+    assertThat(apply(2, volume("db-{{.Task.Slot}}"), startFirst()))
+        .singleElement()
+        .asString()
+        .contains("uses stop-first instead of start-first");
+  }
+
+  @Test
+  void volumeThatOptsOutGetsNoWarnings() {
+    Mount cache =
+        Mount.of(Mount.Type.VOLUME, "cache", "/cache", false)
+            .withVolumeLabels(Map.of(Volume.PIN_LABEL, "false"));
+
+    assertThat(apply(1, mount(cache), startFirst())).isEmpty();
+    assertThat(apply(2, mount(cache), startFirst())).isEmpty();
+  }
+
+  @Test
+  void drainingOrRemovingANodeWarnsAboutItsPinnedVolumes() {
+    fixture
+        .and(Samples.create(volume("data").apply(Samples.spec("db", 1))))
+        .and(
+            List.of(
+                new Mutation.Put(Samples.task("db", 1)),
+                new Mutation.AssignTask(Samples.id("db.1"), Samples.id("a"), "", List.of("data"))));
+    NodeUpdate drain = NodeUpdate.availability(Node.Availability.DRAIN);
+
+    assertThat(warnings(fixture.evaluate((state, r) -> NodeAdmission.update(state, r, "a", drain))))
+        .singleElement()
+        .asString()
+        .startsWith("task db.1 stops and is not rescheduled, because volume data is on node a");
+    assertThat(warnings(fixture.evaluate((state, r) -> NodeAdmission.remove(state, r, "a", true))))
+        .singleElement()
+        .asString()
+        .startsWith("volume data stays bound to node a");
+  }
+}

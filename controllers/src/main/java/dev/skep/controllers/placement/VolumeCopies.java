@@ -1,0 +1,78 @@
+package dev.skep.controllers.placement;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.ClusterState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the copies of a volume in the inventories that the nodes have reported. */
+public final class VolumeCopies {
+  /**
+   * Maximum time between a host joining with a new node ID and its old node being marked down. Two
+   * nodes that were both up for longer than this are different hosts with the same hostname.
+   */
+  static final Duration MAX_IDENTITY_OVERLAP = Duration.ofMinutes(1);
+
+  private VolumeCopies() {}
+
+  /**
+   * Returns the nodes that have a copy of a volume, sorted by ID. Nodes that are down count,
+   * because their data still exists. Released copies and the previous identities of hosts that have
+   * joined again do not.
+   */
+  static List<Node> holders(ClusterState state, String name) {
+    List<Id> released = state.volumeByName(name).map(Volume::releasedNodes).orElse(List.of());
+    List<Node> listing =
+        state.nodesById().stream()
+            .filter(node -> node.description().hasLocalVolume(name))
+            .filter(node -> !released.contains(node.id()))
+            .toList();
+    return listing.stream()
+        .filter(old -> listing.stream().noneMatch(node -> isNewIdentity(node, old)))
+        .toList();
+  }
+
+  /** Returns whether a node has a volume with this name that does not store its data locally. */
+  public static boolean hasNonLocalVolume(Node node, String name) {
+    @Nullable VolumeInventory inventory = node.description().volumes();
+    return inventory != null && inventory.nonLocal().contains(name);
+  }
+
+  /**
+   * Returns the node under which the bound host has joined the cluster again, provided that the
+   * host still has the volume. Returns empty if there is no such node or more than one.
+   */
+  public static Optional<Node> successor(ClusterState state, Volume volume) {
+    if (volume.node() == null) {
+      return Optional.empty();
+    }
+    Optional<Node> bound = state.node(volume.node());
+    if (bound.filter(node -> node.status().state() != Node.State.DOWN).isPresent()) {
+      return Optional.empty();
+    }
+    List<Node> successors =
+        holders(state, volume.name()).stream()
+            .filter(node -> node.meta().name().equals(volume.hostname()))
+            .filter(node ->
+                bound
+                    .map(old -> isNewIdentity(node, old))
+                    .orElse(node.meta().createdAt().isAfter(volume.meta().createdAt())))
+            .toList();
+    return successors.size() == 1 ? Optional.of(successors.getFirst()) : Optional.empty();
+  }
+
+  private static boolean isNewIdentity(Node node, Node old) {
+    @Nullable Instant downSince = old.status().downSince();
+    Instant joined = node.meta().createdAt();
+    return downSince != null
+        && node.meta().name().equals(old.meta().name())
+        && joined.isAfter(old.meta().createdAt())
+        && joined.plus(MAX_IDENTITY_OVERLAP).isAfter(downSince);
+  }
+}

@@ -1,0 +1,200 @@
+package dev.skep.controllers.placement;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
+import dev.skep.controllers.placement.VolumeRequirement.Blocked;
+import dev.skep.controllers.placement.VolumeRequirement.OnNode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines where the volumes of a task allow it to run. An instance is bound to one cluster state
+ * and remembers the assignments of one scheduling pass.
+ */
+final class VolumePlacement {
+  private final ClusterState state;
+  private final Map<String, Node> boundInPass = new HashMap<>();
+  private final Set<ServiceVolume> assignedInPass = new HashSet<>();
+  private @Nullable Map<String, List<Sharer>> sharers;
+
+  private record ServiceVolume(Id service, String volume) {}
+
+  /** A service that follows the binding of a volume. */
+  private record Sharer(ServiceSpec spec, boolean pins) {}
+
+  VolumePlacement(ClusterState state) {
+    this.state = state;
+  }
+
+  /**
+   * Returns the requirement for a task with the given volumes.
+   *
+   * @param constraints the task's constraints, which can select one of several copies of a volume
+   */
+  VolumeRequirement requirementOf(List<VolumeUse> uses, List<Constraint> constraints) {
+    Map<String, Node> located = new LinkedHashMap<>();
+    List<String> unbound = new ArrayList<>();
+    for (VolumeUse use : uses.stream().filter(VolumeUse::followsBinding).toList()) {
+      @Nullable Volume volume = state.volumeByName(use.name()).orElse(null);
+      if (volume != null && volume.node() != null) {
+        Optional<Node> node = state.node(volume.node());
+        if (node.isEmpty()) {
+          return new Blocked(VolumeWaitReasons.nodeRemoved(volume));
+        }
+        if (volume.move() != null) {
+          return new Blocked(VolumeWaitReasons.moving(volume));
+        }
+        located.put(use.name(), node.get());
+      } else if (boundInPass.containsKey(use.name())) {
+        located.put(use.name(), boundInPass.get(use.name()));
+      } else if (mustBind(use)) {
+        unbound.add(use.name());
+      }
+    }
+    List<String> names = new ArrayList<>(located.keySet());
+    names.addAll(unbound);
+    return locateExistingCopies(unbound, constraints, located)
+        .orElseGet(() -> located.isEmpty() ? anyNode(names) : commonNode(names, located));
+  }
+
+  /**
+   * Returns whether a task binds an unbound volume. A reader binds it on behalf of a service that
+   * writes to it, so that the order in which they are scheduled does not matter.
+   */
+  private boolean mustBind(VolumeUse use) {
+    String name = use.name();
+    boolean isNetworkVolume =
+        state.nodesById().stream().anyMatch(node -> VolumeCopies.hasNonLocalVolume(node, name))
+            && VolumeCopies.holders(state, name).isEmpty();
+    return !isNetworkVolume && (use.pins() || sharersOf(name).stream().anyMatch(Sharer::pins));
+  }
+
+  /**
+   * Adds the location of each unbound volume that already exists on a node. Returns a requirement
+   * only if a location is unknown or ambiguous.
+   */
+  private Optional<VolumeRequirement> locateExistingCopies(
+      List<String> unbound, List<Constraint> constraints, Map<String, Node> located) {
+    Map<String, List<Node>> ambiguous = new LinkedHashMap<>();
+    for (String name : unbound) {
+      for (Node node : state.nodesById()) {
+        if (node.description().volumes() == null && node.status().state() != Node.State.DOWN) {
+          return Optional.of(new Blocked(VolumeWaitReasons.inventoryMissing(name, node)));
+        }
+      }
+      List<Node> holders = VolumeCopies.holders(state, name);
+      if (holders.size() == 1) {
+        located.put(name, holders.getFirst());
+      } else if (holders.size() > 1) {
+        ambiguous.put(name, holders);
+      }
+    }
+    for (Map.Entry<String, List<Node>> copies : ambiguous.entrySet()) {
+      List<Node> possible =
+          copies.getValue().stream()
+              .filter(node -> constraints.stream().allMatch(c -> c.matches(node)))
+              .filter(node -> located.values().stream().allMatch(n -> n.id().equals(node.id())))
+              .toList();
+      if (possible.size() != 1) {
+        String reason = VolumeWaitReasons.severalCopies(copies.getKey(), copies.getValue());
+        return Optional.of(new Blocked(reason));
+      }
+      located.put(copies.getKey(), possible.getFirst());
+    }
+    return Optional.empty();
+  }
+
+  private VolumeRequirement anyNode(List<String> names) {
+    return new AnyNode(
+        names,
+        names.stream()
+            .flatMap(name -> sharersOf(name).stream())
+            .flatMap(sharer -> Constraint.of(sharer.spec()).stream())
+            .toList());
+  }
+
+  private static VolumeRequirement commonNode(List<String> names, Map<String, Node> located) {
+    Map.Entry<String, Node> first = located.entrySet().iterator().next();
+    for (Map.Entry<String, Node> other : located.entrySet()) {
+      if (!other.getValue().id().equals(first.getValue().id())) {
+        return new Blocked(
+            VolumeWaitReasons.differentNodes(
+                first.getKey(), first.getValue(), other.getKey(), other.getValue()));
+      }
+    }
+    return new OnNode(names, first.getValue(), first.getKey());
+  }
+
+  /** Returns the single-replica services that mount a volume. */
+  private List<Sharer> sharersOf(String name) {
+    if (sharers == null) {
+      Map<String, List<Sharer>> all = new HashMap<>();
+      for (Service service : state.activeServices().toList()) {
+        ServiceSpec spec = state.spec(service.id()).orElseThrow();
+        for (VolumeUse use : VolumeUse.of(service.id(), spec, spec.mode(), 1)) {
+          if (use.scope() == VolumeUse.Scope.SINGLE) {
+            all.computeIfAbsent(use.name(), _ -> new ArrayList<>())
+                .add(new Sharer(spec, use.pins()));
+          }
+        }
+      }
+      sharers = all;
+    }
+    return sharers.getOrDefault(name, List.of());
+  }
+
+  /**
+   * Returns a volume to which a task must not write yet, because its predecessor may still be
+   * writing to it on the node. Predecessors are the other tasks of the same service, and the tasks
+   * of services that are being removed, such as an earlier deployment of the same stack.
+   */
+  Optional<String> findVolumeInUse(Task task, OnNode required) {
+    List<String> written =
+        writtenVolumes(task).stream().filter(required.volumes()::contains).toList();
+    return written.stream()
+        .filter(name -> assignedInPass.contains(new ServiceVolume(task.service(), name)))
+        .findFirst()
+        .or(() ->
+            state
+                .tasksOnNode(required.node().id())
+                .filter(other -> other.occupiesNode() && isPredecessor(other, task))
+                .flatMap(other -> writtenVolumes(other).stream())
+                .filter(written::contains)
+                .sorted()
+                .findFirst());
+  }
+
+  private boolean isPredecessor(Task other, Task task) {
+    return other.service().equals(task.service())
+        || state.service(other.service()).filter(Service::isRemoving).isPresent();
+  }
+
+  private List<String> writtenVolumes(Task task) {
+    return VolumeUse.of(state, task).stream()
+        .filter(VolumeUse::writable)
+        .map(VolumeUse::name)
+        .toList();
+  }
+
+  /** Records that this pass assigned a task to a node and bound the given volumes to it. */
+  void recordAssignment(Task task, Node node, List<String> volumes) {
+    for (String name : volumes) {
+      boundInPass.put(name, node);
+      assignedInPass.add(new ServiceVolume(task.service(), name));
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package dev.skep.controllers.task;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.value.Kind;
+import dev.skep.controllers.Controller;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.Plan;
+import dev.skep.controllers.placement.VolumeCopies;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Transfers the binding of a volume to the new node ID of a host that has joined the cluster again
+ * and still has the volume.
+ */
+public final class VolumeTakeoverController
+    implements Controller<Id, VolumeTakeoverController.View> {
+
+  /**
+   * A volume whose node is down or has left the cluster.
+   *
+   * @param successor the new node of the same host
+   */
+  public record View(Volume volume, Node successor) {}
+
+  @Override
+  public Stream<Id> allKeys(ClusterState state, Observations observations) {
+    return state.volumes().map(Volume::id);
+  }
+
+  @Override
+  public Set<Id> affectedKeys(Change change, ClusterState state) {
+    return switch (change.resource()) {
+      case Node node ->
+          state
+              .volumes()
+              .filter(volume -> volume.hostname().equals(node.meta().name()))
+              .map(Volume::id)
+              .collect(Collectors.toSet());
+      case Volume volume -> Set.of(volume.id());
+      case null, default -> Set.of();
+    };
+  }
+
+  @Override
+  public Optional<View> observe(ClusterState state, Observations observations, Id key) {
+    return state
+        .resource(Kind.VOLUME, key)
+        .map(Volume.class::cast)
+        .filter(volume -> volume.move() == null)
+        .flatMap(
+            volume -> VolumeCopies.successor(state, volume).map(node -> new View(volume, node)));
+  }
+
+  @Override
+  public Plan plan(View view, Instant now) {
+    Volume bound = view.volume().boundTo(view.successor());
+    String message =
+        "bound to node %s, which joined the cluster again as %s and still has the volume"
+            .formatted(bound.hostname(), view.successor().id());
+    return Plan.of(
+        List.of(Precondition.unchanged(view.volume())),
+        List.of(new Mutation.Put(bound), event(bound, "VolumeBound", message)));
+  }
+}

@@ -1,0 +1,196 @@
+package dev.skep.controllers.task;
+
+import static dev.skep.api.state.SpecModifier.constraints;
+import static dev.skep.api.state.SpecModifier.mode;
+import static dev.skep.api.state.SpecModifier.mount;
+import static dev.skep.api.state.SpecModifier.replicas;
+import static dev.skep.api.state.SpecModifier.volume;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.ClusterFixture;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Tests where volumes are bound, and which tasks follow them. */
+class VolumeSchedulingTest {
+  private static final Mount DATA = Mount.of(Mount.Type.VOLUME, "data", "/data", false);
+
+  private final ClusterFixture fixture = ClusterFixture.nodes("a", "b", "c");
+  private final VolumeCluster cluster = new VolumeCluster(fixture);
+
+  @Test
+  void volumeIsBoundToTheOnlyNodeThatHasIt() {
+    cluster.hasVolumes("b", "data");
+    fixture.service("other", 1, constraints("node.hostname == b")).service("db", 1, volume("data"));
+    cluster.settle();
+
+    assertThat(cluster.running("db")).containsExactly("1@b");
+    assertThat(fixture.events())
+        .contains("TaskAssigned db.1: assigned to node b, to which volume data is bound");
+  }
+
+  @Test
+  void taskWaitsIfTheOnlyNodeThatHasItsVolumeIsDown() {
+    cluster.hasVolumes("b", "data");
+    fixture.node("b", Node.State.DOWN).service("db", 1, volume("data"));
+    cluster.settle();
+
+    assertThat(cluster.waitReason("db"))
+        .startsWith("waiting for volume data on node b, which is down");
+  }
+
+  @Test
+  void taskWaitsUntilAConstraintSelectsOneOfSeveralCopies() {
+    cluster.hasVolumes("a", "data");
+    cluster.hasVolumes("c", "data");
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+    assertThat(cluster.waitReason("db")).contains("volume data, which exists on nodes a, c;");
+
+    fixture.updateService("db", constraints("node.hostname != a"));
+    cluster.settle();
+    assertThat(cluster.running("db")).containsExactly("1@c");
+  }
+
+  @Test
+  void firstBindingWaitsForTheInventoriesOfAllReachableNodes() {
+    cluster.reports("b", null);
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+    assertThat(cluster.waitReason("db")).contains("may exist on node b");
+
+    fixture.node("b", Node.State.DOWN);
+    cluster.settle();
+    assertThat(cluster.running("db")).hasSize(1);
+  }
+
+  @Test
+  void servicesThatShareAVolumeRunOnANodeThatSuitsThemAll() {
+    fixture
+        .service("backup", 1, mount(DATA.withReadOnly(true)), constraints("node.hostname != a"))
+        .service("app", 1, volume("data"))
+        .service("db", 1, volume("data"), constraints("node.hostname != b"));
+    cluster.settle();
+
+    assertThat(List.of("backup", "app", "db"))
+        .allSatisfy(service -> assertThat(cluster.running(service)).containsExactly("1@c"));
+  }
+
+  @Test
+  void globalAndMultiReplicaServicesAreNotConfinedByABoundVolume() {
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+    fixture
+        .service("web", 3, volume("data"))
+        .service("logs", 1, volume("data"), mode(new Mode.Global()));
+    cluster.settle();
+
+    assertThat(cluster.running("web").stream().map(task -> task.substring(2)))
+        .containsExactlyInAnyOrder("a", "b", "c");
+    assertThat(cluster.running("logs")).hasSize(3);
+  }
+
+  @Test
+  void readOnlyOptedOutAndNetworkVolumesAreNotBound() {
+    cluster.reports("a", VolumeInventory.of(List.of(), List.of("external-nfs")));
+    fixture
+        .service("reader", 1, mount(DATA.withReadOnly(true)))
+        .service("cache", 1, mount(DATA.withVolumeLabels(Map.of(Volume.PIN_LABEL, "false"))))
+        .service("nfs", 1, mount(DATA.withVolumeOptions(Map.of("type", "nfs"))))
+        .service("external", 1, volume("external-nfs"), constraints("node.hostname == a"));
+    cluster.settle();
+
+    assertThat(fixture.state().tasks()).hasSize(4).allMatch(t -> t.state() == TaskState.RUNNING);
+    assertThat(fixture.state().volumes()).isEmpty();
+  }
+
+  @Test
+  void failedPullDoesNotTieTheServiceToANode() {
+    fixture.service("db", 1, volume("data"), constraints("node.hostname == a"));
+    cluster.runControllers();
+    fixture.reportTask(fixture.newestTask("db", 1), TaskState.REJECTED);
+    fixture.updateService("db", constraints("node.hostname == b"));
+    cluster.settleAfter(Duration.ofMinutes(1));
+
+    assertThat(cluster.running("db")).containsExactly("1@b");
+  }
+
+  @Test
+  void eachSlotReturnsToItsOwnVolumeAfterScaling() {
+    fixture.service("db", 3, volume("db-{{.Task.Slot}}"));
+    cluster.settle();
+    List<String> before = cluster.running("db");
+    fixture
+        .reportTask(fixture.newestTask("db", 1), TaskState.FAILED)
+        .updateService("db", replicas(1));
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(cluster.running("db")).containsExactly(before.getFirst());
+
+    fixture.node("d", node -> node).node("e", node -> node).updateService("db", replicas(3));
+    cluster.settle();
+    assertThat(cluster.running("db")).isEqualTo(before);
+  }
+
+  @Test
+  void scalingBackToOneReplicaKeepsTheTaskOnTheBoundNode() {
+    cluster.hasVolumes("b", "data");
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+    fixture.node("b", Node.Availability.DRAIN).updateService("db", replicas(2));
+    cluster.settle();
+    fixture.node("b", Node.Availability.ACTIVE).updateService("db", replicas(3));
+    cluster.settle();
+
+    fixture.updateService("db", replicas(1));
+    cluster.settle();
+    assertThat(cluster.running("db")).singleElement().asString().endsWith("@b");
+  }
+
+  @Test
+  void lastReplicaReturnsToTheBoundNode() {
+    cluster.hasVolumes("b", "data");
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+    fixture.node("b", Node.Availability.DRAIN).updateService("db", replicas(2));
+    cluster.settle();
+
+    fixture.node("b", Node.Availability.ACTIVE).updateService("db", replicas(1));
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(cluster.running("db")).singleElement().asString().endsWith("@b");
+  }
+
+  @Test
+  void scalingDownToOneReplicaBindsTheCopyThatRemainsInUse() {
+    fixture.service("db", 3, volume("data"));
+    cluster.settle();
+    List.of("a", "b", "c").forEach(node -> cluster.hasVolumes(node, "data"));
+    String first = cluster.running("db").getFirst();
+
+    fixture.updateService("db", replicas(1));
+    cluster.settle();
+    assertThat(cluster.running("db")).containsExactly(first);
+    assertThat(first).endsWith("@" + cluster.volume("data").hostname());
+  }
+
+  @Test
+  void taskWithABindMountPrefersItsPreviousNodeButIsNotConfinedToIt() {
+    fixture
+        .service("other", 2, constraints("node.hostname == b"))
+        .service("web", 1, mount(Mount.of(Mount.Type.BIND, "/srv", "/srv", false)))
+        .tasks("web", "1 failed@b");
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(cluster.running("web")).containsExactly("1@b");
+
+    fixture.node("b", Node.Availability.DRAIN);
+    cluster.settle();
+    assertThat(cluster.running("web")).singleElement().isNotEqualTo("1@b");
+  }
+}

@@ -1,0 +1,161 @@
+package dev.skep.simulation;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
+import dev.skep.simulation.SimEngine.Container;
+import dev.skep.simulation.SimEngine.Phase;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that no task runs without its data, and that a service never has two containers that write
+ * to the same pinned volume. The location of the data is taken from the containers that actually
+ * ran, not from the bindings. Only an operator's move or release changes it.
+ */
+final class VolumeInvariant implements Invariant {
+  /** The name of the host that has each volume's data, by volume name. */
+  private final Map<String, String> dataHosts = new HashMap<>();
+
+  /** The volume of each task that had to stay with its data when it was assigned, by task ID. */
+  private final Map<Id, Mount> pinnedTasks = new HashMap<>();
+
+  /** Returns a task's mount with the slot number expanded. Simulated tasks have at most one. */
+  static Optional<Mount> mountOf(List<Mount> mounts, int slot) {
+    return mounts.stream()
+        .findFirst()
+        .filter(mount -> slot > 0 || !mount.source().contains(SpecGenerator.SLOT))
+        .map(mount -> mount.withSource(mount.source().replace(SpecGenerator.SLOT, "" + slot)));
+  }
+
+  /** Returns the mount of a task that is the only replica of its service or has its own volume. */
+  static Optional<Mount> pinnedMount(Task task, ClusterState state) {
+    List<Mount> mounts =
+        state.serviceRevision(task.revision()).stream()
+            .flatMap(revision -> revision.spec().task().container().mounts().stream())
+            .toList();
+    boolean single =
+        switch (state.spec(task.service()).map(ServiceSpec::mode).orElse(new Mode.Global())) {
+          case Mode.Replicated replicated -> replicated.replicas() <= 1;
+          case Mode.ReplicatedJob job -> job.totalCompletions() <= 1;
+          case Mode.Global _, Mode.GlobalJob _ -> false;
+        };
+    return mountOf(mounts, task.slot())
+        .filter(mount -> single || mounts.getFirst().source().contains(SpecGenerator.SLOT));
+  }
+
+  /** Returns whether a task's node has the volume that the task must stay with. */
+  static boolean isPinnedToItsNode(Task task, ClusterState state) {
+    return binding(task, state)
+        .map(Volume::node)
+        .filter(node -> node.equals(task.node()))
+        .isPresent();
+  }
+
+  private static Optional<Volume> binding(Task task, ClusterState state) {
+    return pinnedMount(task, state).flatMap(mount -> state.volumeByName(mount.source()));
+  }
+
+  @Override
+  public void check(Commit commit) {
+    for (Change change : commit.committed().changes()) {
+      switch (change) {
+        case Change.Updated(Task before, Task after)
+            when before.node() == null && after.node() != null ->
+            pinnedMount(after, commit.planned().orElseThrow().baseState())
+                .filter(mount -> !mount.readOnly())
+                .ifPresent(mount -> pinnedTasks.put(after.id(), mount));
+        case Change.Updated(Task before, Task after) when after.state() == TaskState.ORPHANED -> {
+          if (after.desired() == TaskState.REMOVE || !isPinnedToItsNode(before, commit.before())) {
+            pinnedTasks.remove(after.id());
+          }
+        }
+        case Change.Deleted(Task task) -> {
+          if (!task.occupiesNode() || !isPinnedToItsNode(task, commit.before())) {
+            pinnedTasks.remove(task.id());
+          }
+        }
+        case Change.Updated(Volume before, Volume after) when isByOperator(before, after, commit) ->
+            relocate(after);
+        case Change.Created(Volume volume) when commit.planned().isEmpty() -> relocate(volume);
+        default -> {}
+      }
+    }
+  }
+
+  private static boolean isByOperator(Volume before, Volume after, Commit commit) {
+    boolean reportedByNode =
+        commit.committed().changes().stream().anyMatch(change -> change.resource() instanceof Task);
+    return commit.planned().isEmpty()
+        && !reportedByNode
+        && !before.hostname().equals(after.hostname());
+  }
+
+  private void relocate(Volume volume) {
+    pinnedTasks.values().removeIf(mount -> mount.source().equals(volume.name()));
+    dataHosts.compute(volume.name(), (_, _) -> volume.node() == null ? null : volume.hostname());
+  }
+
+  @Override
+  public void checkContainers(ClusterState state, List<SimHost> hosts) {
+    Map<List<Object>, Id> writers = new HashMap<>();
+    for (SimHost host : hosts) {
+      for (Container container : host.engine().containers()) {
+        Id task = container.task().id();
+        @Nullable Mount mount = pinnedTasks.get(task);
+        if (mount == null || container.phase() != Phase.RUNNING) {
+          continue;
+        }
+        String volume = mount.source();
+        String dataHost = dataHosts.computeIfAbsent(volume, _ -> host.name());
+        if (!dataHost.equals(host.name())) {
+          throw new InvariantViolation(
+              "no task runs without its data",
+              "%s runs on %s, but volume %s is on %s"
+                  .formatted(task, host.name(), volume, dataHost));
+        }
+        @Nullable Id other = writers.put(List.of(container.task().service(), volume), task);
+        if (other != null) {
+          throw new InvariantViolation(
+              "a service has only one writer for a pinned volume",
+              "%s and %s both write to volume %s".formatted(task, other, volume));
+        }
+      }
+    }
+  }
+
+  @Override
+  public void checkConvergence(SimWorld world, Consumer<String> problem) {
+    ClusterState state = world.consensus().state();
+    for (Task task : state.tasks().filter(t -> t.state() == TaskState.RUNNING).toList()) {
+      Optional<Volume> bound = binding(task, state).filter(volume -> volume.node() != null);
+      boolean writes = pinnedMount(task, state).filter(mount -> !mount.readOnly()).isPresent();
+      if ((writes || bound.isPresent()) && !isPinnedToItsNode(task, state)) {
+        problem.accept("the volume is not bound to the node of " + TraceFormatter.describe(task));
+      }
+      if (bound.map(Volume::move).isPresent()) {
+        problem.accept("a volume that is being moved is used by " + TraceFormatter.describe(task));
+      }
+    }
+    for (Volume volume :
+        state.volumes().filter(v -> v.node() != null && v.move() == null).toList()) {
+      world.hosts().stream()
+          .filter(host -> host.name().equals(volume.hostname()) && host.isMember())
+          .filter(
+              host -> state.node(host.node()).isPresent() && host.engine().hasVolume(volume.name()))
+          .filter(host -> !host.node().equals(volume.node()))
+          .forEach(
+              host -> problem.accept(host.name() + " has not taken over volume " + volume.name()));
+    }
+  }
+}

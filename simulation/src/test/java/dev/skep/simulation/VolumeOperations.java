@@ -1,0 +1,83 @@
+package dev.skep.simulation;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.volume.MoveAdmission;
+import dev.skep.admission.volume.VolumeAdmission;
+import dev.skep.admission.volume.VolumeLookup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Generates the operations that simulated operators perform on volumes. */
+final class VolumeOperations {
+  private final SimWorld world;
+
+  VolumeOperations(SimWorld world) {
+    this.world = world;
+  }
+
+  List<WeightedOperation> weightedOperations() {
+    return List.of(
+        new WeightedOperation(5, () -> anyOf(volume -> volume.move() == null).map(this::startMove)),
+        new WeightedOperation(10, () -> anyOf(volume -> volume.move() != null).map(this::endMove)),
+        new WeightedOperation(3, () -> anyOf(volume -> volume.node() != null).map(this::release)));
+  }
+
+  private Optional<Volume> anyOf(Predicate<Volume> condition) {
+    List<Volume> volumes =
+        world
+            .consensus()
+            .state()
+            .volumes()
+            .filter(condition)
+            .sorted(Comparator.comparing(Volume::name))
+            .toList();
+    return volumes.isEmpty() ? Optional.empty() : Optional.of(world.random().pick(volumes));
+  }
+
+  private Operation startMove(Volume volume) {
+    String target = world.random().pick(world.hosts()).name();
+    return Operation.of(
+        "move volume " + volume.name() + " to " + target,
+        (state, request) -> MoveAdmission.start(state, request, volume.name(), target, true),
+        expected -> {});
+  }
+
+  /** Returns an operation that completes or cancels a move, as the leader would. */
+  private Operation endMove(Volume volume) {
+    Volume.Move move = Objects.requireNonNull(volume.move());
+    if (world.random().withProbability(0.2)) {
+      return Operation.of(
+          "cancel the move of volume " + volume.name(),
+          (state, request) -> MoveAdmission.cancel(state, request, volume.name()),
+          expected -> {});
+    }
+    return Operation.of(
+        "complete the move of volume " + volume.name(),
+        (state, request) -> completeIfUnused(state, request, volume, move),
+        expected -> {});
+  }
+
+  private AdmittedRequest completeIfUnused(
+      ClusterState state, Request request, Volume volume, Volume.Move move) {
+    if (!VolumeLookup.usersOn(state, Objects.requireNonNull(volume.node()), volume.name())
+        .isEmpty()) {
+      return new TransactionBuilder(request, MoveAdmission.OPERATION).build();
+    }
+    world.hostOf(move.target()).ifPresent(host -> host.engine().createVolume(volume.name()));
+    return MoveAdmission.complete(state, request, volume.name(), move);
+  }
+
+  private Operation release(Volume volume) {
+    return Operation.of(
+        "release volume " + volume.name(),
+        (state, request) -> VolumeAdmission.release(state, request, volume.name()),
+        expected -> {});
+  }
+}
