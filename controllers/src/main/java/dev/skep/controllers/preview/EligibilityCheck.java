@@ -200,7 +200,7 @@ public final class EligibilityCheck {
         .forEach(mutations::add);
     Stream.of(
             suspects.stream(),
-            removedServices.stream(),
+            after.services().filter(Service::isRemoving).map(Service::id),
             changedSpecs.keySet().stream().filter(this::mayReleaseCapacity))
         .flatMap(services -> services)
         .distinct()

@@ -123,6 +123,9 @@ class EligibilityCheckTest {
     assertThat(check(request)).containsExactly("proxy");
     request.add(new Mutation.Put(cluster.service("web").markRemoving()));
     assertThat(check(request)).isEmpty();
+
+    cluster.removeService("web");
+    assertThat(check(create("proxy", 1, onA, hostPort(80)))).as("earlier removal").isEmpty();
   }
 
   @Test
