@@ -276,6 +276,7 @@ class DashboardIT {
     show("node/node-2");
     browser.click("Drain");
     browser.awaitText("skep node update --availability drain node-2");
+    browser.await("the task list", "document.querySelector('dialog tbody tr')");
     browser.confirm();
     browser.awaitText("No tasks.");
     browser.click("Activate");
@@ -293,7 +294,7 @@ class DashboardIT {
     browser.await("the manifest", "document.querySelector('textarea')?.value.includes('node-4')");
     browser.fill("textarea", stack.formatted("node.hostname == node-44"));
     browser.confirm();
-    browser.awaitText("typo_web.1");
+    browser.awaitText("running service typo_web would have no eligible node");
     browser.click("Apply");
     browser.awaitText("skep apply -f typo.yml -s typo --force");
     browser.click("Apply anyway");
