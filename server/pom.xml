@@ -167,6 +167,7 @@
           <!-- SharedClusterIT runs these classes. -->
           <excludes>
             <exclude>**/SwarmWorkflowsIT.java</exclude>
+            <exclude>**/VolumeMoveIT.java</exclude>
             <exclude>**/VotingIT.java</exclude>
             <exclude>**/NetworksIT.java</exclude>
           </excludes>

@@ -2,6 +2,7 @@ package dev.skep.server;
 
 import dev.skep.server.e2e.NetworksIT;
 import dev.skep.server.e2e.SwarmWorkflowsIT;
+import dev.skep.server.e2e.VolumeMoveIT;
 import dev.skep.server.e2e.VotingIT;
 import org.junit.platform.suite.api.SelectClasses;
 import org.junit.platform.suite.api.Suite;
@@ -15,5 +16,5 @@ import org.junit.platform.suite.api.Suite;
  * starting a cluster.
  */
 @Suite
-@SelectClasses({SwarmWorkflowsIT.class, VotingIT.class, NetworksIT.class})
+@SelectClasses({SwarmWorkflowsIT.class, VolumeMoveIT.class, VotingIT.class, NetworksIT.class})
 class SharedClusterIT {}

@@ -31,6 +31,7 @@ import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddressResolver;
+import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
@@ -77,6 +78,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
       new EnvelopeCipher(ClusterKey.generate(RandomGenerator.getDefault()), RANDOM);
   private final ClusterAccess access = new ClusterAccess(store, envelope, clock, RANDOM);
   private final ControllerDriver driver;
+  private final Map<Id, FakeVolumeStore> volumes = new ConcurrentHashMap<>();
   private final NodeTunnels tunnels;
   private final String selfHostname;
   private final String otherHostname;
@@ -143,7 +145,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         this,
         images,
         logs,
-        new NodeEndpoints(UNREACHABLE, daemons, Optional.empty()),
+        new NodeEndpoints(UNREACHABLE, daemons, Optional.empty(), this::volumes),
         clock);
   }
 
@@ -282,6 +284,17 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   /** Simulates a power failure: the node's lease expires and it sends no more reports. */
   public void failNode(Id node) {
     observe(node, Objects.requireNonNull(observations.get(node)).withLeaseExpiry(clock.instant()));
+  }
+
+  /** Returns the volumes of a node, which reports them like an agent. */
+  FakeVolumeStore volumes(Id node) {
+    return volumes.computeIfAbsent(node, _ -> new FakeVolumeStore(names -> report(node, names)));
+  }
+
+  private void report(Id node, List<String> names) {
+    Observations.NodeObservation before = Objects.requireNonNull(observations.get(node));
+    VolumeInventory inventory = VolumeInventory.of(names, List.of());
+    observe(node, before.withDescription(before.description().withVolumes(inventory)));
   }
 
   private void observe(Id node, Observations.NodeObservation observation) {

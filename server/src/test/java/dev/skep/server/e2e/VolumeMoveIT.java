@@ -1,0 +1,91 @@
+package dev.skep.server.e2e;
+
+import static dev.skep.server.e2e.RealCluster.containers;
+import static dev.skep.server.e2e.RealCluster.skep;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.testbed.Host;
+import dev.skep.testbed.process.ExecResult;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Moves a volume between hosts whose engines have different versions. */
+public class VolumeMoveIT {
+  private static final String CREATE_FILES =
+      """
+      cd /data
+      mkdir -p 'sub dir/empty'
+      head -c 3000000 /dev/urandom > 'sub dir/größe'
+      echo long > $(printf 'n%.0s' $(seq 200))
+      echo hello > file
+      ln file hardlink
+      ln -s /etc/passwd absolute
+      ln -s ../../outside relative
+      mkfifo fifo
+      chown 1234:5678 file .
+      chown -h 3000000:12 absolute
+      chmod 4750 file
+      chmod 2700 .
+      touch -d '2001-02-03 04:05:06' file 'sub dir' .
+      """;
+
+  private static final String LIST_FILES =
+      """
+      cd /data
+      find . -exec stat -c '%N %F %u:%g %a %h %Y' {} + | sort
+      find . -type f -exec sha256sum {} + | sort
+      """;
+
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();
+
+  private final RealCluster cluster = CLUSTER.get();
+
+  private String volume(String command) {
+    return skep(cluster.host(3), ("volume " + command).split(" ")).orThrow().stdout();
+  }
+
+  private static String run(Host host, String script) {
+    String container = containers(host, "files").getFirst();
+    return host.docker("exec", container, "sh", "-ec", script).orThrow().stdout();
+  }
+
+  @Test
+  void movePreservesOwnersModesLinksAndTimestamps() {
+    Host first = cluster.host(1);
+    Host second = cluster.host(2);
+    first.docker("volume", "create", "--label=owner=test", "files").orThrow();
+    cluster.await(
+        "the volume to be reported", () -> volume("ls -q").lines().toList().contains("files"));
+    String image = cluster.image("skep/pause:1");
+    skep(first, "service", "create", "-d", "--name=files", "--mount=src=files,dst=/data", image)
+        .orThrow();
+    cluster.await("the task to start", () -> !containers(first, "files").isEmpty());
+    run(first, CREATE_FILES);
+    String files = run(first, LIST_FILES);
+
+    volume("move files node-2");
+    assertThat(run(second, LIST_FILES)).isEqualTo(files);
+    assertThat(volume("ls --filter name=files"))
+        .containsPattern("node-2 +bound +2\\.\\d+MiB +files")
+        .containsPattern("node-1 +unbound +2\\.\\d+MiB");
+
+    volume("move --replace files node-1");
+    assertThat(run(first, LIST_FILES)).isEqualTo(files);
+    assertThat(first.docker("volume", "inspect", "--format={{.Labels.owner}}", "files").text())
+        .isEqualTo("test");
+
+    skep(first, "service", "rm", "files").orThrow();
+    cluster.await(
+        "the volume to be removed",
+        () -> skep(first, "volume", "rm", "--all-nodes", "files").succeeded());
+    for (Host host : List.of(first, second)) {
+      List<ExecResult> leftovers =
+          List.of(host.docker("volume", "ls"), host.docker("ps", "--all"), host.docker("images"));
+      assertThat(leftovers)
+          .allSatisfy(listed ->
+              assertThat(listed.orThrow().stdout())
+                  .doesNotContain("files", "skep-incomplete", "skep-volume-helper"));
+    }
+  }
+}

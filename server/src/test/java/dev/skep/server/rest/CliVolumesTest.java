@@ -1,0 +1,232 @@
+package dev.skep.server.rest;
+
+import static dev.skep.server.rest.InMemoryManager.OTHER;
+import static dev.skep.server.rest.InMemoryManager.SELF;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
+import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.leader.volume.VolumeMover;
+import dev.skep.server.rest.CliFixture.CliResult;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the volume commands, from the CLI to in-memory volumes. The service {@code db} initially
+ * runs with its volume {@code data} on node-1.
+ */
+class CliVolumesTest {
+  private static final byte[] ROWS = FakeVolumeStore.archive("rows", _ -> {});
+
+  @TempDir private Path directory;
+  private CliFixture cli;
+  private InMemoryManager manager;
+  private VolumeMover mover;
+
+  @BeforeEach
+  void start() {
+    cli = new CliFixture(directory);
+    manager = cli.manager();
+    mover = startMover();
+    manager.volumes(SELF).put("data", ROWS);
+    Polling.until(() -> node(SELF).description().hasLocalVolume("data"));
+    cli.runOk("service", "create", "-d", "--name=db", "--mount=src=data,dst=/data", "db:1");
+    awaitRunningOn(SELF);
+  }
+
+  private VolumeMover startMover() {
+    VolumeMover started = new VolumeMover(manager.cluster(), manager::volumes);
+    manager.store().watch(state().revision(), started::committed);
+    started.reconcile();
+    return started;
+  }
+
+  @AfterEach
+  void stop() {
+    mover.close();
+    cli.close();
+  }
+
+  private ClusterState state() {
+    return manager.store().state();
+  }
+
+  private Node node(Id id) {
+    return state().node(id).orElseThrow();
+  }
+
+  private List<Task> running() {
+    return state()
+        .tasks()
+        .filter(task -> task.state() == TaskState.RUNNING && task.shouldRun())
+        .toList();
+  }
+
+  private void awaitRunningOn(Id node) {
+    Polling.until(() -> running().stream().map(Task::node).toList().equals(List.of(node)));
+  }
+
+  private String error(String... arguments) {
+    CliResult result = cli.skep(arguments);
+    assertThat(result.code()).as(result.out()).isEqualTo(1);
+    return result.err();
+  }
+
+  private List<String> rows() {
+    return cli.runOk("volume", "ls").lines().map(row -> row.replaceAll(" +", " ").strip()).toList();
+  }
+
+  /** Starts a move to node-2 that blocks while it writes the data. */
+  private void startBlockedMove() throws InterruptedException {
+    CountDownLatch writing = new CountDownLatch(1);
+    manager
+        .volumes(OTHER)
+        .setDisk(archive -> {
+          writing.countDown();
+          new CountDownLatch(1).await();
+          return archive;
+        });
+    cli.runOk("volume", "move", "--detach", "data", "node-2");
+    Polling.until(() -> writing.getCount() == 0);
+    manager.volumes(OTHER).setDisk(archive -> archive);
+  }
+
+  private void awaitResumedWithoutLeftovers() {
+    awaitRunningOn(SELF);
+    Polling.until(
+        () -> manager.volumes(OTHER).measure().isEmpty() && !manager.volumes(SELF).hasHelpers());
+    assertThat(manager.volumes(SELF).get("data")).isEqualTo(ROWS);
+  }
+
+  @Test
+  void movesAVolumeWithItsTaskAndKeepsThePreviousCopy() {
+    assertThat(cli.runOk("volume", "move", "data", "node-2"))
+        .contains("Moved volume data to node-2", "skep volume rm --node node-1 data");
+
+    assertThat(running()).extracting(Task::node).containsExactly(OTHER);
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
+    assertThat(rows())
+        .containsExactly(
+            "NAME NODE STATUS SIZE USED BY",
+            "data node-2 bound 2.5KiB db",
+            "data node-1 unbound 2.5KiB");
+    assertThat(cli.runOk("volume", "ls", "-q")).isEqualTo("data\n");
+    assertThat(cli.runOk("volume", "ls", "-q", "--filter=service=other")).isEmpty();
+    assertThat(cli.runOk("volume", "inspect", "--format={{.node}}", "data")).isEqualTo("node-2\n");
+  }
+
+  @Test
+  void movingBackReplacesThePreviousCopyOnRequest() {
+    cli.runOk("volume", "move", "data", "node-2");
+    byte[] newer = FakeVolumeStore.archive("more rows", _ -> {});
+    manager.volumes(OTHER).put("data", newer);
+
+    assertThat(error("volume", "move", "data", "node-1")).contains("--replace");
+    cli.runOk("volume", "move", "--replace", "data", "node-1");
+
+    assertThat(manager.volumes(SELF).get("data")).isEqualTo(newer);
+  }
+
+  @Test
+  void serviceResumesIfTheTargetIsFull() {
+    manager
+        .volumes(OTHER)
+        .setDisk(_ -> {
+          throw new RuntimeFailure.Rejected("no space left on device");
+        });
+
+    assertThat(error("volume", "move", "data", "node-2"))
+        .contains("node node-2: no space left on device", "unchanged and stays on node node-1");
+
+    awaitResumedWithoutLeftovers();
+  }
+
+  @Test
+  void serviceResumesIfTheCopyIsCorrupt() {
+    manager.volumes(OTHER).setDisk(_ -> FakeVolumeStore.archive("cows", _ -> {}));
+
+    assertThat(error("volume", "move", "data", "node-2"))
+        .contains("verification failed: the content of /file differs");
+
+    awaitResumedWithoutLeftovers();
+  }
+
+  @Test
+  void serviceIsStoppedDuringAMoveAndResumesIfItIsCanceled() throws InterruptedException {
+    startBlockedMove();
+    assertThat(running()).isEmpty();
+    assertThat(rows())
+        .contains("data node-1 moving to node-2 2.5KiB db", "data node-2 incomplete 0B");
+
+    cli.runOk("volume", "move", "--cancel", "data");
+
+    awaitResumedWithoutLeftovers();
+  }
+
+  @Test
+  void serviceResumesIfTheTargetGoesDown() throws InterruptedException {
+    startBlockedMove();
+
+    manager.failNode(OTHER);
+
+    awaitRunningOn(SELF);
+    assertThat(cli.runOk("volume", "inspect", "--pretty", "data")).contains("node node-2 is down");
+  }
+
+  @Test
+  void nextLeaderFinishesAnInterruptedMove() throws InterruptedException {
+    startBlockedMove();
+
+    mover.close();
+    mover = startMover();
+
+    cli.runOk("volume", "move", "data", "node-2");
+    awaitRunningOn(OTHER);
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
+  }
+
+  @Test
+  void moveToANodeThatAConstraintExcludesStopsNoTask() {
+    cli.runOk("service", "update", "-d", "--constraint-add=node.hostname==node-1", "db");
+
+    assertThat(error("volume", "move", "data", "node-2")).contains("constraints exclude node");
+    assertThat(state().volumeByName("data").orElseThrow().move()).isNull();
+  }
+
+  @Test
+  void removesAVolumeOnlyAfterItsServiceIsGone() {
+    assertThat(error("volume", "rm", "data")).contains("in use by service db");
+    cli.runOk("service", "rm", "db");
+    Polling.until(() -> state().tasks().findAny().isEmpty());
+
+    assertThat(cli.runOk("volume", "rm", "data")).isEqualTo("data\n");
+
+    assertThat(manager.volumes(SELF).measure()).isEmpty();
+    assertThat(state().volumes()).isEmpty();
+    assertThat(error("volume", "inspect", "data")).contains("volume data not found");
+  }
+
+  @Test
+  void releaseWarnsAboutTheDataThatTheTaskGets() {
+    cli.runOk("volume", "move", "data", "node-2");
+    assertThat(error("volume", "release", "data")).contains("in use by service db");
+    manager.failNode(OTHER);
+    Polling.until(() -> node(OTHER).status().state() == Node.State.DOWN);
+    assertThat(rows()).contains("data node-2 bound (node down) - db");
+
+    assertThat(cli.skep("volume", "release", "data").err())
+        .contains("starts with the copy on node node-1, which may be outdated");
+
+    awaitRunningOn(SELF);
+  }
+}
