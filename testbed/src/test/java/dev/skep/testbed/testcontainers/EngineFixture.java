@@ -60,7 +60,17 @@ public final class EngineFixture implements AutoCloseable {
     return Path.of(address.getPath());
   }
 
+  /** The agent under test would take a real node's tasks for its own leftovers and remove them. */
+  private void requireNoSkepTasks() {
+    if (client.listContainersCmd().withShowAll(true).withLabelFilter(List.of("dev.skep.node")).exec().stream()
+        .anyMatch(container -> !container.getLabels().containsKey(LABEL))) {
+      throw new TestBedException(
+          "the Docker Engine has containers of a skep node, which this test would remove: set DOCKER_HOST to another engine");
+    }
+  }
+
   private GenericContainer<?> startRegistry() {
+    requireNoSkepTasks();
     Image image =
         Image.of(
             "skep-test/registry:" + id,
