@@ -163,6 +163,7 @@
       <!-- These versions are pinned to satisfy the dependency convergence rule. -->
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version></dependency>
       <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId><version>2.21.0</version></dependency>
+      <dependency><groupId>org.apache.commons</groupId><artifactId>commons-compress</artifactId><version>1.28.0</version></dependency>
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-lang3</artifactId><version>3.20.0</version></dependency>
       <dependency><groupId>com.esotericsoftware</groupId><artifactId>kryo</artifactId><version>4.0.3</version></dependency>
 

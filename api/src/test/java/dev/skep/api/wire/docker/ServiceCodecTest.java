@@ -50,6 +50,8 @@ class ServiceCodecTest {
     ServiceSpec spec =
         any.withTask(
                 any.task()
+                    // Admission sets this field, and clients never see it.
+                    .withContainer(any.task().container().withLocalBuild(null))
                     .withPlacement(
                         new Placement(
                             placement.constraints(),
