@@ -74,7 +74,7 @@ public record ServiceSpec(
    * @param status the service's update status, or null if there is none
    */
   public UpdatePolicy policyFor(@Nullable UpdateStatus status) {
-    return status != null && status.isRollback() ? rollback : update;
+    return status != null && status.isRollback() && !status.isCompleted() ? rollback : update;
   }
 
   /** Returns the desired number of replicas, or empty if the service is not in replicated mode. */
