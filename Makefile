@@ -17,14 +17,15 @@ MAVEN = $(JDK) && $(MVN) $(MVN_FLAGS)
 UNIT_TESTS = $(MAVEN) -Dsurefire.failIfNoSpecifiedTests=false test
 INTEGRATION_TESTS = $(MAVEN) -Pit -Dskep.unit.skip=true -Dfailsafe.failIfNoSpecifiedTests=false verify
 WITH_SOAK = -Dskep.test.excluded=corpus -Dskep.soak=true
-ENGINE_TESTS = -pl agent,server -am '-Dfailsafe.includes=dev/skep/agent/**/*IT.java,dev/skep/server/**/*IT.java'
+ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario -Dskep.soak=true -pl agent,server -am \
+  '-Dfailsafe.includes=dev/skep/agent/**/*IT.java,dev/skep/server/**/*IT.java'
 
 # With 500 or more seeds, the C2 compiler and a large young generation pay off. On two CPUs, JIT
 # compilation competes with the simulation, so these options limit inlining.
 LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
 
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
-  soak-ipvs soak-simulation mutations
+  soak-scenarios soak-ipvs soak-simulation mutations
 
 .PHONY: help build test e2e test-one test-engine test-corpus coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist demo demo-down format clean require-root
@@ -93,10 +94,13 @@ soak-damage-stale: ## Damage each file of a manager that restarts together with 
 	@$(INTEGRATION_TESTS) -pl store-atomix -am '-Dit.test=DamageIT#*StalePeer' -Dskep.damage=all
 
 soak-engine-installed: require-root ## Run all agent and server integration tests on the installed Docker Engine
-	@$(INTEGRATION_TESTS) $(WITH_SOAK) $(ENGINE_TESTS) -Dskep.testbed.engines=installed
+	@$(INTEGRATION_TESTS) $(ENGINE_TESTS) -Dskep.testbed.engines=installed
 
 soak-engine-newest: require-root ## Run the same tests on the latest Docker Engine
-	@$(INTEGRATION_TESTS) $(WITH_SOAK) $(ENGINE_TESTS) -Dskep.testbed.engines=newest
+	@$(INTEGRATION_TESTS) $(ENGINE_TESTS) -Dskep.testbed.engines=newest
+
+soak-scenarios: require-root ## Run PostgreSQL, Traefik, and node failure scenarios, and compare placement with Swarm
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=scenario
 
 soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IPVS
 	@$(INTEGRATION_TESTS) -pl net-overlay -am -Dit.test=GuestIT -Dskep.guest.all=true

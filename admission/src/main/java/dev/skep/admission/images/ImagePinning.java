@@ -122,7 +122,7 @@ public record ImagePinning(ResolveImageMode mode, Map<String, ResolvedImage> res
     return builtLocally ? name : live;
   }
 
-  /** Returns the local build that a tag without a digest stands for, or null if there is none. */
+  /** Returns the local build that a tag without a digest refers to, or null if there is none. */
   private static @Nullable LocalBuild buildFor(
       ImageName image, @Nullable LocalBuild live, Optional<ResolvedImage> result) {
     String id = result.map(ResolvedImage::localId).orElse("");

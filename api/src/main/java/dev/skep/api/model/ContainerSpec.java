@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * or the engine's default is used.
  *
  * @param image the image reference, as the user specified it
- * @param localBuild the locally built image that the reference stands for, or null if there is
+ * @param localBuild the locally built image that the reference identifies, or null if there is
  *     none; it is discarded when the reference changes
  * @param command the command that overrides the image's entrypoint
  * @param args the arguments that override the image's command

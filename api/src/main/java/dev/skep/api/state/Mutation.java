@@ -64,7 +64,7 @@ public sealed interface Mutation {
    * has no effect if the task was deleted, should no longer run, is still NEW, or is already
    * assigned.
    *
-   * @param volumes the names of the volumes that confine the task to the node. Those that are not
+   * @param volumes the names of the volumes that confine the task to the node. Volumes that are not
    *     bound yet are bound to it. The transaction is rejected if one of them is bound to another
    *     node or is being moved.
    */

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * two hosts, and compares how many containers keep running.
  */
 @Tag("soak")
+@Tag("scenario")
 class ConstraintsSideBySideIT {
   private static final int REPLICAS = 3;
   private static final String ZONE = "node.labels.zone==";

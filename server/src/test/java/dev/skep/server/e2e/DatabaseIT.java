@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * failures and moves. The tests run in order and take minutes, so only {@code make soak} runs them.
  */
 @Tag("soak")
+@Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class DatabaseIT {
   private static final Path PACKAGES = Path.of("..", "target", "packages");

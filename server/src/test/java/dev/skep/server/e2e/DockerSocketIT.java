@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests tasks that mount the Docker socket, on a manager and a worker with different engines. */
 @Tag("soak")
+@Tag("scenario")
 class DockerSocketIT {
   @RegisterExtension
   static final RealClusterExtension CLUSTER = RealClusterExtension.of(2, Engines.MIXED);

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how a manager responds when only a part of a worker fails. */
 @Tag("soak")
+@Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class NodeFailuresIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(2);
