@@ -9,6 +9,7 @@ import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
 
 /**
  * Commits task status reports in sequential batches and acknowledges each batch after it is
@@ -22,6 +23,7 @@ final class ReportQueue {
   private final FaultyStore store;
   private final SimProcess process;
   private List<Entry> pending = new ArrayList<>();
+  private List<Entry> inFlight = List.of();
   private boolean busy;
   private long generation;
 
@@ -41,9 +43,16 @@ final class ReportQueue {
     }
   }
 
+  /** Returns whether reports of the node are waiting to be committed. */
+  boolean hasReportsOf(Id node) {
+    return Stream.concat(inFlight.stream(), pending.stream())
+        .anyMatch(entry -> entry.session().node().equals(node));
+  }
+
   /** Discards all pending and in-flight reports. The agents will resend them. */
   void clear() {
     pending.clear();
+    inFlight = List.of();
     busy = false;
     generation++;
   }
@@ -61,6 +70,7 @@ final class ReportQueue {
 
   private void commitNextBatch() {
     List<Entry> batch = pending;
+    inFlight = batch;
     pending = new ArrayList<>();
     if (batch.isEmpty()) {
       busy = false;

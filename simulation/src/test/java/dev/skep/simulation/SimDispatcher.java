@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * A follower redirects agents to the leader.
  */
 final class SimDispatcher {
+  private static final long REPORT_POLL_INTERVAL = 20;
+
   /**
    * Interval at which heartbeats are passed to the driver, in milliseconds. It is much shorter than
    * a lease.
@@ -199,6 +201,11 @@ final class SimDispatcher {
   private void hello(SimConnection.Endpoint connection, Hello hello) {
     if (!view.isSelf()) {
       redirect(connection);
+      return;
+    }
+    // As in the real dispatcher, the reports of the previous session are committed first.
+    if (reports.hasReportsOf(hello.node())) {
+      process.schedule(REPORT_POLL_INTERVAL, () -> hello(connection, hello));
       return;
     }
     // A leader that was suspended may have lost its leadership, and its state may be stale.

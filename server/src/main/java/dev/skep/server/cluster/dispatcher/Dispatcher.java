@@ -312,14 +312,20 @@ public final class Dispatcher implements AutoCloseable {
           .log("the ID sent by the node does not match its certificate: {}", hello.node());
       connection.close(SessionCloseCode.MALFORMED);
     } else {
-      // Confirm leadership first. A leader that was paused may have been replaced, and its stale
-      // state could make the node stop tasks that should be running.
-      store
-          .latest()
-          .whenCompleteAsync(
-              (latest, failure) -> onLeadershipChecked(connection, hello, failure == null),
-              executor);
+      // A restarted agent would otherwise run a task that it has already reported as terminated.
+      reports.afterReportsOf(node, () -> confirmLeadership(connection, hello));
     }
+  }
+
+  /**
+   * A leader that was paused may have been replaced, and its stale state could make the node stop
+   * tasks that should be running.
+   */
+  private void confirmLeadership(SessionConnection connection, Hello hello) {
+    store
+        .latest()
+        .whenCompleteAsync(
+            (latest, failure) -> onLeadershipChecked(connection, hello, failure == null), executor);
   }
 
   private void onLeadershipChecked(SessionConnection connection, Hello hello, boolean stillLeader) {

@@ -16,9 +16,11 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -63,6 +65,8 @@ final class ReportBatcher {
   private final RandomGenerator random;
   private final CoalescingTask flushTask;
   private final Deque<Entry> queue = new ArrayDeque<>();
+  private final Map<Id, Integer> uncommittedMessages = new HashMap<>();
+  private final Map<Id, Runnable> waitingActions = new HashMap<>();
   private int queued;
   private long generation;
   private boolean committing;
@@ -94,13 +98,37 @@ final class ReportBatcher {
     }
     queued += reports.tasks().size();
     reports.tasks().forEach(report -> queue.add(new Entry.Report(node, report)));
-    queue.add(new Entry.Acknowledgement(acknowledge));
+    uncommittedMessages.merge(node, 1, Integer::sum);
+    queue.add(
+        new Entry.Acknowledgement(() -> {
+          acknowledge.run();
+          onMessageCommitted(node);
+        }));
     if (!committing) {
       // An in-flight commit requests the next flush when it completes. An empty flush now would
       // only delay that one.
       flushTask.request();
     }
     return true;
+  }
+
+  /**
+   * Runs an action when no reports of a node are waiting to be committed, which can be immediately.
+   * The action replaces an earlier one that is still waiting for the same node.
+   */
+  void afterReportsOf(Id node, Runnable action) {
+    if (uncommittedMessages.containsKey(node)) {
+      waitingActions.put(node, action);
+    } else {
+      action.run();
+    }
+  }
+
+  private void onMessageCommitted(Id node) {
+    if (uncommittedMessages.computeIfPresent(node, (_, count) -> count > 1 ? count - 1 : null)
+        == null) {
+      Optional.ofNullable(waitingActions.remove(node)).ifPresent(Runnable::run);
+    }
   }
 
   /**
@@ -112,6 +140,10 @@ final class ReportBatcher {
     queued = 0;
     committing = false;
     generation++;
+    uncommittedMessages.clear();
+    List<Runnable> actions = List.copyOf(waitingActions.values());
+    waitingActions.clear();
+    actions.forEach(Runnable::run);
   }
 
   private void flush() {

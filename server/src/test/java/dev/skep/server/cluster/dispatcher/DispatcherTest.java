@@ -358,7 +358,30 @@ class DispatcherTest {
 
     assertThat(channel.awaitMessage(ReportsAck.class, 0).number()).isEqualTo(1);
     assertThat(fixture.stateOf(task)).isEqualTo(TaskState.RUNNING);
+    Eventually.holds("an observation", () -> observed.node(M2).isPresent());
     assertThat(observed.node(M2).orElseThrow().connected()).isTrue();
+  }
+
+  @Test
+  void newSessionWaitsForReportsOfThePreviousSession() {
+    Id task = fixture.assign(1, M2);
+    FakeChannel first = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection session = sendHello(first);
+    first.awaitMessage(Assignments.class, 0);
+    CompletableFuture<Void> flushed = new CompletableFuture<>();
+    store.commitGate = flushed;
+    session.onMessage(new Reports(1, List.of(running(task))));
+
+    FakeChannel second = new FakeChannel(M2, Role.MANAGER);
+    sendHello(second);
+    // The dispatcher handles connections in order, so this shows that it has seen the second one.
+    FakeChannel other = new FakeChannel(M1, Role.MANAGER);
+    sendHello(other);
+    other.awaitMessage(Assignments.class, 0);
+    assertThat(second.sent(SessionMessage.class)).isEmpty();
+
+    flushed.complete(null);
+    second.awaitMessage(Assignments.class, 0);
   }
 
   @Test
