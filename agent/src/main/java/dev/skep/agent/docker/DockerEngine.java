@@ -66,6 +66,7 @@ public final class DockerEngine implements AutoCloseable {
 
   private final EngineClientConfig config;
   private final Timeouts timeouts;
+  private volatile boolean closed;
   private final DockerHttpClient http;
 
   /**
@@ -356,6 +357,7 @@ public final class DockerEngine implements AutoCloseable {
           unavailable(
               "permission denied; run skepd as root or as a member of the socket's group", e);
       case IOException e -> unavailable(START_ENGINE_HINT, e);
+      case IllegalStateException e when closed -> unavailable("the client was closed", e);
       case RuntimeException e -> throw e;
       case null, default -> throw new IllegalStateException("Docker Engine call failed", failed);
     };
@@ -392,6 +394,7 @@ public final class DockerEngine implements AutoCloseable {
   /** Closes all connections, which makes running calls and streams fail. */
   @Override
   public void close() {
+    closed = true;
     try {
       http.close();
     } catch (IOException e) {

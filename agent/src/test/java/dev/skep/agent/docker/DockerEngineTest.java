@@ -265,4 +265,12 @@ class DockerEngineTest {
   private void info() throws RuntimeFailure {
     engine.query(DockerClient::infoCmd);
   }
+
+  @Test
+  void callAfterCloseReportsThatTheEngineIsUnavailable() {
+    DockerEngine closed = new DockerEngine(fake.address(), DockerEngine.Timeouts.defaults());
+    closed.close();
+
+    assertThatThrownBy(closed::ping).isInstanceOf(RuntimeFailure.Unavailable.class);
+  }
 }
