@@ -115,6 +115,8 @@ record VolumeRules(StateDraft draft) {
         .flatMap(draft::findNode)
         .map(node ->
             node.description().hasLocalVolume(volume.name())
+                // The inventory of a node that has just reconnected can be outdated.
+                || node.status().state() != Node.State.READY
                 || node.status().downTimes().stream()
                     .anyMatch(time -> !time.isBefore(volume.meta().updatedAt())))
         .orElse(true);

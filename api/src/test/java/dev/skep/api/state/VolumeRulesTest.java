@@ -112,6 +112,15 @@ class VolumeRulesTest {
   }
 
   @Test
+  void bindingRemainsIfTheNodeReportsBeforeItsInventoryIsCurrent() {
+    assign("db", "a");
+    apply(new Mutation.ReportNode(id("a"), Node.Status.unknown()));
+    report("db", TaskState.SHUTDOWN);
+
+    assertThat(data().provisional()).isFalse();
+  }
+
+  @Test
   void bindingRemainsIfTheTaskIsDeletedBeforeItsNodeReports() {
     assign("db", "a");
     apply(new Mutation.Delete(Kind.TASK, id("db.1")));
