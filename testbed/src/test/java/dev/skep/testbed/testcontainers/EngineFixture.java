@@ -62,7 +62,12 @@ public final class EngineFixture implements AutoCloseable {
 
   /** The agent under test would take a real node's tasks for its own leftovers and remove them. */
   private void requireNoSkepTasks() {
-    if (client.listContainersCmd().withShowAll(true).withLabelFilter(List.of("dev.skep.node")).exec().stream()
+    if (client
+        .listContainersCmd()
+        .withShowAll(true)
+        .withLabelFilter(List.of("dev.skep.node"))
+        .exec()
+        .stream()
         .anyMatch(container -> !container.getLabels().containsKey(LABEL))) {
       throw new TestBedException(
           "the Docker Engine has containers of a skep node, which this test would remove: set DOCKER_HOST to another engine");
