@@ -46,6 +46,8 @@ final class ServiceHandlers {
             });
       };
 
+  private static final ApiVersion SWAP_SETTINGS_VERSION = new ApiVersion(1, 52);
+
   private static final List<String> POLICIES = List.of("UpdateConfig", "RollbackConfig");
 
   /** A service spec in which every field has its default value. */
@@ -217,7 +219,7 @@ final class ServiceHandlers {
    * before it contacts a manager.
    */
   private static Mapping readSpec(DockerRequest request) {
-    Mapping spec = request.body("swarm.ServiceSpec");
+    Mapping spec = withoutNewerFields(request.body("swarm.ServiceSpec"), request);
     Mapping task = spec.mappingOrEmpty("TaskTemplate");
     if (!task.allowsKey("ContainerSpec") || task.get("ContainerSpec").isEmpty()) {
       throw DockerException.invalid("mismatched Runtime and *Spec fields");
@@ -226,6 +228,20 @@ final class ServiceHandlers {
     rejectUnsupported(task);
     // Older clients put the networks at the top level of the spec, and Swarm still accepts that.
     return task.at("Networks").isPresent() ? spec : SwarmSyntaxCodec.useTopLevelNetworks(spec);
+  }
+
+  /** Ignores the swap settings in API versions before 1.52, as the Docker Engine does. */
+  private static Mapping withoutNewerFields(Mapping spec, DockerRequest request) {
+    boolean isOlder =
+        ApiVersion.of(request.context().request().path())
+            .filter(version -> version.compareTo(SWAP_SETTINGS_VERSION) < 0)
+            .isPresent();
+    Mapping task = spec.mappingOrEmpty("TaskTemplate");
+    return task.findMapping("Resources")
+        .filter(_ -> isOlder)
+        .map(resources -> resources.without("SwapBytes").without("MemorySwappiness"))
+        .map(resources -> spec.with("TaskTemplate", task.with("Resources", resources)))
+        .orElse(spec);
   }
 
   private static String image(Mapping spec) {

@@ -240,6 +240,14 @@ class RoundTripTest {
   }
 
   @Test
+  void ignoresSwapSettingsInOlderApiVersions() {
+    String resources = "\"Resources\":{\"SwapBytes\":-1,\"MemorySwappiness\":0}";
+    String id = create("/v1.51/services/create", serviceWith("older", resources));
+
+    assertThat(JsonWriter.compact(spec("/services/" + id))).doesNotContain("Swap");
+  }
+
+  @Test
   void forcedUpdateRunsJobAgain() {
     String job =
         MINIMAL_SERVICE.formatted("job").replace("}}}", "}},\"Mode\":{\"ReplicatedJob\":{}}}");

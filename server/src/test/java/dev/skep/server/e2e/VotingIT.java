@@ -127,11 +127,11 @@ public class VotingIT {
     vote(cluster().host(1), "b");
     cluster()
         .await(
-            "the database task to be pending",
+            "the database task to wait for its volume",
             () ->
                 skep(cluster().host(1), "service", "ps", "--no-trunc", "voting_db")
                     .stdout()
-                    .contains("scheduling constraints not satisfied"));
+                    .contains("waiting for volume voting_"));
 
     storage().boot();
     cluster().startDaemon(storage());
