@@ -250,8 +250,14 @@ public class NetworksIT {
             "shop_page")
         .orThrow();
 
-    assertThat(onHost(cluster().host(1), "wget", "-q", "-O", "-", "http://127.0.0.1:53/").stdout())
-        .startsWith("web:1");
+    // Nodes open the port shortly after the update is committed.
+    cluster()
+        .await(
+            "port 53 to respond",
+            () ->
+                onHost(cluster().host(1), "wget", "-q", "-O", "-", "http://127.0.0.1:53/")
+                    .stdout()
+                    .startsWith("web:1"));
     assertThat(lookUp("shop_page", "db")).containsPattern("Name:\\s+db\\s+Address: 10\\.");
   }
 
