@@ -86,11 +86,21 @@ final class OutputMasks {
           // The engine lists a host port twice if the host has both IPv4 and IPv6.
           new Mask("(\\*:\\S+),\\1", "$1"));
 
+  private static final Pattern LEADER_STATUS = Pattern.compile("(?<= )Leader(?= \\d)");
+
   private OutputMasks() {}
 
   /** Masks the output and splits it into lines, collapsing consecutive duplicates. */
   static List<String> lines(String text) {
-    return split(apply(NONDETERMINISTIC, apply(VALUES, text)));
+    return split(maskLeader(apply(NONDETERMINISTIC, apply(VALUES, text))));
+  }
+
+  /** Any manager can win an election, so a node table keeps only its number of leaders. */
+  private static String maskLeader(String text) {
+    long leaders = LEADER_STATUS.matcher(text).results().count();
+    return leaders == 0
+        ? text
+        : LEADER_STATUS.matcher(text.strip()).replaceAll("Reachable") + "\nleaders: " + leaders;
   }
 
   /** Works like {@link #lines}, but keeps node names and task states. */
