@@ -10,6 +10,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.EvictionReason;
+import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
 import java.util.Optional;
 
@@ -33,7 +34,10 @@ final class GrowthLimitInvariant implements Invariant {
         case Change.Created(Task task) -> {
           ClusterState plannedState =
               commit.planned().map(PlannedTransaction::baseState).orElse(commit.before());
-          checkSlot(commit.after(), task, lastShutdownVersion(plannedState, task));
+          checkHistory(commit.after(), task);
+          if (!followsVolume(plannedState, task)) {
+            checkAttempts(commit.after(), task, lastShutdownVersion(plannedState, task));
+          }
         }
         case Change.WaitReasonChanged(Kind kind, Id object, String ignored) ->
             checkWaitReason(commit.after(), kind, object);
@@ -54,7 +58,14 @@ final class GrowthLimitInvariant implements Invariant {
     }
   }
 
-  private static void checkSlot(ClusterState state, Task task, long lastShutdownVersion) {
+  /** Returns whether a task replaces one whose volume moved, which every restart policy allows. */
+  private static boolean followsVolume(ClusterState state, Task task) {
+    return state
+        .tasksInSlot(task.service(), task.slotKey())
+        .anyMatch(other -> other.shouldRun() && PlacedTask.of(other, state).isDisplaced());
+  }
+
+  private static void checkHistory(ClusterState state, Task task) {
     RestartPolicy policy = state.serviceRevision(task.revision()).orElseThrow().spec().restart();
     long retained =
         state
@@ -66,6 +77,10 @@ final class GrowthLimitInvariant implements Invariant {
           "task history is limited",
           retained + " terminated tasks in the slot of " + TraceFormatter.describe(task));
     }
+  }
+
+  private static void checkAttempts(ClusterState state, Task task, long lastShutdownVersion) {
+    RestartPolicy policy = state.serviceRevision(task.revision()).orElseThrow().spec().restart();
     long attempts =
         state
             .tasksInSlot(task.service(), task.slotKey())

@@ -110,7 +110,6 @@ final class UpdateAvailabilityInvariant implements Invariant {
     RestartPolicy restart = spec.restart();
     return spec.policyFor(service.update()).order() == Order.START_FIRST
         && !VolumeUse.pinsVolumes(spec)
-        && !VolumeUse.pinsVolumes(spec)
         && restart.condition() == RestartPolicy.Condition.ANY
         && restart.maxAttempts() == 0;
   }
