@@ -2427,7 +2427,7 @@ components:
     VolumeView:
       type: object
       description: A named local volume and its copies on the cluster's nodes.
-      required: [name, nodeId, node, moveError, startingServices, copies]
+      required: [name, nodeId, node, moveError, startingServices, startError, copies]
       properties:
         name:
           description: The volume's name.
@@ -2448,6 +2448,9 @@ components:
           description: The services that follow the binding and have a task that is not running yet.
           type: array
           items: { type: string }
+        startError:
+          description: Why one of those services last failed on the bound node, or empty.
+          type: string
         copies:
           description: The copies, starting with the bound one.
           type: array

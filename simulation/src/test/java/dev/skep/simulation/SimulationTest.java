@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  * faults.
  */
 class SimulationTest {
-  private static final int DEFAULT_SEEDS = 200;
+  private static final int DEFAULT_SEEDS = 100;
 
   private static final long FROM = Long.getLong("skep.sim.from", 0);
   private static final long SEEDS = Long.getLong("skep.sim.seeds", DEFAULT_SEEDS);

@@ -11,6 +11,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
@@ -45,6 +46,18 @@ class VolumeWarningsTest {
         .asString()
         .contains("each node has its own copy of volume data");
     assertThat(apply(3, volume("data"))).isEmpty();
+  }
+
+  @Test
+  void replacingABoundVolumeWithANewOneGetsAWarning() {
+    apply(1, volume("data"));
+    Metadata meta = Metadata.of(Samples.id("data"), "data", Map.of());
+    fixture.and(List.of(new Mutation.Put(Volume.bound(meta, Samples.node("a")))));
+
+    assertThat(apply(1, volume("dta")))
+        .singleElement()
+        .asString()
+        .contains("the new, empty volume dta", "remains in volume data on node a");
   }
 
   @Test

@@ -12,6 +12,7 @@ import dev.skep.agent.docker.EngineModel.CreateContainer;
 import dev.skep.agent.docker.VolumeListing.Entry;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.api.model.Volume;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
@@ -28,9 +29,6 @@ import java.util.UUID;
  * is needed.
  */
 public final class DockerVolumeStore implements VolumeStore {
-  /** The prefix of the name that a helper container shares with its image. */
-  private static final String HELPER_PREFIX = "skep-volume-helper-";
-
   private static final String MOUNT_POINT = "/volume";
 
   /** An empty tar archive consists of two blocks of zeros. */
@@ -145,7 +143,7 @@ public final class DockerVolumeStore implements VolumeStore {
   @Override
   public Archive attach(String name, boolean writable) throws RuntimeFailure {
     detach(name);
-    String helper = HELPER_PREFIX + UUID.randomUUID();
+    String helper = Volume.HELPER_PREFIX + UUID.randomUUID();
     engine.importImage(helper, new byte[EMPTY_ARCHIVE_BYTES]);
     Mount mount =
         new Mount()
@@ -213,7 +211,7 @@ public final class DockerVolumeStore implements VolumeStore {
   }
 
   private static boolean isHelper(Container container) {
-    return nameOf(container).startsWith(HELPER_PREFIX);
+    return nameOf(container).startsWith(Volume.HELPER_PREFIX);
   }
 
   private static boolean isStopped(Container container) {

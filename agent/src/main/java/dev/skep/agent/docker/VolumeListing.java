@@ -3,10 +3,10 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.skep.api.model.Volume;
 import dev.skep.api.validation.engine.VolumeOptions;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +25,6 @@ record VolumeListing(
   static final String COPY_LABEL = "dev.skep.volume-copy";
 
   private static final String MARKER_PREFIX = "skep-incomplete-";
-
-  /** The names that the engine generates. Only version 23 and later also label such volumes. */
-  private static final Pattern ANONYMOUS = Pattern.compile("[0-9a-f]{64}");
 
   record Usage(@JsonProperty("Items") @Nullable List<Entry> items) {}
 
@@ -60,7 +57,7 @@ record VolumeListing(
   List<Entry> named() {
     return all().stream()
         .filter(volume -> !volume.name().startsWith(MARKER_PREFIX))
-        .filter(volume -> !ANONYMOUS.matcher(volume.name()).matches())
+        .filter(volume -> !Volume.isAnonymous(volume.name()))
         .toList();
   }
 

@@ -5,6 +5,7 @@ import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import java.util.Collection;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  *     is not bound
  * @param provisional whether no container is known to have mounted the volume yet. A provisional
  *     binding is dropped if its tasks terminate without creating a container.
+ * @param missing whether the bound node had the volume and then reported that it no longer exists,
+ *     for example after a prune. No task that follows the binding is assigned in this case.
  * @param move the move in progress, or null. During a move, the tasks that follow the binding are
  *     stopped, and no new ones are assigned.
  * @param releasedNodes the nodes whose copy of the volume was given up, oldest first and at most
@@ -30,14 +33,20 @@ public record Volume(
     @Nullable Id node,
     String hostname,
     boolean provisional,
+    boolean missing,
     @Nullable Move move,
     List<Id> releasedNodes)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
 
+  /** The name prefix of the containers through which a move reads and writes a volume. */
+  public static final String HELPER_PREFIX = "skep-volume-helper-";
+
   /** Maximum number of released nodes that a volume records. The oldest are dropped first. */
   public static final int MAX_RELEASED_NODES = 100;
+
+  private static final Pattern ANONYMOUS = Pattern.compile("[0-9a-f]{64}");
 
   /**
    * A move of the volume's data from the bound node to another node.
@@ -58,9 +67,17 @@ public record Volume(
     releasedNodes = Immutable.list(releasedNodes);
   }
 
+  /**
+   * Returns whether a name has the format that the engine generates for anonymous volumes. Only
+   * version 23 and later also label such volumes.
+   */
+  public static boolean isAnonymous(String name) {
+    return ANONYMOUS.matcher(name).matches();
+  }
+
   /** Creates a volume that is not bound to a node. */
   public static Volume unbound(Metadata meta) {
-    return new Volume(meta, null, "", false, null, List.of());
+    return new Volume(meta, null, "", false, false, null, List.of());
   }
 
   /** Creates a volume that is bound to the given node. */
@@ -76,7 +93,7 @@ public record Volume(
   /** Returns a copy that is bound to the given node and has no move in progress. */
   public Volume boundTo(Node target) {
     List<Id> released = releasedNodes.stream().filter(id -> !id.equals(target.id())).toList();
-    return new Volume(meta, target.id(), target.meta().name(), false, null, released);
+    return new Volume(meta, target.id(), target.meta().name(), false, false, null, released);
   }
 
   /** Returns an unbound copy that also ignores the data on the given nodes. */

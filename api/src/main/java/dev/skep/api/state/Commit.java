@@ -267,7 +267,11 @@ final class Commit {
     draft
         .findNode(describe.node())
         .filter(node -> !node.description().equals(describe.description()))
-        .ifPresent(node -> draft.replace(node, node.withDescription(describe.description())));
+        .ifPresent(node -> {
+          Node described = node.withDescription(describe.description());
+          draft.replace(node, described);
+          new VolumeRules(draft).afterInventory(node, described);
+        });
     return null;
   }
 

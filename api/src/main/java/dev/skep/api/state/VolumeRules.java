@@ -4,10 +4,13 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.Kind;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -99,6 +102,58 @@ record VolumeRules(StateDraft draft) {
     if (task.occupiesNode()) {
       provisionalVolumes(task).forEach(this::confirm);
     }
+  }
+
+  /**
+   * Records which of a node's bound volumes have disappeared or reappeared. The binding of a
+   * deleted volume is dropped if no service mounts it, so that a removed stack can be deployed
+   * again with new volumes.
+   */
+  void afterInventory(Node before, Node after) {
+    @Nullable VolumeInventory inventory = after.description().volumes();
+    if (inventory == null || inventory.equals(before.description().volumes())) {
+      return;
+    }
+    List<Volume> bound =
+        draft
+            .all(Kind.VOLUME)
+            .map(Volume.class::cast)
+            .filter(volume -> after.id().equals(volume.node()))
+            .sorted(Comparator.comparing(Volume::name))
+            .toList();
+    for (Volume volume : bound) {
+      boolean exists = after.description().hasLocalVolume(volume.name());
+      if (exists && volume.missing()) {
+        store(Optional.of(volume), volume.withMissing(false));
+      } else if (!exists
+          && !inventory.truncated()
+          && before.description().hasLocalVolume(volume.name())) {
+        onDeleted(volume);
+      }
+    }
+  }
+
+  private void onDeleted(Volume volume) {
+    if (volume.move() == null && !isMounted(volume.name())) {
+      drop(volume);
+    } else {
+      store(Optional.of(volume), volume.withProvisional(false).withMissing(true));
+    }
+  }
+
+  /** Returns whether a service mounts a volume, even if it is scaled to zero. */
+  private boolean isMounted(String name) {
+    return draft
+        .all(Kind.SERVICE)
+        .map(Service.class::cast)
+        .filter(service -> !service.isRemoving())
+        .flatMap(service -> {
+          ServiceSpec spec = draft.specOf(service.revision());
+          return Stream.concat(
+              VolumeUse.of(service.id(), spec, spec.mode(), 1).stream(),
+              draft.tasksOfService(service.id()).filter(Task::shouldRun).flatMap(this::uses));
+        })
+        .anyMatch(use -> use.name().equals(name));
   }
 
   private static boolean hadContainer(Task task) {

@@ -107,7 +107,10 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
     return new VolumeUse(first.name, first.writable || second.writable, scope);
   }
 
-  private static Optional<String> nameOf(Mount mount, Id service, ServiceSpec spec, int slot) {
+  /**
+   * Returns the name of the local volume that a mount refers to in a slot, or empty if it has none.
+   */
+  public static Optional<String> nameOf(Mount mount, Id service, ServiceSpec spec, int slot) {
     boolean namedAndLocal =
         mount.type() == Mount.Type.VOLUME
             && !mount.source().isEmpty()

@@ -3,6 +3,7 @@ package dev.skep.api.state;
 import static dev.skep.api.state.Samples.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -12,6 +13,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.codec.StoreCodec;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -93,9 +95,7 @@ class VolumeRulesTest {
   @Test
   void bindingRemainsIfTheNodeHasTheVolume() {
     assign("db", "a");
-    VolumeInventory inventory = VolumeInventory.of(List.of("data"), List.of());
-    apply(
-        new Mutation.DescribeNode(id("a"), Samples.node("a").description().withVolumes(inventory)));
+    list(VolumeInventory.of(List.of("data"), List.of()));
     report("db", TaskState.REJECTED);
 
     assertThat(data().provisional()).isFalse();
@@ -126,6 +126,41 @@ class VolumeRulesTest {
     apply(new Mutation.Delete(Kind.TASK, id("db.1")));
 
     assertThat(data().provisional()).isFalse();
+  }
+
+  private void list(VolumeInventory inventory) {
+    apply(
+        new Mutation.DescribeNode(id("a"), Samples.node("a").description().withVolumes(inventory)));
+  }
+
+  @Test
+  void volumeIsMissingOnlyIfACompleteInventoryDropsIt() {
+    VolumeInventory withData = VolumeInventory.of(List.of("data"), List.of());
+    assign("db", "a");
+    report("db", TaskState.RUNNING);
+
+    list(VolumeInventory.of(List.of("other"), List.of()));
+    assertThat(data().missing()).as("not listed yet").isFalse();
+
+    list(withData);
+    list(new VolumeInventory(List.of("other"), List.of(), true));
+    assertThat(data().missing()).as("truncated").isFalse();
+
+    list(withData);
+    list(VolumeInventory.EMPTY);
+    assertThat(data().missing()).isTrue();
+  }
+
+  @Test
+  void bindingOfADeletedVolumeIsDroppedIfNoServiceMountsIt() {
+    apply(
+        new Mutation.Put(Volume.bound(Metadata.of(id("old"), "old", Map.of()), Samples.node("a"))));
+    list(VolumeInventory.of(List.of("old"), List.of()));
+    assertThat(state.volumes()).hasSize(1);
+
+    list(VolumeInventory.EMPTY);
+
+    assertThat(state.volumes()).isEmpty();
   }
 
   @Test

@@ -59,6 +59,14 @@ public final class PlacementCheck {
         : findReason(task, unsatisfiable, PlacementCheck::availableAndEmpty);
   }
 
+  /**
+   * Returns why a node cannot run a new task, as a phrase such as {@code is drained}, or empty if
+   * it can.
+   */
+  public Optional<String> whyUnsuitable(Node node) {
+    return UnschedulableReason.forNode(withUpToDateTasks(node), requirements);
+  }
+
   private VolumeRequirement volumeRequirement(Task task) {
     ServiceSpec spec = requirements.spec();
     return volumes.requirementOf(

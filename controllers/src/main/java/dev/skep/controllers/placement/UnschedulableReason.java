@@ -78,10 +78,17 @@ final class UnschedulableReason {
   /** Returns why the node that has a task's volume cannot run the task, or empty if it can. */
   static Optional<String> forVolume(
       VolumeRequirement.OnNode required, CandidateNode node, TaskRequirements requirements) {
-    return Optional.ofNullable(node.firstFailedFilter(requirements))
-        .map(failed -> detail(failed, node, requirements).singular())
+    return forNode(node, requirements)
         .map(cause ->
             VolumeWaitReasons.nodeUnsuitable(required.decidingVolume(), required.node(), cause));
+  }
+
+  /**
+   * Returns why a node cannot run the task, worded to follow the node's name, or empty if it can.
+   */
+  static Optional<String> forNode(CandidateNode node, TaskRequirements requirements) {
+    return Optional.ofNullable(node.firstFailedFilter(requirements))
+        .map(failed -> detail(failed, node, requirements).singular());
   }
 
   private void count(NodeFilter failed, CandidateNode node, TaskRequirements requirements) {

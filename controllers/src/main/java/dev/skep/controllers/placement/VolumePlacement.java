@@ -58,6 +58,9 @@ final class VolumePlacement {
         if (volume.move() != null) {
           return new Blocked(VolumeWaitReasons.moving(volume));
         }
+        if (volume.missing()) {
+          return new Blocked(VolumeWaitReasons.missing(volume));
+        }
         located.put(use.name(), node.get());
       } else if (boundInPass.containsKey(use.name())) {
         located.put(use.name(), boundInPass.get(use.name()));

@@ -43,6 +43,12 @@ public final class VolumeWaitReasons {
         .formatted(volume.name(), volume.hostname());
   }
 
+  static String missing(Volume volume) {
+    return ("waiting for volume %s, which was deleted on node %s; restore it there, or run 'skep"
+            + " volume release %s' to continue without its data")
+        .formatted(volume.name(), volume.hostname(), volume.name());
+  }
+
   static String differentNodes(String volume, Node node, String other, Node otherNode) {
     return ("waiting for volumes %s on node %s and %s on node %s, which must be on the same node;"
             + " move one of them with 'skep volume move'")

@@ -11,6 +11,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.NodeEligibility;
@@ -126,6 +127,7 @@ public final class EligibilityCheck {
         .spec(service)
         .filter(old -> needsTasks(old) && old.hasSameTaskConfig(spec))
         .filter(old -> old.task().placement().equals(spec.task().placement()))
+        .filter(old -> VolumeUse.pinsVolumes(old) || !VolumeUse.pinsVolumes(spec))
         .isEmpty();
   }
 
@@ -167,12 +169,21 @@ public final class EligibilityCheck {
     return before
             .tasksOfService(service)
             .filter(task -> isActive(task) && canKeep(nodes, spec, task))
+            .filter(task -> !isBoundElsewhere(spec, task))
             .anyMatch(task ->
                 specOf(task).hasSameTaskConfigExceptConstraints(spec)
                     || fitsInPlace(nodes, fit, spec, task))
         || (!hasVolumes(spec)
             && nodes.nodesById().stream()
                 .anyMatch(node -> fit.accepts(node, before.reservations(node.id()))));
+  }
+
+  /** Returns whether a task must leave its node, as after a scale-down to one replica. */
+  private boolean isBoundElsewhere(ServiceSpec spec, Task task) {
+    return VolumeUse.of(task.service(), spec, spec.mode(), task.slot()).stream()
+        .filter(VolumeUse::followsBinding)
+        .flatMap(use -> before.volumeByName(use.name()).stream())
+        .anyMatch(volume -> volume.node() != null && !volume.node().equals(task.node()));
   }
 
   private boolean fitsInPlace(ClusterState nodes, NodeFit fit, ServiceSpec spec, Task task) {

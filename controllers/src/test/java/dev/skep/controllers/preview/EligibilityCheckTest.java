@@ -16,11 +16,14 @@ import static dev.skep.controllers.preview.Requests.transaction;
 import static dev.skep.controllers.preview.Requests.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
@@ -76,6 +79,19 @@ class EligibilityCheckTest {
 
     assertThat(check(update(cluster, "web", SpecModifier.reservation(tooMuch))))
         .containsExactly("web running");
+  }
+
+  @Test
+  void scalingDownToAVolumeOnADrainedNodeIsFound() {
+    cluster.service("db", 2, SpecModifier.volume("data")).tasks("db", "1 running@a", "2 running@a");
+    Metadata meta = Metadata.of(Samples.id("data"), "data", Map.of());
+    cluster.apply(new Mutation.Put(Volume.bound(meta, cluster.node("b"))));
+    assertThat(check(update(cluster, "db", SpecModifier.replicas(1)))).isEmpty();
+
+    cluster.node("b", Node.Availability.DRAIN);
+
+    assertThat(check(update(cluster, "db", SpecModifier.replicas(1))))
+        .containsExactly("db running");
   }
 
   @Test

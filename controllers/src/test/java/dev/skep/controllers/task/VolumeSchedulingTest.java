@@ -12,6 +12,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import java.time.Duration;
@@ -45,6 +46,40 @@ class VolumeSchedulingTest {
 
     assertThat(cluster.waitReason("db"))
         .startsWith("waiting for volume data on node b, which is down");
+  }
+
+  /** Runs a service with its volume on node b, and then drains that node. */
+  private void runAndDrain() {
+    cluster.hasVolumes("b", "data");
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+    fixture.node("b", Node.Availability.DRAIN);
+    cluster.settle();
+  }
+
+  @Test
+  void taskWaitsUntilItsDeletedVolumeIsRestored() {
+    runAndDrain();
+
+    cluster.hasVolumes("b");
+    fixture.node("b", Node.Availability.ACTIVE);
+    cluster.settle();
+    assertThat(cluster.waitReason("db")).contains("volume data, which was deleted on node b");
+
+    cluster.hasVolumes("b", "data");
+    cluster.settle();
+    assertThat(cluster.running("db")).containsExactly("1@b");
+  }
+
+  @Test
+  void taskStartsAfterItsDeletedVolumeIsReleased() {
+    runAndDrain();
+    cluster.hasVolumes("b");
+
+    fixture.apply(new Mutation.Put(cluster.volume("data").released(List.of())));
+    cluster.settle();
+
+    assertThat(cluster.running("db")).hasSize(1);
   }
 
   @Test

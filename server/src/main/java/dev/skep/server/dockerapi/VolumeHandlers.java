@@ -3,12 +3,16 @@ package dev.skep.server.dockerapi;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Handles volume creation. All volumes are local to one host's engine. */
+/**
+ * Handles the requests that create or protect volumes. All volumes are local to one host's engine.
+ */
 final class VolumeHandlers {
   private VolumeHandlers() {}
 
   static List<DockerRoute> routes() {
-    return List.of(DockerRoute.post("/volumes/create", VolumeHandlers::create));
+    return List.of(
+        DockerRoute.post("/volumes/create", VolumeHandlers::create),
+        DockerRoute.post("/containers/prune", ContainerPrune::handle));
   }
 
   /**

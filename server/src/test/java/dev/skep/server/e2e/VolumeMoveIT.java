@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -70,6 +71,8 @@ public class VolumeMoveIT {
         .containsPattern("node-2 +bound +2\\.\\d+MiB +files")
         .containsPattern("node-1 +unbound +2\\.\\d+MiB");
 
+    assertPruneKeepsTheVolume(first, image);
+
     volume("move --replace files node-1");
     assertThat(run(first, LIST_FILES)).isEqualTo(files);
     assertThat(first.docker("volume", "inspect", "--format={{.Labels.owner}}", "files").text())
@@ -87,5 +90,18 @@ public class VolumeMoveIT {
               assertThat(listed.orThrow().stdout())
                   .doesNotContain("files", "skep-incomplete", "skep-volume-helper"));
     }
+  }
+
+  /** On this host, only the container of the stopped task refers to the volume. */
+  private static void assertPruneKeepsTheVolume(Host host, String image) {
+    String label = "com.docker.swarm.service.name=files";
+    String standalone = host.docker("create", "--label", label, image).orThrow().text();
+    Path socket = RealCluster.socket(host);
+
+    String removed =
+        host.docker(socket, "container", "prune", "-f", "--filter=label=" + label).orThrow().text();
+
+    assertThat(removed.lines()).startsWith("Deleted Containers:", standalone, "");
+    assertThat(host.docker("volume", "rm", "files").stderr()).contains("in use");
   }
 }

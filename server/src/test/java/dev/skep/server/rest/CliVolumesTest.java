@@ -146,7 +146,8 @@ class CliVolumesTest {
         });
 
     assertThat(error("volume", "move", "data", "node-2"))
-        .contains("node node-2: no space left on device", "unchanged and stays on node node-1");
+        .contains(
+            "node node-2: no space left on device", "did not change volume data on node node-1");
 
     awaitResumedWithoutLeftovers();
   }
@@ -199,8 +200,59 @@ class CliVolumesTest {
   void moveToANodeThatAConstraintExcludesStopsNoTask() {
     cli.runOk("service", "update", "-d", "--constraint-add=node.hostname==node-1", "db");
 
-    assertThat(error("volume", "move", "data", "node-2")).contains("constraints exclude node");
+    assertThat(error("volume", "move", "data", "node-2"))
+        .contains("node node-2, which does not match node.hostname");
     assertThat(state().volumeByName("data").orElseThrow().move()).isNull();
+  }
+
+  @Test
+  void moveToANodeWithoutCapacityStopsNoTask() {
+    String memory = "--reserve-memory=" + node(OTHER).description().memoryBytes();
+    cli.runOk(
+        "service",
+        "create",
+        "-d",
+        "--name=big",
+        "--constraint=node.hostname==node-2",
+        memory,
+        "big:1");
+    cli.runOk("service", "update", "-d", "--reserve-memory=64m", "db");
+    Polling.until(() -> running().size() == 2);
+
+    assertThat(error("volume", "move", "data", "node-2"))
+        .contains("cannot run on node node-2", "memory");
+    assertThat(state().volumeByName("data").orElseThrow().move()).isNull();
+  }
+
+  @Test
+  void moveFailsIfTheServiceFailsOnTheTarget() {
+    cli.runOk(
+        "service",
+        "update",
+        "-d",
+        "--force",
+        "--restart-delay=10ms",
+        "--constraint-add=node.hostname==node-2",
+        "--image=" + InMemoryManager.BROKEN_IMAGE,
+        "db");
+
+    assertThat(error("volume", "move", "data", "node-2"))
+        .contains("service db failed to start: task: non-zero exit", "move --replace data node-1");
+  }
+
+  @Test
+  void copyIsKeptIfTheOriginalIsDeletedDuringTheMove() {
+    manager
+        .volumes(OTHER)
+        .setDisk(archive -> {
+          manager.volumes(SELF).remove("data");
+          return archive;
+        });
+
+    error("volume", "move", "data", "node-2");
+
+    Polling.until(() -> !manager.volumes(OTHER).hasHelpers());
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
   }
 
   @Test

@@ -113,6 +113,7 @@ class WritersTest {
           "Volume.node",
           "Volume.hostname",
           "Volume.provisional",
+          "Volume.missing",
           "Volume.move",
           "Volume.releasedNodes",
           "Stack.manifest",

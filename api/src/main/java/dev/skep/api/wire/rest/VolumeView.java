@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param moveError why the latest move failed, or empty
  * @param startingServices the services that follow the binding and have a task that is not running
  *     yet
+ * @param startError why one of those services last failed on the bound node, or empty
  * @param copies the copies, starting with the bound one
  */
 public record VolumeView(
@@ -23,6 +24,7 @@ public record VolumeView(
     @Nullable Move move,
     String moveError,
     List<String> startingServices,
+    String startError,
     List<Copy> copies) {
   public VolumeView {
     startingServices = Immutable.list(startingServices);

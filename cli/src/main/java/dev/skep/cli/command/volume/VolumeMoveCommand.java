@@ -74,7 +74,7 @@ final class VolumeMoveCommand extends ClientCommand {
           "The previous copy remains on %s. To delete it, run: skep volume rm --node %s %s"
               .formatted(volume.node(), volume.node(), name));
       if (outcome.warnings().isEmpty()) {
-        awaitStart(poller, moved);
+        awaitStart(poller, moved, volume.node());
       }
     }
     return ok();
@@ -94,14 +94,15 @@ final class VolumeMoveCommand extends ClientCommand {
     if (!volume.nodeId().equals(move.nodeId())) {
       String error = volume.moveError().isEmpty() ? "the move failed" : volume.moveError();
       throw CliException.failed(
-          "%s\nVolume %s is unchanged and stays on node %s."
-              .formatted(error, name, initial.node()));
+          "%s\nThe move did not change volume %s on node %s. To list its copies, run: skep volume inspect --pretty %s"
+              .formatted(error, name, initial.node(), name));
     }
     report("Moved volume %s to %s".formatted(name, move.node()));
     return volume;
   }
 
-  private void awaitStart(Poller poller, VolumeView moved) throws InterruptedException {
+  private void awaitStart(Poller poller, VolumeView moved, String source)
+      throws InterruptedException {
     Instant deadline = now().plus(START_TIMEOUT);
     String services = String.join(", ", moved.startingServices());
     if (services.isEmpty()) {
@@ -109,6 +110,11 @@ final class VolumeMoveCommand extends ClientCommand {
     }
     report("Starting " + services + " on " + moved.node());
     for (VolumeView volume = moved; !volume.startingServices().isEmpty(); volume = poller.next()) {
+      if (!volume.startError().isEmpty()) {
+        throw CliException.failed(
+            "the volume was moved, but %s\nTo move it back, run: skep volume move --replace %s %s"
+                .formatted(volume.startError(), name, source));
+      }
       if (now().isAfter(deadline)) {
         String service = volume.startingServices().getFirst();
         throw CliException.failed(

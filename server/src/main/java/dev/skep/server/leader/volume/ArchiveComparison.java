@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,9 @@ final class ArchiveComparison {
 
   /** The permission, setuid, setgid and sticky bits. Some engines add the file type to the mode. */
   private static final int MODE_MASK = 07777;
+
+  /** The latest time that Go can represent in nanoseconds since the epoch, in seconds. */
+  private static final long MAX_SECONDS = TimeUnit.NANOSECONDS.toSeconds(Long.MAX_VALUE);
 
   private final TarArchiveInputStream original;
   private final TarArchiveInputStream copy;
@@ -73,8 +77,13 @@ final class ArchiveComparison {
         entry.getSize(),
         entry.getDevMajor(),
         entry.getDevMinor(),
-        // The engine copies whole seconds, and cannot set a time before 1970.
-        Math.max(0, entry.getLastModifiedTime().toInstant().getEpochSecond()));
+        modificationSeconds(entry));
+  }
+
+  /** The engine copies whole seconds, and replaces a time before 1970 or after 2262 with 0. */
+  private static long modificationSeconds(TarArchiveEntry entry) {
+    long seconds = entry.getLastModifiedTime().toInstant().getEpochSecond();
+    return seconds < 0 || seconds > MAX_SECONDS ? 0 : seconds;
   }
 
   private boolean hasSameContent() throws IOException {

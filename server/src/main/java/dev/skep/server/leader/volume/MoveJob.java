@@ -220,7 +220,10 @@ final class MoveJob {
     }
   }
 
-  /** Deletes the copy and the helper containers of a move that has been aborted. */
+  /**
+   * Deletes the helper containers and the copy of a move that has been aborted. The copy is kept
+   * unless the original is known to exist, because it might be all that is left of the data.
+   */
   private void cleanUp() throws InterruptedException {
     boolean aborted =
         isLeader()
@@ -229,22 +232,32 @@ final class MoveJob {
                 .filter(volume -> source.equals(volume.node()) && !move.equals(volume.move()))
                 .isPresent();
     if (aborted) {
+      boolean originalExists =
+          cleanUp(
+              source,
+              volumes -> {
+                volumes.detach(name);
+                return volumes.inspect(name).isPresent();
+              });
       cleanUp(
           move.target(),
           volumes -> {
-            if (volumes.inspect(name).filter(this::isOwnCopy).isPresent()) {
+            volumes.detach(name);
+            if (originalExists && volumes.inspect(name).filter(this::isOwnCopy).isPresent()) {
               volumes.remove(name);
             }
+            return true;
           });
-      cleanUp(source, volumes -> volumes.detach(name));
     }
   }
 
-  private void cleanUp(Id node, NodeVolumes.Action action) throws InterruptedException {
+  /** Returns the result of the action, or false if it fails. */
+  private boolean cleanUp(Id node, NodeVolumes.Query<Boolean> action) throws InterruptedException {
     try (NodeVolumes volumes = connect(node)) {
-      volumes.run(action);
+      return volumes.get(action);
     } catch (VolumeException e) {
       LOG.warn("cannot clean up after the failed move of volume {}: {}", name, e.getMessage());
+      return false;
     }
   }
 

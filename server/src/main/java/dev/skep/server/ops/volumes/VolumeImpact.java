@@ -8,7 +8,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
-import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.placement.PlacementCheck;
 import java.util.List;
 
 /** Predicts how a change to a volume affects the tasks that follow its binding. */
@@ -18,18 +18,22 @@ public final class VolumeImpact {
   /**
    * Rejects a move after which a service could not run.
    *
-   * @throws dev.skep.admission.decision.RejectedException if a constraint excludes the target
+   * @throws dev.skep.admission.decision.RejectedException if the scheduler would reject the target
    */
   public static void requireEligible(ClusterState state, String name, Node target) {
     for (Task task : VolumeLookup.followers(state, name).toList()) {
-      state
-          .spec(task.service())
-          .filter(spec -> !NodeEligibility.of(spec).canAcceptTask(target))
-          .ifPresent(spec -> {
+      if (target.id().equals(task.node())) {
+        continue;
+      }
+      new PlacementCheck(state, task.service())
+          .whyUnsuitable(target)
+          .ifPresent(cause -> {
             throw Rejection.failedPrecondition(
-                "service %s uses volume %s, but its placement constraints exclude node %s"
-                    .formatted(spec.name(), name, target.meta().name()),
-                "Change the constraints or the node's labels so that both nodes are allowed.");
+                "service %s uses volume %s, but cannot run on node %s, which %s"
+                    .formatted(
+                        VolumeLookup.serviceOf(state, task), name, target.meta().name(), cause),
+                "Choose another node, or change the service first. Constraints that exclude the"
+                    + " current node need --force, and take effect with the move.");
           });
     }
   }

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -39,6 +40,7 @@ public final class VolumeViews {
   private final Map<Location, Set<String>> mountedBy = new HashMap<>();
   private final Map<String, Set<String>> followedBy = new HashMap<>();
   private final Map<String, Set<String>> starting = new HashMap<>();
+  private final Map<String, String> startErrors = new HashMap<>();
 
   private record Location(String volume, Id node) {}
 
@@ -53,6 +55,11 @@ public final class VolumeViews {
         .forEach(volume -> copies.putIfAbsent(volume.name(), Map.of()));
     state.tasks().filter(task -> !task.state().isTerminal()).forEach(this::addUser);
     state.activeServices().forEach(this::addUser);
+    state
+        .tasks()
+        .filter(task -> task.state() == TaskState.FAILED || task.state() == TaskState.REJECTED)
+        .sorted(Comparator.comparing(task -> task.status().at()))
+        .forEach(this::addFailure);
   }
 
   private void addCopies(Node node) {
@@ -75,6 +82,25 @@ public final class VolumeViews {
         if (task.state() != TaskState.RUNNING) {
           add(starting, use.name(), service);
         }
+      }
+    }
+  }
+
+  /**
+   * Records a failure that occurred after the binding last changed, unless the service runs now.
+   */
+  private void addFailure(Task task) {
+    String service = VolumeLookup.serviceOf(state, task);
+    for (Volume volume : VolumeUse.bindings(state, task)) {
+      if (task.shouldRun()) {
+        add(starting, volume.name(), service);
+      }
+      if (Objects.equals(task.node(), volume.node())
+          && !task.status().at().isBefore(volume.meta().updatedAt())
+          && starting.getOrDefault(volume.name(), Set.of()).contains(service)) {
+        startErrors.put(
+            volume.name(),
+            "service %s failed to start: %s".formatted(service, task.status().error()));
       }
     }
   }
@@ -110,6 +136,7 @@ public final class VolumeViews {
         volume.map(this::move).orElse(null),
         volume.flatMap(found -> MoveAdmission.lastFailure(state, found)).orElse(""),
         List.copyOf(starting.getOrDefault(name, Set.of())),
+        startErrors.getOrDefault(name, ""),
         nodes.stream()
             .map(node -> copy(name, volume, node))
             .sorted(

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +30,13 @@ class ArchiveComparisonTest {
   void ignoresHeaderFieldsThatDependOnTheHost() throws IOException {
     assertThat(compare(ORIGINAL, archive(CONTENT, file -> file.setUserName("other")))).isEmpty();
     assertThat(compare(ORIGINAL, archive(CONTENT, file -> file.setMode(0644)))).isEmpty();
+  }
+
+  @Test
+  void acceptsTimesThatTheEngineCannotSet() throws IOException {
+    FileTime future = FileTime.from(Instant.parse("2300-01-01T00:00:00Z"));
+
+    assertThat(compare(archive(CONTENT, file -> file.setModTime(future)), ORIGINAL)).isEmpty();
   }
 
   @Test

@@ -43,6 +43,7 @@ public final class FakeVolumeStore implements VolumeStore {
   public static byte[] archive(String content, Consumer<TarArchiveEntry> modifier) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (TarArchiveOutputStream tar = new TarArchiveOutputStream(bytes)) {
+      tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_POSIX);
       TarArchiveEntry root = new TarArchiveEntry("volume/");
       root.setModTime(0);
       tar.putArchiveEntry(root);
