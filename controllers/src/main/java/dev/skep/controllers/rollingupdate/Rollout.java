@@ -211,7 +211,8 @@ record Rollout(
    */
   private Optional<Task> firstUpdatedTask(Slot slot) {
     return slot.tasks().stream()
-        .filter(placed -> !placed.isMarkedForRemoval())
+        // A scale-down can remove a failed task before the update has counted its failure.
+        .filter(placed -> !placed.isMarkedForRemoval() || failedEarly(placed.task()))
         .map(PlacedTask::task)
         .filter(task ->
             task.partOfRollout() && attempts().equivalentRevisions().contains(task.revision()))

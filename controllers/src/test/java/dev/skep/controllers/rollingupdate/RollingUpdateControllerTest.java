@@ -23,6 +23,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.rollback.RollbackController;
+import dev.skep.controllers.service.ReplicatedServiceController;
 import dev.skep.controllers.slots.SlotId;
 import dev.skep.controllers.task.RestartController;
 import java.time.Duration;
@@ -551,6 +552,18 @@ class RollingUpdateControllerTest {
             .updateService("web", NEW_IMAGE, SpecModifier.replicas(2))
             .reconcile(UPDATE, WEB);
     assertThat(fixture.tasks("web")).containsExactly("1 running@a", "2 running@a", "3 running@a");
+  }
+
+  @Test
+  void failureCountsIfAScaleDownRemovesTheFailedTaskFirst() {
+    ClusterFixture fixture =
+        runningService(2).updateService("web", NEW_IMAGE).reconcile(UPDATE, WEB);
+    fixture.placeTask(fixture.newestTask("web", 1), "a", TaskState.REJECTED);
+    fixture.updateService("web", SpecModifier.replicas(1));
+    fixture.reconcile(new ReplicatedServiceController(), WEB).reconcile(UPDATE, WEB);
+
+    assertThat(fixture.tasks("web")).contains("2 running@a");
+    assertThat(fixture.state().service(WEB).orElseThrow().update()).matches(UpdateStatus::isPaused);
   }
 
   @Test
