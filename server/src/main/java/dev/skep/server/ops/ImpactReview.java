@@ -4,8 +4,12 @@ import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.api.model.LocalBuild;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.preview.EligibilityCheck;
 import dev.skep.controllers.preview.TaskPreview;
 import dev.skep.server.cluster.store.AdmissionFunction;
@@ -23,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Predicts the impact of an admitted request on tasks, and reports or rejects harmful requests. */
 final class ImpactReview {
@@ -59,7 +64,10 @@ final class ImpactReview {
 
   private ImpactReview() {}
 
-  /** Returns an operation that also warns about each service that it leaves without a node. */
+  /**
+   * Returns an operation that also warns about each service that it leaves without a node, or whose
+   * nodes might not have its image.
+   */
   static AdmissionFunction withEligibilityCheck(AdmissionFunction admission) {
     return (state, request) -> {
       AdmittedRequest admitted = admission.evaluate(state, request);
@@ -73,8 +81,38 @@ final class ImpactReview {
                               finding.service(),
                               finding.reason()),
                       finding.running()));
-      return admitted.withWarnings(Stream.concat(admitted.warnings().stream(), findings).toList());
+      return admitted.withWarnings(
+          Stream.of(admitted.warnings().stream(), findings, localBuildWarnings(state, admitted))
+              .flatMap(warnings -> warnings)
+              .toList());
     };
+  }
+
+  /** Warns when a service that can run on several nodes gets a new build that only one node has. */
+  private static Stream<AdmissionWarning> localBuildWarnings(
+      ClusterState state, AdmittedRequest admitted) {
+    return admitted.transaction().mutations().stream()
+        .flatMap(mutation ->
+            mutation instanceof Mutation.Put(ServiceRevision revision)
+                    && hasNewLocalBuild(state, revision)
+                ? Stream.of(revision.spec())
+                : Stream.empty())
+        .filter(spec -> state.nodes().filter(NodeEligibility.of(spec)::canAcceptTask).count() > 1)
+        .map(spec ->
+            new AdmissionWarning(
+                ("service %s uses the local image %s, which is not copied to other nodes; they run"
+                        + " their own image with that name, if any. Push it to a registry, or load it on each node")
+                    .formatted(spec.name(), spec.task().container().image()),
+                false));
+  }
+
+  private static boolean hasNewLocalBuild(ClusterState state, ServiceRevision revision) {
+    @Nullable LocalBuild build = revision.spec().task().container().localBuild();
+    return build != null
+        && state
+            .spec(revision.service())
+            .filter(current -> build.equals(current.task().container().localBuild()))
+            .isEmpty();
   }
 
   /** Returns an operation that rejects the request if one of its warnings requires force. */

@@ -185,6 +185,24 @@ class CliVolumesTest {
   }
 
   @Test
+  void serviceResumesIfTheTargetIsDrained() throws InterruptedException {
+    startBlockedMove();
+
+    cli.runOk("node", "update", "--availability=drain", "node-2");
+
+    awaitResumedWithoutLeftovers();
+  }
+
+  @Test
+  void failedMoveReportsThatItDeletedTheEarlierCopy() {
+    manager.volumes(OTHER).put("data", ROWS);
+    manager.volumes(OTHER).setDisk(_ -> FakeVolumeStore.archive("cows", _ -> {}));
+
+    assertThat(error("volume", "move", "--replace", "data", "node-2"))
+        .contains("earlier copy was already deleted");
+  }
+
+  @Test
   void nextLeaderFinishesAnInterruptedMove() throws InterruptedException {
     startBlockedMove();
 

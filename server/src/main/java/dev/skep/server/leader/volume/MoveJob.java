@@ -46,6 +46,7 @@ final class MoveJob {
   private final Volume.Move move;
   private final long term;
   private volatile String step = "";
+  private volatile boolean replaced;
   private volatile long lastProgressNanos = System.nanoTime();
 
   MoveJob(
@@ -73,7 +74,9 @@ final class MoveJob {
     } finally {
       copy.cancel(true);
     }
-    record(failure);
+    record(
+        failure.map(reason ->
+            replaced ? reason + "; the target's earlier copy was already deleted" : reason));
     worker.join();
     if (failure.isPresent()) {
       cleanUp();
@@ -113,7 +116,12 @@ final class MoveJob {
     return Stream.of(source, move.target())
         .filter(id -> state.node(id).filter(node -> !isDown(node)).isEmpty())
         .map(id -> "node " + VolumeLookup.hostname(state, id) + " is down")
-        .findFirst();
+        .findFirst()
+        .or(() ->
+            state
+                .node(move.target())
+                .filter(node -> node.availability() != Node.Availability.ACTIVE)
+                .map(node -> "node " + node.meta().name() + " no longer accepts tasks"));
   }
 
   private boolean copy() throws InterruptedException {
@@ -151,6 +159,7 @@ final class MoveJob {
     if (latest().flatMap(state -> MoveAdmission.moving(state, name, move)).isEmpty()) {
       throw new VolumeException("the managers lost their quorum", true);
     }
+    replaced = !volume.incomplete() && !isOwnCopy(volume);
   }
 
   private boolean isOwnCopy(StoredVolume volume) {
