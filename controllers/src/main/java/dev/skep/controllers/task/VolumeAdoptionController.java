@@ -80,8 +80,16 @@ public final class VolumeAdoptionController
             .toList();
     return state.service(key).filter(service -> !service.isRemoving()).stream()
         .flatMap(service ->
-            desired.stream().flatMap(task -> unbound(state, service, task, desired.size() == 1)))
+            desired.stream()
+                .flatMap(task -> unbound(state, service, task, isOnlyTask(task, desired))))
         .findFirst();
+  }
+
+  /** Ignores a task's unassigned replacement, which might be waiting for the volume to be bound. */
+  private static boolean isOnlyTask(Task task, List<Task> desired) {
+    return desired.stream()
+        .allMatch(other ->
+            other.equals(task) || (other.node() == null && other.slotKey().equals(task.slotKey())));
   }
 
   /**

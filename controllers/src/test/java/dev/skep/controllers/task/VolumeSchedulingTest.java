@@ -10,11 +10,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.slots.Slot;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -187,6 +189,17 @@ class VolumeSchedulingTest {
     fixture.updateService("db", replicas(1));
     cluster.settle();
     assertThat(cluster.running("db")).singleElement().asString().endsWith("@b");
+  }
+
+  @Test
+  void copyOfARunningTaskIsBoundWhileItsReplacementIsPending() {
+    fixture.service("db", 1, volume("data")).tasks("db", "1 running@b");
+    Task old = fixture.newestTask("db", 1);
+    fixture.apply(new Mutation.Put(Slot.replacement(old, old.revision(), TaskState.READY)));
+
+    fixture.reconcile(new VolumeAdoptionController(), old.service());
+
+    assertThat(cluster.volume("data").hostname()).isEqualTo("b");
   }
 
   @Test
