@@ -2,6 +2,7 @@ package dev.skep.controllers.runtime;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
@@ -10,6 +11,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** A group of plans that are based on the same state and are committed as one transaction. */
 final class PlanBatch {
@@ -30,6 +32,7 @@ final class PlanBatch {
 
   private final Set<Id> describedNodes = new HashSet<>();
 
+  private final Set<String> boundVolumes = new HashSet<>();
   private boolean deletesTaskDependency;
   private int bytes;
 
@@ -69,6 +72,7 @@ final class PlanBatch {
    *       network.
    *   <li>One plan assigns tasks to a node and another changes the description, and possibly the
    *       capacity, of that node.
+   *   <li>It binds a volume that another plan in the batch also binds.
    * </ul>
    *
    * @return whether the plan was added
@@ -93,6 +97,11 @@ final class PlanBatch {
     if (planMutations.stream().anyMatch(this::conflictsOnNode)) {
       return false;
     }
+    List<String> volumes = planMutations.stream().flatMap(PlanBatch::volumesOf).toList();
+    if (volumes.stream().anyMatch(boundVolumes::contains)) {
+      return false;
+    }
+    boundVolumes.addAll(volumes);
     planMutations.forEach(this::trackNode);
     deletesTaskDependency |= deletes;
     createdTasks.addAll(tasks);
@@ -117,6 +126,14 @@ final class PlanBatch {
       case Mutation.DescribeNode describe -> describedNodes.add(describe.node());
       default -> {}
     }
+  }
+
+  private static Stream<String> volumesOf(Mutation mutation) {
+    return switch (mutation) {
+      case Mutation.AssignTask assign -> assign.volumes().stream();
+      case Mutation.Put(Volume volume) -> Stream.of(volume.name());
+      default -> Stream.empty();
+    };
   }
 
   private static boolean deletesTaskDependency(Mutation mutation) {

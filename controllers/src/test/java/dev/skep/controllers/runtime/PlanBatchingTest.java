@@ -3,7 +3,9 @@ package dev.skep.controllers.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.controllers.Plan;
@@ -11,6 +13,7 @@ import dev.skep.controllers.runtime.ScriptedStore.Response;
 import dev.skep.controllers.task.SchedulerController;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the driver batches plans into transactions. */
@@ -141,5 +144,19 @@ class PlanBatchingTest {
     assertThat(batch.add(work, List.of(), List.of(FakeController.event("b")))).isTrue();
     assertThat(batch.add(work, List.of(), List.of(new Mutation.Put(task)))).isFalse();
     assertThat(batch.mutations()).hasSize(2);
+  }
+
+  @Test
+  void doesNotBatchTwoPlansThatBindSameVolume() {
+    Metadata meta = Metadata.of(Samples.id("volume"), "data", Map.of());
+    Mutation adopt = new Mutation.Put(Volume.bound(meta, Samples.node("a")));
+    Mutation assign =
+        new Mutation.AssignTask(Samples.id("task"), Samples.id("b"), "", List.of("data"));
+    PlanBatch batch = new PlanBatch(9, 1 << 20);
+    WorkItem<?, ?> work = new WorkItem<>(FakeController.emittingOneEventPerKey("a"), "a");
+
+    assertThat(batch.add(work, List.of(), List.of(adopt))).isTrue();
+    assertThat(batch.add(work, List.of(), List.of(adopt))).isFalse();
+    assertThat(batch.add(work, List.of(), List.of(assign))).isFalse();
   }
 }
