@@ -15,6 +15,6 @@ import org.junit.platform.suite.api.Suite;
  * node is considered to be flapping and receives no tasks for a while, which costs more time than
  * starting a cluster.
  */
-@Suite
+@Suite(failIfNoTests = false) // A run that selects a tag can match none of these classes.
 @SelectClasses({SwarmWorkflowsIT.class, VolumeMoveIT.class, VotingIT.class, NetworksIT.class})
 class SharedClusterIT {}
