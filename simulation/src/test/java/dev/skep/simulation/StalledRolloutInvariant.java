@@ -62,7 +62,7 @@ final class StalledRolloutInvariant implements Invariant {
         // When an update completes, any slots that it skipped must be reported in the same commit.
         // Per-node slots are exempt, because their node may be unavailable and is updated later.
         case Change.Updated(Service before, Service after) when completesUpdate(before, after) ->
-            problem(commit.after(), after, key -> !key.isNode())
+            problem(commit.after(), after, key -> !key.isNode() && !getsTask(commit, after, key))
                 .ifPresent(problem -> {
                   throw new InvariantViolation(NAME, "when the update completed, " + problem);
                 });
@@ -70,6 +70,16 @@ final class StalledRolloutInvariant implements Invariant {
         default -> {}
       }
     }
+  }
+
+  /**
+   * Returns whether another plan in the same commit, such as an eviction, adds a task to a slot.
+   */
+  private static boolean getsTask(Commit commit, Service service, SlotKey slot) {
+    return commit
+        .after()
+        .tasksInSlot(service.id(), slot)
+        .anyMatch(task -> commit.before().task(task.id()).isEmpty());
   }
 
   private static boolean completesUpdate(Service before, Service after) {

@@ -55,7 +55,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     Set<SlotId> affected = new HashSet<>();
     switch (change) {
       case Change.Updated(Node before, Node after)
-          when before.evictsTasks() != after.evictsTasks() || before.isDown() != after.isDown() ->
+          when before.availability() != after.availability() || before.isDown() != after.isDown() ->
           state.tasksOnNode(after.id()).forEach(task -> affected.add(SlotId.of(task)));
       case Change.Deleted(Node removed) ->
           state.tasksOnNode(removed.id()).forEach(task -> affected.add(SlotId.of(task)));

@@ -13,6 +13,7 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
@@ -57,6 +58,18 @@ class VolumeSchedulingTest {
     cluster.settle();
     fixture.node("b", Node.Availability.DRAIN);
     cluster.settle();
+  }
+
+  @Test
+  void drainOfADownNodeTriggersItsPinnedTask() {
+    cluster.hasVolumes("b", "data");
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+    Node down = fixture.node("b", Node.State.DOWN).node("b");
+
+    Change drain = new Change.Updated(down, down.withAvailability(Node.Availability.DRAIN));
+
+    assertThat(new RestartController().affectedKeys(drain, fixture.state())).hasSize(1);
   }
 
   @Test
