@@ -64,6 +64,8 @@ final class UpdateAvailabilityInvariant implements Invariant {
     ServiceSpec spec = planned.spec(task.service()).orElseThrow();
     if (spec.replicas().isEmpty()
         || !isServing(task.id(), planned)
+        // A scale-down in the same commit removes the task together with its replacement.
+        || after.task(task.id()).filter(now -> now.desired() == TaskState.REMOVE).isPresent()
         || PlacedTask.of(task, planned).isDisplaced()
         || desiredTasks(slot, after).anyMatch(other -> isServing(other.id(), planned))) {
       return;
