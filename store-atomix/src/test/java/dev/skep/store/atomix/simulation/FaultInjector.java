@@ -1,6 +1,7 @@
 package dev.skep.store.atomix.simulation;
 
 import dev.skep.store.atomix.log.HardState;
+import dev.skep.store.atomix.log.LogPosition;
 import java.util.List;
 import java.util.Random;
 
@@ -180,9 +181,12 @@ final class FaultInjector {
     // the log is undetectable.
     boolean bothCopiesCurrent =
         disk.allHardStateCopiesMatch(hardState -> isCurrent(hardState, victim));
-    boolean damagesHardState = random.nextInt(3) > 0;
+    // The same applies if an earlier fault damaged the log and only one copy records that loss.
+    boolean logIsComplete = victim.store.missing().equals(LogPosition.NONE);
+    boolean damagesHardState = random.nextInt(3) > 0 && (logIsComplete || bothCopiesCurrent);
     if (damagesHardState) {
       int copy = random.nextInt(SimDisk.COPIES);
+      cluster.trace("copy %s of the hard state of %s is damaged", copy, victim);
       if (random.nextBoolean()) {
         disk.deleteHardState(copy);
       } else {
@@ -229,11 +233,14 @@ final class FaultInjector {
   }
 
   /**
-   * Returns whether a hard state records the manager's latest term and acknowledged log position.
+   * Returns whether a hard state records the manager's latest term and acknowledged log position,
+   * including the entries that are missing from its log.
    */
   private static boolean isCurrent(HardState hardState, SimManager victim) {
     return hardState.term() == victim.store.hardState().term()
-        && hardState.acknowledged().isAtLeast(victim.store.acknowledged());
+        && hardState.acknowledged().isAtLeast(victim.store.acknowledged())
+        && (hardState.acknowledged().isAtLeast(victim.store.missing())
+            || hardState.lost().isAtLeast(victim.store.missing()));
   }
 
   /**
