@@ -129,6 +129,13 @@ class RoundTripTest {
   }
 
   @Test
+  void overlappingPortRangesRoundTrip() {
+    String file = "services: {web: {image: web, ports: [3000, 3000-3001]}}";
+
+    assertThat(roundTrips(new Source(NAME, file), INPUTS, INPUTS, "/w")).isTrue();
+  }
+
+  @Test
   void preservesDollarSigns() {
     assertThat(roundTrips(new Source(NAME, DOLLARS), INPUTS, INPUTS, "/w")).isTrue();
     assertThat(normalizedText(new Source(NAME, DOLLARS), INPUTS, INPUTS, "/w").orElseThrow())

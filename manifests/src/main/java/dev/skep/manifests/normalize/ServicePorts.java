@@ -1,5 +1,6 @@
 package dev.skep.manifests.normalize;
 
+import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
@@ -11,7 +12,9 @@ import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.values.PortSpec;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Normalizes published ports to long syntax. */
 final class ServicePorts {
@@ -38,6 +41,11 @@ final class ServicePorts {
       } else {
         ports.add(item);
       }
+    }
+    if (!dialect.decodesLikeDockerCli()) {
+      // Overlapping ranges expand to identical entries, which are invalid in long syntax.
+      Set<String> seen = new HashSet<>();
+      ports.removeIf(port -> !seen.add(JsonWriter.compact(port)));
     }
     return new Sequence(tree.position(), ports);
   }
