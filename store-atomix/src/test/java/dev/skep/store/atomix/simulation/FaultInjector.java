@@ -181,7 +181,7 @@ final class FaultInjector {
     // the log is undetectable.
     boolean bothCopiesCurrent =
         disk.allHardStateCopiesMatch(hardState -> isCurrent(hardState, victim));
-    // The same applies if an earlier fault damaged the log and only one copy records that loss.
+    // Once the log is damaged, losing the only copy that records this is undetectable too.
     boolean logIsComplete = victim.store.missing().equals(LogPosition.NONE);
     boolean damagesHardState = random.nextInt(3) > 0 && (logIsComplete || bothCopiesCurrent);
     if (damagesHardState) {
