@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.wire.agent.AssignedTask;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -30,7 +31,10 @@ final class SimEngine {
 
   private final SimWorld world;
   private final TreeMap<Id, Container> containers = new TreeMap<>();
-  private final Set<Id> stalledPulls = new HashSet<>();
+
+  /** One entry per stalled pull. A restarted agent can start a second pull for the same task. */
+  private final List<Id> stalledPulls = new ArrayList<>();
+
   private final Set<String> volumes = new HashSet<>();
   private VolumeInventory inventory = VolumeInventory.EMPTY;
   private Consumer<Id> listener = task -> {};
