@@ -75,7 +75,7 @@ simulate: ## Run the control plane and disk failure simulations (SEEDS=200 FROM=
 mutations: ## Check that the simulation detects each injected bug (BUGS=a,b selects bugs; RECORD=1 saves the seeds)
 	@$(UNIT_TESTS) $(WITH_SOAK) -q -pl simulation -am -Dtest=PlantedBugsTest -Dskep.mutations.bugs=$(BUGS) -Dskep.mutations.record=$(RECORD)
 
-soak: require-root ## Run the mutation tests and the following parts, each of which takes at most 45 minutes on two idle cores
+soak: require-root ## Run the mutation tests and the following parts, each sized for at most 45 minutes on two idle cores
 	@$(MAKE) --keep-going --jobs=1 $(SOAK_PARTS)
 
 soak-parts:

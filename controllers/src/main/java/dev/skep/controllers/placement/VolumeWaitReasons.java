@@ -44,7 +44,7 @@ public final class VolumeWaitReasons {
   }
 
   static String missing(Volume volume) {
-    return ("waiting for volume %s, which was deleted on node %s; restore it there, or run 'skep"
+    return ("waiting for volume %s, which was deleted on node %s; drain the node and restore it there, or run 'skep"
             + " volume release %s' to continue without its data")
         .formatted(volume.name(), volume.hostname(), volume.name());
   }

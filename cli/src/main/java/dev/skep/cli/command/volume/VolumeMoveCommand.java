@@ -112,8 +112,9 @@ final class VolumeMoveCommand extends ClientCommand {
     for (VolumeView volume = moved; !volume.startingServices().isEmpty(); volume = poller.next()) {
       if (!volume.startError().isEmpty()) {
         throw CliException.failed(
-            "the volume was moved, but %s\nTo move it back, run: skep volume move --replace %s %s"
-                .formatted(volume.startError(), name, source));
+            ("the volume was moved, but %s\nThe original copy on %s is unchanged. To overwrite it"
+                    + " with the current data and move the service back, run: skep volume move --replace %s %s")
+                .formatted(volume.startError(), source, name, source));
       }
       if (now().isAfter(deadline)) {
         String service = volume.startingServices().getFirst();
