@@ -19,6 +19,7 @@ final class FaultInjector {
           new Fault(1, this::shrink),
           new Fault(2, this::crashHost),
           new Fault(2, this::stopEngine),
+new Fault(1, this::pruneVolumes),
           new Fault(2, this::crashManager),
           new Fault(2, this::freeze),
           new Fault(2, this::changeLeader),
@@ -105,6 +106,16 @@ final class FaultInjector {
       note(host.name(), "engine stops" + (liveRestore ? " with live restore" : ""));
       host.engine().beginOutage(liveRestore);
       after(500, world.random().withProbability(0.5) ? 8_000 : 70_000, host.engine()::endOutage);
+    }
+  }
+
+  private void pruneVolumes() {
+    SimHost host = world.random().pick(world.hosts());
+    if (host.isUp() && host.engine().isAvailable()) {
+      for (String volume : host.engine().pruneVolumes()) {
+        note(host.name(), "a prune deletes volume " + volume);
+        world.invariants().onVolumeDeleted(host, volume);
+      }
     }
   }
 

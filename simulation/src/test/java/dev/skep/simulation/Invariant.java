@@ -34,6 +34,9 @@ interface Invariant {
    */
   default void onLeaseRenewed(Id task, long requestedAt) {}
 
+  /** Called when a volume is deleted on a host without the cluster's involvement. */
+  default void onVolumeDeleted(SimHost host, String volume) {}
+
   /** Called when the running containers or the state of a node may have changed. */
   default void checkContainers(ClusterState state, List<SimHost> hosts) {}
 

@@ -114,6 +114,10 @@ final class Invariants {
     invariants.forEach(invariant -> invariant.onLeaseRenewed(task, requestedAt));
   }
 
+  void onVolumeDeleted(SimHost host, String volume) {
+    invariants.forEach(invariant -> invariant.onVolumeDeleted(host, volume));
+  }
+
   void onContainerStarted() {
     containerCheckNeeded = true;
   }

@@ -1,5 +1,7 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.ContainerSpec.Mount;
+import java.util.TreeSet;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
@@ -145,8 +147,7 @@ final class SimEngine {
         () -> {
           if (!fails) {
             containers.putIfAbsent(task.id(), new Container(task));
-            VolumeInvariant.mountOf(task.spec().container().mounts(), task.slot())
-                .ifPresent(mount -> createVolume(mount.source()));
+            volumeOf(task).ifPresent(this::createVolume);
           }
           done.accept(fails ? "No such image: " + task.spec().container().image() : "");
           listener.accept(task.id());
@@ -182,6 +183,27 @@ final class SimEngine {
     if (volumes.add(name)) {
       inventory = VolumeInventory.of(volumes, Set.of());
     }
+  }
+
+  /**
+   * Deletes the volumes that only stopped containers mount, like a container prune followed by a
+   * volume prune, and returns their names.
+   */
+  Set<String> pruneVolumes() {
+    Set<String> unused = new TreeSet<>(volumes);
+    for (Container container : containers.values()) {
+      // A container that a crash has killed can be started again.
+      if (container.phase != Phase.EXITED || container.exitCode == KILLED_EXIT_CODE) {
+        volumeOf(container.task).ifPresent(unused::remove);
+      }
+    }
+    volumes.removeAll(unused);
+    inventory = VolumeInventory.of(volumes, Set.of());
+    return unused;
+  }
+
+  private static Optional<String> volumeOf(AssignedTask task) {
+    return VolumeInvariant.mountOf(task.spec().container().mounts(), task.slot()).map(Mount::source);
   }
 
   boolean hasVolume(String name) {

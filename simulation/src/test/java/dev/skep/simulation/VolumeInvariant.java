@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.Node;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks that no task runs without its data, and that a service never has two containers that write
  * to the same pinned volume. The location of the data is taken from the containers that actually
- * ran, not from the bindings. Only an operator's move or release changes it.
+ * ran, not from the bindings. Only an operator's move or release, or a prune, changes it.
  */
 final class VolumeInvariant implements Invariant {
   /** The name of the host that has each volume's data, by volume name. */
@@ -29,6 +30,9 @@ final class VolumeInvariant implements Invariant {
 
   /** The volume of each task that had to stay with its data when it was assigned, by task ID. */
   private final Map<Id, Mount> pinnedTasks = new HashMap<>();
+
+  /** The node that has reported the deletion of each bound volume, by volume name. */
+  private final Map<String, Id> deletedVolumes = new HashMap<>();
 
   /** Returns a task's mount with the slot number expanded. Simulated tasks have at most one. */
   static Optional<Mount> mountOf(List<Mount> mounts, int slot) {
@@ -74,7 +78,8 @@ final class VolumeInvariant implements Invariant {
             when before.node() == null && after.node() != null ->
             pinnedMount(after, commit.planned().orElseThrow().baseState())
                 .filter(mount -> !mount.readOnly())
-                .ifPresent(mount -> pinnedTasks.put(after.id(), mount));
+                .ifPresent(mount -> onAssigned(after, mount));
+        case Change.Updated(Node before, Node after) -> onInventory(before, after, commit);
         case Change.Updated(Task before, Task after) when after.state() == TaskState.ORPHANED -> {
           if (after.desired() == TaskState.REMOVE || !isPinnedToItsNode(before, commit.before())) {
             pinnedTasks.remove(after.id());
@@ -91,6 +96,39 @@ final class VolumeInvariant implements Invariant {
         default -> {}
       }
     }
+    // A release, a move or a takeover ends the wait.
+    deletedVolumes
+        .entrySet()
+        .removeIf(deleted -> !commit.after().volumeByName(deleted.getKey()).map(Volume::node).equals(Optional.of(deleted.getValue())));
+  }
+
+  private void onAssigned(Task task, Mount mount) {
+    if (deletedVolumes.containsKey(mount.source())) {
+      throw new InvariantViolation(
+          "no task is assigned to a deleted volume",
+          "volume %s is deleted: %s".formatted(mount.source(), TraceFormatter.describe(task)));
+    }
+    pinnedTasks.put(task.id(), mount);
+  }
+
+  private void onInventory(Node before, Node after, Commit commit) {
+    commit
+        .after()
+        .volumes()
+        .filter(volume -> after.id().equals(volume.node()))
+        .map(Volume::name)
+        .forEach(name -> {
+          if (after.description().hasLocalVolume(name)) {
+            deletedVolumes.remove(name);
+          } else if (before.description().hasLocalVolume(name)) {
+            deletedVolumes.put(name, after.id());
+          }
+        });
+  }
+
+  @Override
+  public void onVolumeDeleted(SimHost host, String volume) {
+    dataHosts.remove(volume, host.name());
   }
 
   private static boolean isByOperator(Volume before, Volume after, Commit commit) {

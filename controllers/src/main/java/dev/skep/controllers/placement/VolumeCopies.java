@@ -38,6 +38,16 @@ public final class VolumeCopies {
         .toList();
   }
 
+  /** Returns the nodes that are up and still have a released copy of a volume. */
+  static List<Node> released(ClusterState state, String name) {
+    return state.volumeByName(name).stream()
+        .flatMap(volume -> volume.releasedNodes().stream())
+        .flatMap(id -> state.node(id).stream())
+        .filter(node -> node.status().state() != Node.State.DOWN)
+        .filter(node -> node.description().hasLocalVolume(name))
+        .toList();
+  }
+
   /** Returns whether a node has a volume with this name that does not store its data locally. */
   public static boolean hasNonLocalVolume(Node node, String name) {
     @Nullable VolumeInventory inventory = node.description().volumes();

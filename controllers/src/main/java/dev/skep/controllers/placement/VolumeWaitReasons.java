@@ -55,7 +55,17 @@ public final class VolumeWaitReasons {
         .formatted(volume, node.meta().name(), other, otherNode.meta().name());
   }
 
-  static String severalCopies(String volume, List<Node> nodes) {
+  static String severalCopies(String volume, List<Node> nodes, List<Node> released) {
+    return ("waiting for volume %s, which exists on nodes %s%s; choose a copy with 'skep volume"
+            + " move %s NODE' or with a placement constraint")
+        .formatted(
+            volume,
+            hostnames(nodes),
+            released.isEmpty() ? "" : " (and as a released copy, which may be newer, on " + hostnames(released) + ")",
+            volume);
+  }
+
+  private static String hostnames(List<Node> nodes) {
     String names =
         nodes.stream()
             .map(node -> node.meta().name())
@@ -63,9 +73,7 @@ public final class VolumeWaitReasons {
             .limit(MAX_LISTED_NODES)
             .collect(Collectors.joining(", "));
     int omitted = nodes.size() - MAX_LISTED_NODES;
-    return ("waiting for volume %s, which exists on nodes %s%s; choose a copy with 'skep volume"
-            + " move %s NODE' or with a placement constraint")
-        .formatted(volume, names, omitted > 0 ? " and " + omitted + " more" : "", volume);
+    return omitted > 0 ? names + " and " + omitted + " more" : names;
   }
 
   static String inventoryMissing(String volume, Node node) {

@@ -1,5 +1,6 @@
 package dev.skep.controllers.task;
 
+import java.util.Objects;
 import static dev.skep.api.state.SpecModifier.constraints;
 import static dev.skep.api.state.SpecModifier.mode;
 import static dev.skep.api.state.SpecModifier.mount;
@@ -108,6 +109,20 @@ class VolumeSchedulingTest {
     fixture.updateService("db", constraints("node.hostname != a"));
     cluster.settle();
     assertThat(cluster.running("db")).containsExactly("1@c");
+  }
+
+  @Test
+  void waitReasonForSeveralCopiesAlsoNamesAReleasedCopy() {
+    runAndDrain();
+    cluster.hasVolumes("a", "data");
+    cluster.hasVolumes("c", "data");
+
+    Volume bound = cluster.volume("data");
+    fixture.apply(new Mutation.Put(bound.released(List.of(Objects.requireNonNull(bound.node())))));
+    cluster.settle();
+
+    assertThat(cluster.waitReason("db"))
+        .contains("on nodes a, c (and as a released copy, which may be newer, on b);");
   }
 
   @Test
