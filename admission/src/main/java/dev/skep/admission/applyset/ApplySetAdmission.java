@@ -170,6 +170,7 @@ public final class ApplySetAdmission {
           members.drop(stack);
           if (!stack.isRemoving()) {
             StackAdmission.remove(state, tx, stack.meta().name());
+            StackAdmission.reportDeferredRemovals(state, tx, stack.meta().name());
           }
         }
         default -> deleteWhenUnused(resource);

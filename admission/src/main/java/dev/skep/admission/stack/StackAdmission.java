@@ -40,6 +40,12 @@ public final class StackAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "stack rollback");
     Optional<RemovedStack> removed = StackRetention.findRestorable(state, name);
     if (removed.isEmpty()) {
+      if (!exists(state, name)) {
+        throw Rejection.notFound(
+            ("stack %s does not exist and cannot be restored; run 'skep stack ls' or 'skep stack ls"
+                    + " --removed' to list the stacks")
+                .formatted(name));
+      }
       Stack stack = ObjectLookup.stack(state, name);
       new StackRollback(state, tx, stack, RollbackTarget.of(stack, targetRevision)).apply();
     } else if (targetRevision.isEmpty()) {
@@ -160,6 +166,14 @@ public final class StackAdmission {
       StackRetention.retain(state, tx, name, services);
     }
     markRemoving(state, tx, name, services);
+  }
+
+  /** Reports the networks, secrets and configs that are deleted after a stack's last service. */
+  public static void reportDeferredRemovals(
+      ClusterState state, TransactionBuilder tx, String name) {
+    Stream.of(Kind.NETWORK, Kind.SECRET, Kind.CONFIG)
+        .flatMap(kind -> StackRetention.owned(state, kind, name))
+        .forEach(resource -> tx.reportChange(resource, ObjectChange.Action.REMOVED));
   }
 
   private static void markRemoving(

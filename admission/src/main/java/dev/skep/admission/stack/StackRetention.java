@@ -116,7 +116,7 @@ final class StackRetention {
         0);
   }
 
-  private static Stream<Resource> owned(ClusterState state, Kind kind, String stack) {
+  static Stream<Resource> owned(ClusterState state, Kind kind, String stack) {
     return state
         .resources(kind)
         .filter(resource -> stack.equals(resource.meta().labels().get(Stack.NAMESPACE_LABEL)))

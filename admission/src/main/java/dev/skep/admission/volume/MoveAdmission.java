@@ -27,6 +27,8 @@ public final class MoveAdmission {
 
   private static final String FAILED = "VolumeMoveFailed";
 
+  private static final String FAILURE_PREFIX = "the move to node ";
+
   private MoveAdmission() {}
 
   /**
@@ -170,8 +172,7 @@ public final class MoveAdmission {
           tx.event(
               volume,
               FAILED,
-              "the move to node %s failed: %s"
-                  .formatted(VolumeLookup.hostname(state, move.target()), reason));
+              FAILURE_PREFIX + VolumeLookup.hostname(state, move.target()) + " failed: " + reason);
         });
     return tx.build();
   }
@@ -211,6 +212,8 @@ public final class MoveAdmission {
         .filter(event -> event.object().equals(volume.id()) && event.source().equals(OPERATION))
         .reduce((_, later) -> later)
         .filter(event -> event.reason().equals(FAILED))
-        .map(Event::message);
+        .map(Event::message)
+        // The event of a canceled move starts with the name of the user who canceled it.
+        .map(message -> message.substring(Math.max(0, message.indexOf(FAILURE_PREFIX))));
   }
 }

@@ -39,6 +39,9 @@ class StackRestoreTest {
       (state, request) -> StackAdmission.purge(state, request, STACK);
   private static final AdmissionFixture.Operation RESTORE =
       (state, request) -> StackAdmission.rollback(state, request, STACK, OptionalLong.empty());
+  private static final Rejection NOT_RESTORABLE =
+      new Rejection.NotFound(
+          "stack shop does not exist and cannot be restored; run 'skep stack ls' or 'skep stack ls --removed' to list the stacks");
   private static final Rejection NOT_FOUND = new Rejection.NotFound("Nothing found in stack: shop");
 
   private final AdmissionFixture fixture = AdmissionFixture.empty();
@@ -173,7 +176,7 @@ class StackRestoreTest {
     fixture.request(PURGE);
 
     assertThat(fixture.stack().isRemoving()).isTrue();
-    assertThat(fixture.rejection(RESTORE)).isEqualTo(NOT_FOUND);
+    assertThat(fixture.rejection(RESTORE)).isEqualTo(NOT_RESTORABLE);
   }
 
   @Test
@@ -181,7 +184,7 @@ class StackRestoreTest {
     fixture.request(REMOVE);
     fixture.request(PURGE);
 
-    assertThat(fixture.rejection(RESTORE)).isEqualTo(NOT_FOUND);
+    assertThat(fixture.rejection(RESTORE)).isEqualTo(NOT_RESTORABLE);
     assertThat(fixture.rejection(PURGE)).isEqualTo(NOT_FOUND);
   }
 
@@ -207,6 +210,6 @@ class StackRestoreTest {
     removeWithDocker("shop_db");
     fixture.and(List.of(new Mutation.Delete(Kind.STACK, fixture.stack().id())));
     removeWithDocker("shop_web");
-    assertThat(fixture.rejection(RESTORE)).isEqualTo(NOT_FOUND);
+    assertThat(fixture.rejection(RESTORE)).isEqualTo(NOT_RESTORABLE);
   }
 }

@@ -108,7 +108,7 @@ class VolumeAdmissionTest {
     Volume.Move canceled = startMove("b");
     cluster.request((state, request) -> MoveAdmission.cancel(state, request, "data"));
     assertThat(MoveAdmission.lastFailure(cluster.state(), data()).orElseThrow())
-        .endsWith("the move to node b failed: it was canceled");
+        .isEqualTo("the move to node b failed: it was canceled");
     startMove("b");
 
     cluster.request((state, request) -> MoveAdmission.complete(state, request, "data", canceled));

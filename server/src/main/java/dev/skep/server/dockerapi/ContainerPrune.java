@@ -39,14 +39,14 @@ record ContainerPrune(DockerRequest request, PruneFilters filters) {
     if (!containers.isOk()) {
       return DockerResponse.of(containers);
     }
+    // The request is never forwarded, because a task can stop at any moment.
     List<Tree> selected =
-        DockerResponse.json(containers).items().stream().filter(this::isSelected).toList();
-    if (selected.stream().noneMatch(ContainerPrune::holdsVolume)) {
-      return DockerResponse.of(send(HttpMethod.POST, request.uri()));
-    }
+        DockerResponse.json(containers).items().stream()
+            .filter(container -> isSelected(container) && !holdsVolume(container))
+            .toList();
     List<String> removed = new ArrayList<>();
     long reclaimed = 0;
-    for (Tree container : selected.stream().filter(found -> !holdsVolume(found)).toList()) {
+    for (Tree container : selected) {
       String id = container.at("Id").text();
       BufferedResponse details = send(HttpMethod.GET, "/containers/" + id + "/json?size=true");
       // The engine rejects the removal of a container that has started in the meantime.
