@@ -222,12 +222,12 @@ record Rollout(
   }
 
   /**
-   * Returns the time at which the task started running, or terminated without running, plus the
-   * given duration. Returns empty if neither has happened yet.
+   * Returns the time at which the task started running, or failed to start, plus the given
+   * duration. Returns empty if neither has happened yet.
    */
   private static Optional<Instant> settledAt(Task task, Duration after) {
     return Optional.ofNullable(task.status().runningSince())
-        .or(() -> Optional.of(task.status().at()).filter(at -> task.state().isTerminal()))
+        .or(() -> Optional.of(task.status().at()).filter(_ -> task.wasAttempted()))
         .map(at -> at.plus(after));
   }
 

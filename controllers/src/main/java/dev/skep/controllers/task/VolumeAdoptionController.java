@@ -66,8 +66,15 @@ public final class VolumeAdoptionController
     return services.filter(id -> pinsVolumes(state, id)).collect(Collectors.toSet());
   }
 
+  /** Checks all revisions, because a task keeps its mounts while an update is blocked. */
   private static boolean pinsVolumes(ClusterState state, Id service) {
-    return state.spec(service).filter(VolumeUse::pinsVolumes).isPresent();
+    return state.spec(service).stream()
+        .flatMap(current ->
+            state
+                .revisionsOf(service)
+                .flatMap(
+                    revision -> VolumeUse.of(service, revision.spec(), current.mode(), 1).stream()))
+        .anyMatch(VolumeUse::pins);
   }
 
   @Override

@@ -233,6 +233,19 @@ class RollingUpdateControllerTest {
     assertThat(fixture.tasks("web")).contains("2 running@a");
   }
 
+  @Test
+  void waitsForReplacementIfNodeStopsNewTaskBeforeItRuns() {
+    ClusterFixture fixture =
+        runningService(2).updateService("web", NEW_IMAGE).reconcile(UPDATE, WEB);
+    fixture.reportTask(fixture.oldestTask("web", 1), TaskState.SHUTDOWN);
+    Task first = fixture.newestTask("web", 1);
+    fixture.placeTask(first, "b", TaskState.READY).reportTask(first, TaskState.SHUTDOWN);
+
+    fixture.reconcile(UPDATE, WEB);
+
+    assertThat(fixture.tasks("web")).contains("2 running@a");
+  }
+
   /** As in Swarm, a slot keeps a task that already matches the spec. */
   @ParameterizedTest(name = "new task is {0}")
   @ValueSource(strings = {"running@b", "preparing@b", "failed@b -> shutdown"})

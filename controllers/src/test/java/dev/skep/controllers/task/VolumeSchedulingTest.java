@@ -1,6 +1,5 @@
 package dev.skep.controllers.task;
 
-import java.util.Objects;
 import static dev.skep.api.state.SpecModifier.constraints;
 import static dev.skep.api.state.SpecModifier.mode;
 import static dev.skep.api.state.SpecModifier.mount;
@@ -12,16 +11,19 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.slots.Slot;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Tests where volumes are bound, and which tasks follow them. */
@@ -254,6 +256,19 @@ class VolumeSchedulingTest {
     cluster.settle();
     assertThat(cluster.running("db")).containsExactly(first);
     assertThat(first).endsWith("@" + cluster.volume("data").hostname());
+  }
+
+  @Test
+  void scalingDownBindsTheVolumeOfATaskWhoseUpdateIsBlocked() {
+    fixture.service("db", 2, volume("data"));
+    cluster.settle();
+
+    fixture.service("plain", 1, constraints("node.hostname == unknown"));
+    TaskSpec withoutVolume = fixture.state().spec(Samples.id("plain")).orElseThrow().task();
+    fixture.updateService("db", replicas(1), spec -> spec.withTask(withoutVolume));
+    cluster.settle();
+
+    assertThat(cluster.running("db")).containsExactly("1@" + cluster.volume("data").hostname());
   }
 
   @Test
