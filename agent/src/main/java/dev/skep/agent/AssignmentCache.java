@@ -136,7 +136,7 @@ public final class AssignmentCache {
     }
     if (SessionCodec.decode(section(input)) instanceof Networks message) {
       List<NetworkStateLine> lines = NetworkEdit.apply(List.of(), message.edits());
-      return new NodeNetworks(message.revision(), message.port(), NetworkStateLine.overlays(lines));
+      return NetworkStateLine.parse(message.revision(), message.port(), lines);
     }
     throw new IOException("unexpected message type in cache file");
   }
@@ -199,8 +199,7 @@ public final class AssignmentCache {
             .toList();
     section(out, new Reports(0, reports));
     NodeNetworks networks = state.networks();
-    List<NetworkEdit> all =
-        List.of(new NetworkEdit(0, 0, NetworkStateLine.of(networks.overlays())));
+    List<NetworkEdit> all = List.of(new NetworkEdit(0, 0, NetworkStateLine.of(networks)));
     section(out, new Networks(0, networks.revision(), networks.port(), all));
     for (Map.Entry<String, Instant> image : state.images().entrySet()) {
       out.writeUTF(image.getKey());

@@ -121,8 +121,7 @@ final class NetworkReconciler {
       if (message.revision() == 0) {
         return true;
       }
-      desired =
-          new NodeNetworks(message.revision(), message.port(), NetworkStateLine.overlays(lines));
+      desired = NetworkStateLine.parse(message.revision(), message.port(), lines);
     }
     reconcileJob.request();
     return true;
@@ -244,8 +243,7 @@ final class NetworkReconciler {
     try {
       NetworkResult provided = ensureEngineNetworks(target.overlays());
       failedNetworks.putAll(provided.delayed());
-      Drift drift =
-          configureKernel(new NodeNetworks(target.revision(), target.port(), provided.available()));
+      Drift drift = configureKernel(target.withOverlays(provided.available()));
       if (target.equals(applied()) && !drift.isInSync() && !hadUnfinishedWork) {
         LOG.warn("repaired an external change to this node's networks: {}", drift);
       }

@@ -37,7 +37,7 @@ class NetworksTest {
   private final SimulatedNode node = new SimulatedNode();
 
   private static Networks networksMessage(long number, long revision, Overlay... overlays) {
-    List<NetworkStateLine> lines = NetworkStateLine.of(List.of(overlays));
+    List<NetworkStateLine> lines = NetworkStateLine.of(new NodeNetworks(0, 0, List.of(overlays)));
     return new Networks(number, revision, 4789, List.of(new NetworkEdit(0, 0, lines)));
   }
 

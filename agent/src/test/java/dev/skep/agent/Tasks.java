@@ -97,6 +97,8 @@ public final class Tasks {
         null,
         0,
         List.of(),
+        List.of(),
+        false,
         List.of());
   }
 
@@ -112,7 +114,9 @@ public final class Tasks {
         overlay.standaloneBlock(),
         1400,
         overlay.endpoints(),
-        overlay.services());
+        overlay.services(),
+        false,
+        List.of());
   }
 
   /** Returns a copy of the network with an address block for standalone containers. */
@@ -127,7 +131,9 @@ public final class Tasks {
         Cidr.parse(standaloneBlock),
         overlay.mtu(),
         overlay.endpoints(),
-        overlay.services());
+        overlay.services(),
+        false,
+        List.of());
   }
 
   /**

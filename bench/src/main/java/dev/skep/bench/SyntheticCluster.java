@@ -99,7 +99,8 @@ final class SyntheticCluster {
             "",
             "",
             List.of(),
-            VolumeInventory.EMPTY);
+            VolumeInventory.EMPTY,
+            null);
     return new Node(
         Metadata.of(nodeId(number), name, labels),
         Node.Role.WORKER,

@@ -174,7 +174,7 @@ public final class PeerProbingDataPlane implements DataPlane {
   private static Backend toDraining(Backend task) {
     return task.state() == Backend.State.SERVING
         ? new Backend(
-            task.id(), task.name(), task.hostname(), task.address(), Backend.State.DRAINING)
+            task.id(), task.name(), task.hostname(), task.address(), Backend.State.DRAINING, "")
         : task;
   }
 

@@ -88,11 +88,13 @@ class PeerProbingDataPlaneTest {
                     new Endpoint(first.plus(1), "b"),
                     new Endpoint(first.plus(2), "c"),
                     new Endpoint(subnet.gateway().plus(2), "host-without-tasks")),
-                List.of(new Service(new Id(1, 2), "web", List.of(), null, List.of(), tasks)))));
+                List.of(new Service(new Id(1, 2), "web", List.of(), null, List.of(), tasks)),
+                false,
+                List.of())));
   }
 
   private static Backend task(String name, Ipv4 address) {
-    return new Backend(new Id(2, address.hashCode()), name, "", address, Backend.State.SERVING);
+    return new Backend(new Id(2, address.hashCode()), name, "", address, Backend.State.SERVING, "");
   }
 
   @Test

@@ -110,7 +110,8 @@ final class SimWorld {
         "0.1.0",
         "",
         List.of(),
-        VolumeInventory.EMPTY);
+        VolumeInventory.EMPTY,
+        null);
   }
 
   private void initialize() {

@@ -48,6 +48,7 @@ final class EngineInfo {
         skepVersion,
         "",
         List.of(),
+        null,
         null);
   }
 

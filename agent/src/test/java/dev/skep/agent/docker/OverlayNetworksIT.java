@@ -13,6 +13,7 @@ import dev.skep.api.model.ContainerSpec.Dns;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NetworkEdit;
 import dev.skep.api.wire.agent.NetworkStateLine;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.testbed.Engines;
@@ -108,7 +109,8 @@ class OverlayNetworksIT {
   }
 
   private void assignNetworks(Overlay... overlays) {
-    NetworkEdit all = new NetworkEdit(0, 0, NetworkStateLine.of(List.of(overlays)));
+    NetworkEdit all =
+        new NetworkEdit(0, 0, NetworkStateLine.of(new NodeNetworks(0, 0, List.of(overlays))));
     node.agent.networks(new Networks(1, ++revision, 4789, List.of(all)));
   }
 
@@ -361,6 +363,8 @@ class OverlayNetworksIT {
             null,
             0,
             List.of(),
+            List.of(),
+            false,
             List.of());
     AssignedTask waiting = taskOn(1, next);
     AssignedTask running = taskOn(2, BACK);

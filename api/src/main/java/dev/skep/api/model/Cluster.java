@@ -70,6 +70,7 @@ public record Cluster(
    * @param swarmSettings Swarm settings that have no effect in skep, keyed by their path in Swarm's
    *     spec, for example {@code Raft.SnapshotInterval}. They are stored because Docker clients
    *     compare them with the values that they sent.
+   * @param encryptNetworks whether all networks are encrypted, regardless of their options
    */
   @Withers
   public record Spec(
@@ -81,8 +82,14 @@ public record Cluster(
       Duration certificateExpiry,
       @Nullable Duration orphanedAfter,
       int dataPathPort,
-      Map<String, Long> swarmSettings)
+      Map<String, Long> swarmSettings,
+      boolean encryptNetworks)
       implements ClusterSpecBuilder.With {
+    /** Returns the UDP port for encrypted traffic between nodes, given the data path port. */
+    public static int encryptionPort(int dataPathPort) {
+      return dataPathPort + 1;
+    }
+
     /**
      * Default data path port. It is the IANA port for VXLAN (RFC 7348) and also Swarm's default.
      */
@@ -119,7 +126,8 @@ public record Cluster(
           Duration.ofDays(90),
           null,
           0,
-          Map.of());
+          Map.of(),
+          false);
     }
 
     /**

@@ -198,6 +198,8 @@ public record Node(
    *     empty to use the session's source address
    * @param conflictingPorts the routing mesh ports that another process on this host already uses
    * @param volumes the named volumes on the engine, or null if the agent has not listed them yet
+   * @param network the state of the node's networking, or null if the node does not configure
+   *     cluster networks in a kernel
    */
   @Withers
   public record Description(
@@ -214,7 +216,8 @@ public record Node(
       String skepVersion,
       String dataPathAddress,
       List<Port> conflictingPorts,
-      @Nullable VolumeInventory volumes)
+      @Nullable VolumeInventory volumes,
+      @Nullable NodeNetworkStatus network)
       implements NodeDescriptionBuilder.With {
     public Description {
       genericResources = Immutable.map(genericResources);
@@ -227,7 +230,8 @@ public record Node(
     /** Returns a placeholder description for a node that has not yet reported its host details. */
     public static Description unknown(String hostname) {
       return new Description(
-          hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null);
+          hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null,
+          null);
     }
 
     /** Returns whether the node reported a volume with this name whose data is stored on it. */

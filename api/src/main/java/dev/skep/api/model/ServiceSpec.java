@@ -395,10 +395,18 @@ public record ServiceSpec(
    * @param published the externally reachable port, or 0 to allocate one automatically
    * @param mode whether the port is published on every node through the routing mesh, or only on
    *     the task's host
+   * @param preserveClientIp whether each node forwards external clients of a routing mesh port only
+   *     to its own tasks, which then see the client's address
    */
   @Withers
-  public record PublishedPort(Protocol protocol, int target, int published, PublishMode mode)
+  public record PublishedPort(
+      Protocol protocol, int target, int published, PublishMode mode, boolean preserveClientIp)
       implements ServiceSpecPublishedPortBuilder.With {
+    /** Creates a port that does not preserve the client's address in the routing mesh. */
+    public PublishedPort(Protocol protocol, int target, int published, PublishMode mode) {
+      this(protocol, target, published, mode, false);
+    }
+
     /**
      * Returns whether this is a routing mesh port that needs an automatically allocated port
      * number.

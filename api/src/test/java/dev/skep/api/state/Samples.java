@@ -49,7 +49,8 @@ public final class Samples {
             "0.1.0",
             "",
             List.of(),
-            VolumeInventory.EMPTY);
+            VolumeInventory.EMPTY,
+            null);
     return new Node(
         Metadata.of(id(name), name, Map.of()),
         Node.Role.MANAGER,

@@ -25,6 +25,7 @@ import java.util.Objects;
 public final class ClusterNetworks {
   private final long revision;
   private final int port;
+  private final MemberList members;
   private final List<OverlayPlan> overlays;
   private final LineInterner interner;
 
@@ -35,6 +36,7 @@ public final class ClusterNetworks {
             .cluster()
             .map(cluster -> cluster.spec().dataPathPort())
             .orElse(Cluster.Spec.DEFAULT_DATA_PATH_PORT);
+    this.members = MemberList.of(state, interner);
     this.overlays = new NetworkCollector(state, interner).overlays();
     this.interner = interner;
   }
@@ -61,7 +63,7 @@ public final class ClusterNetworks {
   public NodeNetworks forNode(Id node) {
     List<Overlay> needed =
         overlays.stream().flatMap(overlay -> overlay.forNode(node).stream()).toList();
-    return new NodeNetworks(revision, port, needed);
+    return new NodeNetworks(revision, port, members.forNode(node), needed);
   }
 
   /** Returns whether a state change can affect the network configuration of any node. */
@@ -74,9 +76,11 @@ public final class ClusterNetworks {
       case Change.Updated(Service before, Service after) -> isAffectedBy(before, after);
       case Change.Deleted(Service _), Change.Created(Node _) -> true;
       case Change.Updated(Node before, Node after) ->
-          NetworkCollector.isDown(before) != NetworkCollector.isDown(after)
-              || !before.dataPathAddress().equals(after.dataPathAddress())
+          MemberList.isAffectedBy(before, after)
+              || !NetworkCollector.attachments(before).equals(NetworkCollector.attachments(after))
               || !before.description().hostname().equals(after.description().hostname());
+      case Change.Updated(Cluster before, Cluster after) ->
+          before.spec().encryptNetworks() != after.spec().encryptNetworks();
       case Change.Deleted(Node _),
           Change.Created(Network _),
           Change.Updated(Network _, Network _),
@@ -91,7 +95,9 @@ public final class ClusterNetworks {
         || after.holdsAddresses()
             && (!Objects.equals(before.node(), after.node())
                 || NetworkCollector.isRunning(before) != NetworkCollector.isRunning(after)
-                || before.shouldRun() != after.shouldRun());
+                || before.shouldRun() != after.shouldRun()
+                || !NetworkCollector.containerId(before)
+                    .equals(NetworkCollector.containerId(after)));
   }
 
   private static boolean isAffectedBy(Service before, Service after) {

@@ -3,6 +3,8 @@ package dev.skep.controllers.network;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -25,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the services, tasks and nodes of each network from a cluster state. */
 final class NetworkCollector {
+  private static final int SHORT_ID_LENGTH = 12;
+
   private final ClusterState state;
   private final LineInterner interner;
   private final Map<String, OverlayPlan> byName = new HashMap<>();
@@ -47,6 +51,7 @@ final class NetworkCollector {
     if (!byId.isEmpty()) {
       addServices();
       addTasks();
+      addStandaloneContainers();
     }
     byId.values().forEach(OverlayPlan::complete);
     return List.copyOf(byId.values());
@@ -57,7 +62,7 @@ final class NetworkCollector {
     state
         .nodes()
         .forEach(node -> {
-          if (isDown(node)) {
+          if (node.isDown()) {
             downNodes.add(node.id());
           }
           if (!node.dataPathAddress().isEmpty()) {
@@ -72,7 +77,13 @@ final class NetworkCollector {
           if (status != null) {
             String name = network.meta().name();
             OverlayPlan overlay =
-                new OverlayPlan(network, status, state.networkUsage(name), hosts, interner);
+                new OverlayPlan(
+                    network,
+                    status,
+                    state.networkUsage(name),
+                    hosts,
+                    state.settings().encryptNetworks(),
+                    interner);
             byName.put(name, overlay);
             byId.put(network.id(), overlay);
           }
@@ -118,7 +129,13 @@ final class NetworkCollector {
     for (int i = 0; i < names.size(); i++) {
       OverlayPlan overlay = Objects.requireNonNull(byName.get(names.get(i)));
       Backend backend =
-          new Backend(task.id(), taskName, hostname, task.addresses().get(i), stateOf(task, node));
+          new Backend(
+              task.id(),
+              taskName,
+              hostname,
+              task.addresses().get(i),
+              stateOf(task, node),
+              containerId(task));
       overlay.add(overlay.service(service, currentSpec), task, node, interner.intern(backend));
     }
   }
@@ -151,8 +168,11 @@ final class NetworkCollector {
   }
 
   private Backend.State stateOf(Task task, Id node) {
-    if (downNodes.contains(node) || !isRunning(task)) {
+    if (downNodes.contains(node)) {
       return Backend.State.UNAVAILABLE;
+    }
+    if (!isRunning(task)) {
+      return task.shouldRun() ? Backend.State.STARTING : Backend.State.UNAVAILABLE;
     }
     return task.shouldRun() ? Backend.State.SERVING : Backend.State.DRAINING;
   }
@@ -161,8 +181,25 @@ final class NetworkCollector {
     return state.serviceRevision(revision).map(ServiceRevision::spec).orElseThrow();
   }
 
-  static boolean isDown(Node node) {
-    return node.status().state() == Node.State.DOWN;
+  private void addStandaloneContainers() {
+    for (Node node : state.nodesById()) {
+      for (Attachment attachment : node.isDown() ? List.<Attachment>of() : attachments(node)) {
+        Optional.ofNullable(byId.get(attachment.network()))
+            .ifPresent(overlay -> overlay.add(node.id(), attachment));
+      }
+    }
+  }
+
+  static List<Attachment> attachments(Node node) {
+    @Nullable NodeNetworkStatus network = node.description().network();
+    return network == null ? List.of() : network.attachments();
+  }
+
+  /** Returns the short ID of a task's container, which is also its default hostname. */
+  static String containerId(Task task) {
+    Task.@Nullable ContainerStatus container = task.status().container();
+    String id = container == null ? "" : container.id().toString();
+    return id.substring(0, Math.min(id.length(), SHORT_ID_LENGTH));
   }
 
   /**

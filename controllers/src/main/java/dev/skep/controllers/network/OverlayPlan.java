@@ -2,6 +2,7 @@ package dev.skep.controllers.network;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -12,6 +13,7 @@ import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks.StandaloneContainer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +31,9 @@ final class OverlayPlan {
   private final Network.Status status;
   private final NetworkUsage usage;
   private final Map<Id, String> hosts;
+  private final boolean encrypted;
   private final LineInterner interner;
+  private final TreeMap<Ipv4, NodeAttachment> containers = new TreeMap<>();
   private final Map<Id, Network.LoadBalancer> loadBalancers = new HashMap<>();
   private final TreeMap<Ipv4, NodeEndpoint> endpointsByAddress = new TreeMap<>();
   private final TreeMap<Id, ServicePlan> plans = new TreeMap<>();
@@ -39,17 +43,23 @@ final class OverlayPlan {
   /** An address on the network and the node that hosts it. */
   private record NodeEndpoint(Id node, Endpoint endpoint) {}
 
+  /** A standalone container and the node that hosts it. */
+  private record NodeAttachment(Id node, Attachment attachment) {}
+
   /**
    * Creates a plan for one network.
    *
    * @param hosts the data path address of each node, where known
+   * @param encryptAll whether the network is encrypted regardless of its options
    */
   OverlayPlan(
       Network network,
       Network.Status status,
       NetworkUsage usage,
       Map<Id, String> hosts,
+      boolean encryptAll,
       LineInterner interner) {
+    this.encrypted = encryptAll || network.spec().options().containsKey(OverlayOptions.ENCRYPTED);
     this.interner = interner;
     this.network = network;
     this.status = status;
@@ -59,8 +69,9 @@ final class OverlayPlan {
       loadBalancers.put(balancer.node(), balancer);
       addEndpoint(balancer.node(), balancer.address());
       if (balancer.standaloneBlock() != null) {
-        // Standalone containers are not reported to the managers, so every address in the block
-        // reserved for them is announced in advance.
+        // A standalone container needs the network before its node has reported it, so every
+        // address
+        // in the block is announced in advance.
         balancer
             .standaloneBlock()
             .addresses()
@@ -73,7 +84,37 @@ final class OverlayPlan {
     @Nullable String host = hosts.get(node);
     if (host != null) {
       endpointsByAddress.put(
-          address, new NodeEndpoint(node, interner.intern(new Endpoint(address, host))));
+          address,
+          new NodeEndpoint(
+              node, interner.intern(new Endpoint(address, host, isLoadBalancer(node, address)))));
+    }
+  }
+
+  private boolean isLoadBalancer(Id node, Ipv4 address) {
+    Network.@Nullable LoadBalancer balancer = loadBalancers.get(node);
+    return balancer != null && balancer.address().equals(address);
+  }
+
+  /**
+   * Adds a standalone container after all tasks. It is ignored if its address is allocated to
+   * anything other than its own node's block, so that it cannot take over other traffic.
+   */
+  void add(Id node, Attachment attachment) {
+    Ipv4 address = attachment.address();
+    boolean inOwnBlock =
+        Optional.ofNullable(loadBalancers.get(node))
+            .map(Network.LoadBalancer::standaloneBlock)
+            .filter(block -> block.contains(address))
+            .isPresent();
+    boolean unallocated =
+        !usage.isAllocated(address)
+            && status.subnets().stream()
+                .anyMatch(subnet ->
+                    subnet.range().contains(address) && !subnet.gateway().equals(address));
+    if (network.allowsStandaloneContainers()
+        && (inOwnBlock || unallocated)
+        && containers.putIfAbsent(address, new NodeAttachment(node, attachment)) == null) {
+      addEndpoint(node, address);
     }
   }
 
@@ -130,6 +171,14 @@ final class OverlayPlan {
             // The MTU was validated when the network was created.
             Integer.parseInt(spec.options().getOrDefault(OverlayOptions.MTU, "0")),
             remoteEndpoints,
-            services));
+            services,
+            encrypted,
+            containers.values().stream()
+                .map(entry ->
+                    entry.node.equals(node)
+                        ? entry.attachment
+                        : entry.attachment.withOtherAddresses(List.of()))
+                .map(StandaloneContainer::new)
+                .toList()));
   }
 }

@@ -75,7 +75,9 @@ final class ServicePlan {
   private List<IngressPort> ingressPorts() {
     return spec.endpoint().resolvePorts(service.allocatedEndpoint().ports()).stream()
         .filter(port -> port.mode() == PublishMode.INGRESS && port.published() != 0)
-        .map(port -> new IngressPort(port.protocol(), port.published(), port.target()))
+        .map(port ->
+            new IngressPort(
+                port.protocol(), port.published(), port.target(), port.preserveClientIp()))
         .toList();
   }
 

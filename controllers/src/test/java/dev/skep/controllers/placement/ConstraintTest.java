@@ -39,7 +39,8 @@ class ConstraintTest {
                 current.skepVersion(),
                 "",
                 List.of(),
-                VolumeInventory.EMPTY));
+                VolumeInventory.EMPTY,
+                null));
   }
 
   @ParameterizedTest(name = "{0}: {1}")

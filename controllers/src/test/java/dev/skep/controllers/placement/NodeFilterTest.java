@@ -284,7 +284,8 @@ class NodeFilterTest {
             current.skepVersion(),
             "",
             List.of(),
-            VolumeInventory.EMPTY));
+            VolumeInventory.EMPTY,
+            null));
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")
@@ -373,7 +374,8 @@ class NodeFilterTest {
             current.skepVersion(),
             "",
             List.of(),
-            VolumeInventory.EMPTY));
+            VolumeInventory.EMPTY,
+            null));
   }
 
   @ParameterizedTest(name = "{0}")

@@ -225,7 +225,8 @@ class ConstraintEnforcementControllerTest {
         current.skepVersion(),
         "",
         List.of(),
-        VolumeInventory.EMPTY);
+        VolumeInventory.EMPTY,
+        null);
   }
 
   @Test

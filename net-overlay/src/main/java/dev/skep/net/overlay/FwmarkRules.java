@@ -91,10 +91,7 @@ final class FwmarkRules {
    */
   private static List<Backend> tasks(Service service, Ipv4 loadBalancerAddress) {
     List<Backend> tasks =
-        new ArrayList<>(
-            service.tasks().stream()
-                .filter(task -> task.state() != Backend.State.UNAVAILABLE)
-                .toList());
+        new ArrayList<>(service.tasks().stream().filter(Backend::hasConnections).toList());
     Collections.rotate(tasks, -(loadBalancerAddress.bits() & Byte.MAX_VALUE));
     return tasks;
   }

@@ -3,6 +3,7 @@ package dev.skep.net.overlay;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DataPlane;
 import dev.skep.net.ServiceConnectionCount;
+import dev.skep.net.TunnelPath;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetworkNamespace;
 import java.net.InetAddress;
@@ -71,6 +72,11 @@ public final class KernelDataPlane implements DataPlane {
    */
   public List<ServiceConnectionCount> connectionCounts() {
     return ConnectionCounters.read(loadBalancerNamespaces, lastDesired.overlays());
+  }
+
+  /** Returns the paths to other nodes that are in use. This method is thread-safe. */
+  public List<TunnelPath> tunnelPaths() {
+    return List.of();
   }
 
   @Override

@@ -142,7 +142,7 @@ final class LoadBalancerRules {
     Set<String> backends = new LinkedHashSet<>();
     for (Service service : overlay.services()) {
       service.tasks().stream()
-          .filter(task -> task.state() != Backend.State.UNAVAILABLE)
+          .filter(Backend::hasConnections)
           .forEach(task -> backends.add(backend(service, task.address())));
     }
     return backends;

@@ -169,7 +169,7 @@ public final class NetworkSupport {
             List.of(),
             range.first().plus(2),
             List.of(new IngressPort(Protocol.TCP, 80, 80)),
-            List.of(new Backend(id, "example", "", task, Backend.State.SERVING)));
+            List.of(new Backend(id, "example", "", task, Backend.State.SERVING, "")));
     return new Overlay(
         id,
         "example",
@@ -180,7 +180,9 @@ public final class NetworkSupport {
         null,
         0,
         List.of(),
-        List.of(service));
+        List.of(service),
+        false,
+        List.of());
   }
 
   /**

@@ -149,7 +149,7 @@ public final class PublishedPorts implements DataPlane {
                   .map(service -> withoutPorts(service, conflictingPorts))
                   .toList()));
     }
-    return new NodeNetworks(desired.revision(), desired.port(), overlays);
+    return desired.withOverlays(overlays);
   }
 
   private static Service withoutPorts(Service service, Set<Node.Port> conflictingPorts) {

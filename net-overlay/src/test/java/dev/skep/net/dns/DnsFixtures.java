@@ -45,7 +45,9 @@ final class DnsFixtures {
             : Cidr.containing(range.last().plus(-Byte.SIZE), LoadBalancer.STANDALONE_PREFIX_LENGTH),
         0,
         List.of(),
-        List.of(services));
+        List.of(services),
+        false,
+        List.of());
   }
 
   /**
@@ -69,7 +71,7 @@ final class DnsFixtures {
   }
 
   static Backend task(String name, String hostname, String address, State state) {
-    return new Backend(id(name), name, hostname, Ipv4.parse(address), state);
+    return new Backend(id(name), name, hostname, Ipv4.parse(address), state, "");
   }
 
   private static Id id(String name) {

@@ -38,7 +38,9 @@ final class Overlays {
         null,
         0,
         endpoints,
-        services);
+        services,
+        false,
+        List.of());
   }
 
   static Service service(@Nullable Ipv4 virtual, List<IngressPort> ports, List<Backend> tasks) {
@@ -46,7 +48,7 @@ final class Overlays {
   }
 
   static Backend task(Ipv4 address, Backend.State state) {
-    return new Backend(new Id(0, address.bits()), "task", "", address, state);
+    return new Backend(new Id(0, address.bits()), "task", "", address, state, "");
   }
 
   static Backend serving(Ipv4 address) {

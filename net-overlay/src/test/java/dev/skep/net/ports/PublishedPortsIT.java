@@ -66,7 +66,9 @@ class PublishedPortsIT {
                 null,
                 0,
                 List.of(),
-                List.of(service))));
+                List.of(service),
+                false,
+                List.of())));
   }
 
   /** Returns a port that was just released and is therefore free. */

@@ -134,7 +134,8 @@ record HostRuntime(
         Skepd.VERSION,
         "",
         List.of(),
-        VolumeInventory.EMPTY);
+        VolumeInventory.EMPTY,
+        null);
   }
 
   /**

@@ -64,6 +64,8 @@ class LocalAgentTest {
         null,
         0,
         List.of(),
+        List.of(),
+        false,
         List.of());
   }
 
@@ -82,7 +84,7 @@ class LocalAgentTest {
             new DataPath("10.0.0.1", false),
             new AgentMetrics(new PrometheusRegistry()),
             () -> {});
-    List<NetworkStateLine> lines = NetworkStateLine.of(List.of(front()));
+    List<NetworkStateLine> lines = NetworkStateLine.of(new NodeNetworks(0, 0, List.of(front())));
     assertThat(agent.applyNetworks(new Networks(1, 7, 4789, List.of(new NetworkEdit(0, 0, lines)))))
         .isTrue();
 

@@ -189,7 +189,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         "0.1.0",
         "",
         List.of(),
-        VolumeInventory.EMPTY);
+        VolumeInventory.EMPTY,
+        null);
   }
 
   @Override

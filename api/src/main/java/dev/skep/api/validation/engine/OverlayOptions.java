@@ -11,11 +11,8 @@ public final class OverlayOptions {
   /** Option that sets the network's MTU, in bytes. */
   public static final String MTU = "com.docker.network.driver.mtu";
 
-  /**
-   * Overlay driver option that enables encryption. Docker Swarm checks only for its presence and
-   * ignores its value.
-   */
-  private static final String ENCRYPTED = "encrypted";
+  /** The option that encrypts traffic between nodes. As in Swarm, its value is ignored. */
+  public static final String ENCRYPTED = "encrypted";
 
   private static final String VXLAN_IDS = "com.docker.network.driver.overlay.vxlanid_list";
 

@@ -3,10 +3,12 @@ package dev.skep.api.wire.agent;
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,12 +19,75 @@ import org.jspecify.annotations.Nullable;
  *     applied revision
  * @param port the UDP port for VXLAN traffic between nodes (RFC 7348); the IANA and Swarm default
  *     is 4789
+ * @param members all nodes of the cluster that have an address, including this one, sorted by ID
  * @param overlays the networks that have a task on the node or that standalone containers can
  *     attach to, sorted by ID
  */
-public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
+@Withers
+public record NodeNetworks(long revision, int port, List<Member> members, List<Overlay> overlays)
+    implements NodeNetworksBuilder.With {
   public NodeNetworks {
+    members = List.copyOf(members);
     overlays = List.copyOf(overlays);
+  }
+
+  /** Creates the state of a node that knows no members. */
+  public NodeNetworks(long revision, int port, List<Overlay> overlays) {
+    this(revision, port, List.of(), overlays);
+  }
+
+  /** Returns this node's own entry, or empty if the managers do not know its address yet. */
+  public Optional<Member> self() {
+    return members.stream().filter(member -> member.state() == Member.State.SELF).findFirst();
+  }
+
+  /** Returns the other nodes, including those that are down. */
+  public List<Member> peers() {
+    return members.stream().filter(member -> member.state() != Member.State.SELF).toList();
+  }
+
+  /**
+   * A node of the cluster.
+   *
+   * @param id the node ID
+   * @param hostname the node's hostname
+   * @param host the node's data path address, without a port
+   * @param otherAddresses the node's other known IP addresses
+   * @param raftPort the TCP port of the node's Raft endpoint, or 0 for a worker
+   * @param tunnelAddress the node's address for probes and within the WireGuard tunnel. It is
+   *     unique in the cluster, and is used only inside skep's own network namespaces.
+   * @param publicKey the node's WireGuard public key in Base64, or empty if it has none
+   * @param mtu the MTU of the node's data path in bytes, or 0 if the node has not reported one
+   * @param state the relation of the node to the receiver of this entry
+   */
+  @Withers
+  public record Member(
+      Id id,
+      String hostname,
+      String host,
+      List<String> otherAddresses,
+      int raftPort,
+      Ipv4 tunnelAddress,
+      String publicKey,
+      int mtu,
+      State state)
+      implements NetworkStateLine, NodeNetworksMemberBuilder.With {
+    /** The range of all tunnel addresses. It is reserved (RFC 1112), so no real host uses it. */
+    public static final Cidr TUNNEL_RANGE = Cidr.parse("240.0.0.0/8");
+
+    public Member {
+      otherAddresses = List.copyOf(otherAddresses);
+    }
+
+    /** The state of a member. */
+    public enum State {
+      /** The member is the node that receives this entry. */
+      SELF,
+      /** The member is another node that is not down. */
+      UP,
+      /** The member is another node that the managers have marked as down. */
+      DOWN
+    }
   }
 
   /**
@@ -41,6 +106,8 @@ public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
    * @param endpoints the addresses located on other nodes: tasks, load balancers, and addresses
    *     reserved for standalone containers
    * @param services the services that have tasks on the network
+   * @param encrypted whether traffic between nodes is encrypted
+   * @param containers the standalone containers on all nodes
    */
   @Withers
   public record Overlay(
@@ -53,12 +120,20 @@ public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
       @Nullable Cidr standaloneBlock,
       int mtu,
       List<Endpoint> endpoints,
-      List<Service> services)
+      List<Service> services,
+      boolean encrypted,
+      List<StandaloneContainer> containers)
       implements NetworkStateLine, NodeNetworksOverlayBuilder.With {
     public Overlay {
       subnets = List.copyOf(subnets);
       endpoints = List.copyOf(endpoints);
       services = List.copyOf(services);
+      containers = List.copyOf(containers);
+    }
+
+    /** Returns whether this is the network of the routing mesh. */
+    public boolean isIngress() {
+      return name.equals(Network.INGRESS);
     }
   }
 
@@ -68,8 +143,22 @@ public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
    *
    * @param address the address on the overlay network
    * @param host the other node's data path address, without a port
+   * @param loadBalancer whether the address belongs to that node's load balancer
    */
-  public record Endpoint(Ipv4 address, String host) implements NetworkStateLine {}
+  public record Endpoint(Ipv4 address, String host, boolean loadBalancer)
+      implements NetworkStateLine {
+    /** Creates the endpoint of a container. */
+    public Endpoint(Ipv4 address, String host) {
+      this(address, host, false);
+    }
+  }
+
+  /**
+   * A standalone container on an overlay network.
+   *
+   * @param attachment the container's endpoint. Other nodes do not receive its other addresses.
+   */
+  public record StandaloneContainer(Attachment attachment) implements NetworkStateLine {}
 
   /**
    * A service on an overlay network.
@@ -98,8 +187,18 @@ public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
     }
   }
 
-  /** A routing mesh port, which every node listens on, and the task port that it forwards to. */
-  public record IngressPort(Protocol protocol, int published, int target) {}
+  /**
+   * A routing mesh port, which every node listens on, and the task port that it forwards to.
+   *
+   * @param preserveClientIp whether external clients reach only local tasks, without source NAT
+   */
+  public record IngressPort(
+      Protocol protocol, int published, int target, boolean preserveClientIp) {
+    /** Creates a port whose clients are balanced across the tasks on all nodes. */
+    public IngressPort(Protocol protocol, int published, int target) {
+      this(protocol, published, target, false);
+    }
+  }
 
   /**
    * A task that acts as a backend of a service.
@@ -109,19 +208,26 @@ public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
    * @param hostname the container's hostname, or empty if none is configured
    * @param address the task's address on the network
    * @param state the backend state, which determines whether the task receives new connections
+   * @param container the container's short ID, or empty if the node has not reported one yet
    */
-  public record Backend(Id id, String name, String hostname, Ipv4 address, State state)
-      implements NetworkStateLine {
+  @Withers
+  public record Backend(
+      Id id, String name, String hostname, Ipv4 address, State state, String container)
+      implements NetworkStateLine, NodeNetworksBackendBuilder.With {
+    /** Returns whether the load balancers keep the connections to this task. */
+    public boolean hasConnections() {
+      return state == State.SERVING || state == State.DRAINING;
+    }
+
     /** The load-balancing state of a backend. */
     public enum State {
       /** The task is running and healthy. */
       SERVING,
       /** The task is about to stop. It finishes existing connections but receives no new ones. */
       DRAINING,
-      /**
-       * The task has not started, is unhealthy, or is on an unresponsive node. It receives no
-       * traffic.
-       */
+      /** The task is not healthy yet. Its own names resolve, but it is not load-balanced. */
+      STARTING,
+      /** The task has stopped or is on an unresponsive node. It receives no traffic. */
       UNAVAILABLE
     }
   }

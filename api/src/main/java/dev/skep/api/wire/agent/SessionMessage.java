@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.ClusterTime;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.Networks.class, name = "networks"),
   @Type(value = SessionMessage.ImageUsageRequest.class, name = "image-usage-request"),
   @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
+  @Type(value = SessionMessage.NetworkReport.class, name = "network-report"),
   @Type(value = SessionMessage.VolumeReport.class, name = "volume-report"),
   @Type(value = SessionMessage.EngineTunnelRequest.class, name = "engine-tunnel-request"),
   @Type(value = SessionMessage.TunnelRejected.class, name = "tunnel-rejected"),
@@ -115,6 +117,9 @@ public sealed interface SessionMessage {
 
   /** Sent by the agent at the start of a session and whenever the node's volumes change. */
   record VolumeReport(VolumeInventory volumes) implements SessionMessage {}
+
+  /** Sent by the agent at the start of a session and whenever the node's network status changes. */
+  record NetworkReport(NodeNetworkStatus status) implements SessionMessage {}
 
   /** The status of one task, as observed by its node. */
   record TaskReport(Id task, Task.Status status) {}

@@ -48,7 +48,9 @@ class NetworkEditTest {
         IntStream.range(0, 3)
             .filter(any -> random.nextBoolean())
             .mapToObj(service -> service(number, service, random))
-            .toList());
+            .toList(),
+        false,
+        List.of());
   }
 
   private static Service service(int network, int number, Random random) {
@@ -70,7 +72,7 @@ class NetworkEditTest {
   }
 
   private static Backend backend(int network, int slot, Backend.State state) {
-    return new Backend(new Id(3, slot), "task" + slot, "", address(network, 100 + slot), state);
+    return new Backend(new Id(3, slot), "task" + slot, "", address(network, 100 + slot), state, "");
   }
 
   private static Ipv4 address(int network, int last) {
@@ -88,8 +90,9 @@ class NetworkEditTest {
     Random random = new Random(7);
     for (int round = 0; round < 2_000; round++) {
       List<Overlay> desired = randomNetworks(random);
-      List<NetworkStateLine> known = NetworkStateLine.of(randomNetworks(random));
-      List<NetworkStateLine> target = NetworkStateLine.of(desired);
+      List<NetworkStateLine> known =
+          NetworkStateLine.of(new NodeNetworks(0, 0, randomNetworks(random)));
+      List<NetworkStateLine> target = NetworkStateLine.of(new NodeNetworks(0, 0, desired));
       int maxLines = 1 + random.nextInt(20);
       for (int part = 0; !known.equals(target); part++) {
         assertThat(part).as("parts").isLessThan(target.size() + 2);
@@ -98,7 +101,7 @@ class NetworkEditTest {
             .isLessThanOrEqualTo(maxLines);
         known = NetworkEdit.apply(known, edits);
       }
-      assertThat(NetworkStateLine.overlays(known)).isEqualTo(desired);
+      assertThat(NetworkStateLine.parse(0, 0, known).overlays()).isEqualTo(desired);
     }
   }
 
@@ -122,14 +125,16 @@ class NetworkEditTest {
     assertThatThrownBy(() -> NetworkEdit.apply(tasks(Backend.State.UNAVAILABLE), edits))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("do not match the local network state");
-    assertThatThrownBy(() -> NetworkStateLine.overlays(tasks(Backend.State.UNAVAILABLE)))
+    assertThatThrownBy(
+            () -> NetworkStateLine.parse(0, 0, tasks(Backend.State.UNAVAILABLE)).overlays())
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("unexpected line");
   }
 
   @Test
   void roundTripsEditsThroughSessionCodec() {
-    List<NetworkStateLine> lines = NetworkStateLine.of(randomNetworks(new Random(3)));
+    List<NetworkStateLine> lines =
+        NetworkStateLine.of(new NodeNetworks(0, 0, randomNetworks(new Random(3))));
     assertThat(lines).hasSizeGreaterThan(10);
     SessionMessage message =
         new SessionMessage.Networks(

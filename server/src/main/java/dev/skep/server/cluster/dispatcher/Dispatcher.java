@@ -40,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -379,9 +380,9 @@ public final class Dispatcher implements AutoCloseable {
     observeTask.request();
   }
 
-  void onVolumes(Id node, SessionMessage.VolumeReport report) {
+  void onDescriptionUpdate(Id node, UnaryOperator<Node.Description> update) {
     if (isLeader) {
-      observed.recordVolumes(node, report.volumes());
+      observed.updateDescription(node, update);
       observeTask.request();
     }
   }

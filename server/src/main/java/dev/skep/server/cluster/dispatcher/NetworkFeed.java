@@ -18,6 +18,7 @@ final class NetworkFeed {
   private final SessionChannel channel;
   private List<NetworkStateLine> sentLines = List.of();
   private long sequenceNumber;
+  private boolean hasOverlays;
 
   /**
    * The last revision whose network state has been sent completely; negative until the first
@@ -34,7 +35,7 @@ final class NetworkFeed {
    * earlier one.
    */
   boolean mayHaveNetworks() {
-    return sequenceNumber == 0 || !sentLines.isEmpty();
+    return sequenceNumber == 0 || hasOverlays;
   }
 
   /**
@@ -52,8 +53,8 @@ final class NetworkFeed {
       return true; // Skip the diff, because a slow node is retried ten times per second.
     }
     NodeNetworks current = networks.get().forNode(channel.peer().node());
-    List<NetworkStateLine> lines = NetworkStateLine.of(current.overlays());
-    if (sequenceNumber > 0 && sentLines.isEmpty() && lines.isEmpty()) {
+    List<NetworkStateLine> lines = NetworkStateLine.of(current);
+    if (sequenceNumber > 0 && current.overlays().isEmpty() && lines.equals(sentLines)) {
       // The node has no networks, so it does not need this change.
       syncedRevision = current.revision();
     }
@@ -70,6 +71,7 @@ final class NetworkFeed {
     List<NetworkEdit> edits = NetworkEdit.diff(sentLines, lines, Networks.MAX_LINES);
     boolean last = edits.stream().mapToInt(edit -> edit.add().size()).sum() < Networks.MAX_LINES;
     sentLines = last ? lines : NetworkEdit.apply(sentLines, edits);
+    hasOverlays = !last || !current.overlays().isEmpty();
     syncedRevision = last ? current.revision() : syncedRevision;
     SessionMessage part =
         new Networks(++sequenceNumber, last ? current.revision() : 0, current.port(), edits);

@@ -3,7 +3,6 @@ package dev.skep.server.cluster.dispatcher;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
-import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
 import dev.skep.api.wire.agent.SessionMessage.Hello;
 import dev.skep.api.wire.rest.HostView;
@@ -19,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -71,12 +71,10 @@ final class ObservedNodes {
     return error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH));
   }
 
-  /** Replaces a node's description, except for its volumes, which the node reports separately. */
+  /** Replaces a node's description, except for the parts that the node reports separately. */
   void recordDescription(Id node, Node.Description description) {
-    nodes.computeIfPresent(
-        node,
-        (id, before) ->
-            before.withDescription(description.withVolumes(before.description().volumes())));
+    updateDescription(
+        node, old -> description.withVolumes(old.volumes()).withNetwork(old.network()));
   }
 
   /**
@@ -103,9 +101,9 @@ final class ObservedNodes {
     return previous != null && previous.networkRevision() != heartbeat.networkRevision();
   }
 
-  void recordVolumes(Id node, VolumeInventory volumes) {
+  void updateDescription(Id node, UnaryOperator<Node.Description> update) {
     nodes.computeIfPresent(
-        node, (_, before) -> before.withDescription(before.description().withVolumes(volumes)));
+        node, (_, before) -> before.withDescription(update.apply(before.description())));
   }
 
   /**

@@ -96,7 +96,9 @@ public final class SessionConnection {
       case SessionMessage.ImageUsageRequest request when session.isPresent() ->
           dispatcher.onRequest(this, request);
       case SessionMessage.VolumeReport report when session.isPresent() ->
-          dispatcher.onVolumes(node(), report);
+          dispatcher.onDescriptionUpdate(node(), old -> old.withVolumes(report.volumes()));
+      case SessionMessage.NetworkReport report when session.isPresent() ->
+          dispatcher.onDescriptionUpdate(node(), old -> old.withNetwork(report.status()));
       default -> close(SessionCloseCode.MALFORMED);
     }
   }

@@ -1,0 +1,102 @@
+package dev.skep.api.model;
+
+import dev.skep.api.Id;
+import dev.skep.api.Withers;
+import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Immutable;
+import dev.skep.api.value.Ipv4;
+import java.util.List;
+
+/**
+ * The state of a node's networking, as reported by its agent.
+ *
+ * @param mtu the MTU of the node's routes to the other nodes, in bytes
+ * @param routes the address ranges that the host uses for anything other than cluster networks: its
+ *     routes, name servers and engine networks; at most {@link #MAX_ROUTES}
+ * @param encryptionError why the node cannot use encrypted networks, or empty if it can
+ * @param publicKey the node's WireGuard public key in Base64, or empty while it has no encrypted
+ *     network
+ * @param conditions the problems that the node cannot repair; at most {@link #MAX_CONDITIONS}
+ * @param attachments the standalone containers on cluster networks; at most {@link
+ *     #MAX_ATTACHMENTS}
+ */
+@Withers
+public record NodeNetworkStatus(
+    int mtu,
+    List<Cidr> routes,
+    String encryptionError,
+    String publicKey,
+    List<Condition> conditions,
+    List<Attachment> attachments)
+    implements NodeNetworkStatusBuilder.With {
+  /** Maximum number of routes that a node reports. The widest ranges are kept. */
+  public static final int MAX_ROUTES = 256;
+
+  /** Maximum number of conditions that a node reports. */
+  public static final int MAX_CONDITIONS = 16;
+
+  /** Maximum number of attachments that a node reports. */
+  public static final int MAX_ATTACHMENTS = 1_000;
+
+  public NodeNetworkStatus {
+    routes = limit(routes, MAX_ROUTES);
+    encryptionError = Immutable.string(encryptionError);
+    publicKey = Immutable.string(publicKey);
+    conditions = limit(conditions, MAX_CONDITIONS);
+    attachments = limit(attachments, MAX_ATTACHMENTS);
+  }
+
+  private static <T> List<T> limit(List<T> items, int max) {
+    List<T> all = Immutable.list(items);
+    return all.size() > max ? List.copyOf(all.subList(0, max)) : all;
+  }
+
+  /** Returns the status of a node that has the given MTU, in bytes, and nothing else to report. */
+  public static NodeNetworkStatus healthy(int mtu) {
+    return new NodeNetworkStatus(mtu, List.of(), "", "", List.of(), List.of());
+  }
+
+  /**
+   * A networking problem that needs the operator's attention.
+   *
+   * @param type the kind of problem
+   * @param message what is wrong and how to fix it
+   */
+  public record Condition(Type type, String message) {
+    /** The kinds of networking problems. */
+    public enum Type {
+      /** Probes to other nodes get no response. */
+      PEER_UNREACHABLE,
+      /** Small probes reach other nodes, but full-size probes do not. */
+      MTU_TOO_LARGE,
+      /** The engine's firewall rules are missing, or skep cannot add its own. */
+      FIREWALL_BROKEN,
+      /** A cluster network overlaps an address range that the host uses. */
+      SUBNET_CONFLICT,
+      /** A standalone container has an address that belongs to something else. */
+      ADDRESS_CONFLICT,
+      /** A network cannot be configured on the node. */
+      NETWORK_FAILED
+    }
+  }
+
+  /**
+   * The endpoint of a standalone container on a cluster network.
+   *
+   * @param network the ID of the cluster network
+   * @param container the container's short ID
+   * @param address the container's address on the network
+   * @param names the container's name, hostname, and aliases on the network
+   * @param otherAddresses the container's addresses on the engine's own networks, from which it can
+   *     also send DNS queries
+   */
+  @Withers
+  public record Attachment(
+      Id network, String container, Ipv4 address, List<String> names, List<Ipv4> otherAddresses)
+      implements NodeNetworkStatusAttachmentBuilder.With {
+    public Attachment {
+      names = Immutable.list(names);
+      otherAddresses = Immutable.list(otherAddresses);
+    }
+  }
+}
