@@ -163,8 +163,9 @@ public final class Agent implements AutoCloseable {
     Optional<CachedState> cached = cache.load();
     if (cached.isPresent()) {
       cachedState = cached.get();
-      networks.preload(cachedState.networks());
+      // Queued DNS queries are answered immediately, and depend on the tasks' DNS settings.
       workers.loadCached(cachedState);
+      networks.preload(cachedState.networks());
       scheduler.schedule(settings.restoreDelay(), this::continueOffline);
     }
     images.ifPresent(collector -> collector.start(cachedState.images()));

@@ -20,9 +20,9 @@ public interface DataPlane extends AutoCloseable {
   CompletionStage<Drift> reconcile(NodeNetworks desired);
 
   /**
-   * Serves DNS from the networks cached by the previous daemon process until the first {@link
-   * #reconcile}. This avoids a DNS outage for running containers. The existing kernel configuration
-   * is not modified.
+   * Serves DNS and published ports from the networks cached by the previous daemon process until
+   * the first {@link #reconcile}, including the requests that were queued during the restart. The
+   * existing kernel configuration is not modified.
    */
   default void restore(NodeNetworks networks) {}
 

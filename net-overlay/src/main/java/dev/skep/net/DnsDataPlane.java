@@ -56,8 +56,8 @@ public record DnsDataPlane(DataPlane kernel, DnsServer dnsServer, Consumer<NodeN
     try {
       dnsServer.update(desired);
     } catch (IOException e) {
-      desired.overlays().stream()
-          .filter(overlay -> !dnsServer.isListeningOn(overlay))
+      desired
+          .overlays()
           .forEach(overlay -> failedNetworks.put(overlay.id(), String.valueOf(e.getMessage())));
     }
     return failedNetworks;
@@ -75,11 +75,13 @@ public record DnsDataPlane(DataPlane kernel, DnsServer dnsServer, Consumer<NodeN
     } catch (IOException e) {
       LOG.debug("cannot serve DNS yet (expected after a reboot): {}", e.getMessage());
     }
+    kernel.restore(networks);
   }
 
   @Override
   public void close() {
-    dnsServer.close();
+    // DNS stops last, to minimize the time for which queries are queued.
     kernel.close();
+    dnsServer.close();
   }
 }

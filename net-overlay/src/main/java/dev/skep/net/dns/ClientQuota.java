@@ -36,6 +36,11 @@ final class ClientQuota {
     return true;
   }
 
+  /** Returns whether no permit is in use. */
+  boolean isUnused() {
+    return usedTotal == 0;
+  }
+
   /** Releases a permit that the client acquired earlier. */
   void release(Ipv4 client) {
     usedByClient.compute(client, (key, used) -> used == null || used == 1 ? null : used - 1);

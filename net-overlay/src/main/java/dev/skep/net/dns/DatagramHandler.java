@@ -43,13 +43,13 @@ final class DatagramHandler extends SimpleChannelInboundHandler<DatagramPacket> 
     }
   }
 
-  /** Returns the sender's IPv4 address. The listening sockets are IPv4-only. */
+  /** Converts an IPv4 socket address. The listening sockets are IPv4-only. */
   static Ipv4 address(InetSocketAddress sender) {
     return new Ipv4(ByteBuffer.wrap(sender.getAddress().getAddress()).getInt());
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    LOG.warn("failed to handle a DNS query on {}", context.channel().localAddress(), cause);
+    LOG.warn("failed to handle a DNS query over UDP", cause);
   }
 }

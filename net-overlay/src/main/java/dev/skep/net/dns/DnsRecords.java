@@ -4,7 +4,6 @@ import dev.skep.api.Id;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
-import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.ArrayList;
@@ -13,45 +12,53 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable set of the DNS records that a node serves to its tasks. It is derived only from the
- * node's networks, and is replaced when they change.
+ * An immutable set of the DNS records that a node serves to its containers. It is derived only from
+ * the node's networks, and is replaced when they change. Queries build the indexes on demand, so a
+ * replacement takes effect immediately and costs almost nothing.
  *
  * <p>A name is looked up on each of the client's networks, in order of network name. The first
  * network that has an address for the name provides the answer. A name can be qualified with a
  * network: {@code db.shop_default} is {@code db} on the network {@code shop_default}.
  */
 public final class DnsRecords {
+  /** The records of a node without networks. */
+  public static final DnsRecords EMPTY = new DnsRecords(List.of());
+
   private final List<Zone> zones;
+  private volatile @Nullable ClientIndex clients;
 
-  /** The DNS zones visible to each task, keyed by task IP address. */
-  private final Map<Ipv4, List<Zone>> zonesByAddress;
-
-  private DnsRecords(List<Zone> zones, Map<Ipv4, List<Zone>> zonesByAddress) {
+  private DnsRecords(List<Zone> zones) {
     this.zones = zones;
-    this.zonesByAddress = zonesByAddress;
   }
 
-  /** Builds the records for the given networks. */
-  public static DnsRecords of(NodeNetworks networks) {
-    List<Zone> zones = new ArrayList<>();
-    Map<Id, List<Zone>> taskZones = new HashMap<>();
-    Map<Ipv4, List<Zone>> zonesByAddress = new HashMap<>();
-    for (Overlay overlay :
-        networks.overlays().stream().sorted(Comparator.comparing(Overlay::name)).toList()) {
-      Zone zone = new Zone(overlay);
-      zones.add(zone);
-      for (NodeNetworks.Service service : overlay.services()) {
-        for (Backend task : service.tasks()) {
-          List<Zone> attachedZones =
-              taskZones.computeIfAbsent(task.id(), none -> new ArrayList<>());
-          attachedZones.add(zone);
-          zonesByAddress.put(task.address(), attachedZones);
-        }
-      }
+  /** Returns the records for the given networks. The indexes of unchanged networks are reused. */
+  public DnsRecords update(NodeNetworks networks) {
+    Map<Id, Zone> previous = new HashMap<>();
+    zones.forEach(zone -> previous.put(zone.overlay().id(), zone));
+    List<Zone> updated = new ArrayList<>();
+    for (Overlay overlay : networks.overlays()) {
+      Zone zone = previous.get(overlay.id());
+      updated.add(zone != null && zone.overlay().equals(overlay) ? zone : new Zone(overlay));
     }
-    return new DnsRecords(List.copyOf(zones), Map.copyOf(zonesByAddress));
+    updated.sort(Comparator.comparing(zone -> zone.overlay().name()));
+    return updated.equals(zones) ? this : new DnsRecords(List.copyOf(updated));
+  }
+
+  private ClientIndex clients() {
+    ClientIndex current = clients;
+    if (current == null) {
+      current = new ClientIndex(zones);
+      clients = current;
+    }
+    return current;
+  }
+
+  /** Returns whether an address is the gateway address of one of the networks. */
+  boolean isGateway(Ipv4 address) {
+    return zones.stream().anyMatch(zone -> zone.isGateway(address));
   }
 
   /**
@@ -60,7 +67,7 @@ public final class DnsRecords {
    * @param client the source address of the query, which determines the networks that are visible
    */
   public DnsAnswer resolve(Question question, Ipv4 client) {
-    List<Zone> visibleZones = zonesOf(client);
+    List<Zone> visibleZones = clients().zonesOf(client);
     if (visibleZones.isEmpty()) {
       return DnsAnswer.NoRecords.REFUSED;
     }
@@ -68,32 +75,9 @@ public final class DnsRecords {
         ReverseName.parse(question.name())
             .map(name -> resolveReverse(name, question.type(), visibleZones))
             .orElseGet(() -> resolveForward(question, visibleZones));
-    return result == DnsAnswer.NoRecords.FORWARD && !mayForward(client, visibleZones)
+    return result == DnsAnswer.NoRecords.FORWARD && !clients().mayForward(client)
         ? DnsAnswer.NoRecords.REFUSED
         : result;
-  }
-
-  /**
-   * Returns whether the client's queries may be forwarded upstream. Containers that are only on
-   * internal networks are denied, because DNS queries can be used to exfiltrate data. Queries from
-   * a gateway address are also denied: they come from the node's own resolver, so forwarding them
-   * would cause a loop.
-   */
-  private static boolean mayForward(Ipv4 client, List<Zone> visibleZones) {
-    return visibleZones.stream().anyMatch(Zone::hasExternalAccess)
-        && visibleZones.stream().noneMatch(zone -> zone.isGateway(client));
-  }
-
-  /**
-   * Returns the zones that are visible to a client. A standalone container is not a task, so its
-   * zone is determined by the subnet of its address.
-   */
-  private List<Zone> zonesOf(Ipv4 client) {
-    List<Zone> taskZones = zonesByAddress.get(client);
-    Cidr address = Cidr.containing(client, Integer.SIZE);
-    return taskZones != null
-        ? taskZones
-        : zones.stream().filter(zone -> zone.contains(address)).toList();
   }
 
   private static DnsAnswer resolveForward(Question question, List<Zone> visibleZones) {

@@ -69,6 +69,11 @@ final class Forwarder {
         .whenComplete((response, failure) -> pendingQuota.release(client));
   }
 
+  /** Returns whether no query is waiting for an upstream server. */
+  boolean isIdle() {
+    return pendingQuota.isUnused();
+  }
+
   private CompletionStage<Optional<byte[]>> tryNextServer(
       DnsQuery query, Iterator<InetSocketAddress> servers, Optional<byte[]> lastErrorResponse) {
     if (!servers.hasNext()) {

@@ -1,6 +1,7 @@
 package dev.skep.net.dns;
 
 import dev.skep.api.value.Ipv4;
+import dev.skep.net.sockets.ListeningSockets;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -18,7 +19,7 @@ import java.nio.channels.DatagramChannel;
 import java.nio.channels.ServerSocketChannel;
 
 /**
- * The DNS server's UDP and TCP listening sockets for one address.
+ * The DNS server's UDP and TCP listening sockets.
  *
  * @param udpChannel the UDP socket
  * @param tcpChannel the TCP server socket
@@ -36,12 +37,12 @@ record Listener(Channel udpChannel, Channel tcpChannel) {
    */
   private static final int MAX_BUFFERED_BYTES = 2 * DnsResponseWriter.MAX_TCP_BYTES;
 
-  /** Maximum number of concurrent TCP connections, across all addresses and per container. */
+  /** Maximum number of concurrent TCP connections, in total and per container. */
   private static final int MAX_CONNECTIONS = 512;
 
   private static final int MAX_CONNECTIONS_PER_CLIENT = 64;
 
-  /** Creates the connection quota that all listeners of a server share. */
+  /** Creates the connection quota of a server. */
   static ClientQuota connectionQuota() {
     return new ClientQuota(MAX_CONNECTIONS, MAX_CONNECTIONS_PER_CLIENT);
   }
@@ -54,14 +55,17 @@ record Listener(Channel udpChannel, Channel tcpChannel) {
    */
   static Listener open(
       EventLoopGroup loop,
+      ListeningSockets sockets,
       InetSocketAddress address,
       Responder responder,
       ClientQuota connectionQuota)
       throws IOException {
-    DatagramChannel udp = DnsSockets.openUdp(address);
+    // A service may publish the same port, which binds it on the wildcard address. The kernel
+    // prefers the socket with the more specific address.
+    DatagramChannel udp = sockets.openUdp(address, /* shared= */ true);
     ServerSocketChannel tcp;
     try {
-      tcp = DnsSockets.openTcp(address);
+      tcp = sockets.openTcp(address, /* shared= */ true);
     } catch (IOException | RuntimeException e) {
       udp.close();
       throw e;
@@ -107,6 +111,12 @@ record Listener(Channel udpChannel, Channel tcpChannel) {
             TcpFraming.decoder(MAX_QUERY_BYTES),
             TcpFraming.encoder(),
             new ConnectionHandler(responder, client));
+  }
+
+  /** Leaves new queries and connections in the kernel's queues. Responses can still be sent. */
+  void stopReading() {
+    udpChannel.config().setAutoRead(false);
+    tcpChannel.config().setAutoRead(false);
   }
 
   /** Stops listening. Established connections stay open so that pending queries can complete. */

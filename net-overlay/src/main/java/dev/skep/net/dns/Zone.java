@@ -1,113 +1,35 @@
 package dev.skep.net.dns;
 
-import dev.skep.api.model.Network;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
-import dev.skep.api.wire.agent.NodeNetworks.Backend;
-import dev.skep.api.wire.agent.NodeNetworks.Backend.State;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import dev.skep.api.wire.agent.NodeNetworks.Service;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.SequencedSet;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/**
- * The DNS records of one network.
- *
- * <p>Several services can share a name, for example when two stacks on the same network both have a
- * service called {@code db}. As in Swarm, the name then resolves to the addresses of all of them.
- * Service names take precedence over container names and hostnames, so that {@code hostname: db} in
- * the service {@code db} does not bypass the virtual IP.
- */
+/** The DNS records of one network. They are indexed when the first query needs them. */
 final class Zone {
-  /**
-   * Prefix that makes a service name resolve to its task addresses, even if the service has a
-   * virtual IP.
-   */
-  private static final String TASKS_PREFIX = "tasks.";
-
+  private final Overlay overlay;
   private final String network;
-  private final List<Cidr> subnets;
-  private final List<Ipv4> gateways;
-  private final boolean internal;
-  private final Map<String, List<Ipv4>> names = new HashMap<>();
-  private final Map<Ipv4, String> reverseRecords = new HashMap<>();
+  private volatile @Nullable NameIndex index;
 
   Zone(Overlay overlay) {
+    this.overlay = overlay;
     this.network = Question.canonicalize(overlay.name());
-    this.subnets = overlay.subnets().stream().map(Network.Subnet::range).toList();
-    this.gateways = overlay.subnets().stream().map(Network.Subnet::gateway).toList();
-    this.internal = overlay.internal();
-    // The ingress network has no DNS records. It only carries published-port traffic, and clients
-    // that share another network with the service should use that network instead.
-    if (!overlay.name().equals(Network.INGRESS)) {
-      containerRecords(overlay.services()).forEach(this::put);
-      services(overlay.services()).forEach(this::put);
-      overlay.services().forEach(this::addReverseRecord);
+  }
+
+  private NameIndex index() {
+    NameIndex current = index;
+    if (current == null) {
+      current = new NameIndex(overlay);
+      index = current;
     }
+    return current;
   }
 
-  private void put(String name, SequencedSet<Ipv4> addresses) {
-    names.put(name, List.copyOf(addresses));
-  }
-
-  private static Map<String, SequencedSet<Ipv4>> services(List<Service> services) {
-    Map<String, SequencedSet<Ipv4>> names = new HashMap<>();
-    for (Service service : services) {
-      List<Ipv4> serving =
-          service.tasks().stream().filter(Zone::isServing).map(Backend::address).toList();
-      Ipv4 virtualIp = service.address();
-      List<Ipv4> addresses = virtualIp == null ? serving : List.of(virtualIp);
-      Stream.concat(Stream.of(service.name()), service.aliases().stream())
-          .forEach(name -> {
-            add(names, name, addresses);
-            add(names, TASKS_PREFIX + name, serving);
-          });
-    }
-    return names;
-  }
-
-  private static Map<String, SequencedSet<Ipv4>> containerRecords(List<Service> services) {
-    Map<String, SequencedSet<Ipv4>> names = new HashMap<>();
-    for (Service service : services) {
-      for (Backend task : service.tasks()) {
-        List<Ipv4> addresses = isServing(task) ? List.of(task.address()) : List.of();
-        add(names, task.name(), addresses);
-        if (!task.hostname().isEmpty()) {
-          add(names, task.hostname(), addresses);
-        }
-      }
-    }
-    return names;
-  }
-
-  private void addReverseRecord(Service service) {
-    service.tasks().forEach(task -> addReverseRecord(task.address(), task.name()));
-    if (service.address() != null) {
-      addReverseRecord(service.address(), service.name());
-    }
-  }
-
-  private void addReverseRecord(Ipv4 address, String name) {
-    String qualifiedName = name + "." + network;
-    if (DnsName.isEncodable(qualifiedName)) {
-      reverseRecords.put(address, qualifiedName);
-    }
-  }
-
-  private static boolean isServing(Backend task) {
-    return task.state() == State.SERVING;
-  }
-
-  private static void add(
-      Map<String, SequencedSet<Ipv4>> names, String name, List<Ipv4> addresses) {
-    names
-        .computeIfAbsent(Question.canonicalize(name), absent -> new LinkedHashSet<>())
-        .addAll(addresses);
+  /** Returns the network from which the records are derived. */
+  Overlay overlay() {
+    return overlay;
   }
 
   /** Returns the network name in canonical form. */
@@ -117,12 +39,12 @@ final class Zone {
 
   /**
    * Returns the IP addresses for a name. The list is empty if the name exists but none of its tasks
-   * is currently serving.
+   * is currently available.
    *
    * @return the addresses, or an empty optional if the name does not exist
    */
   Optional<List<Ipv4>> addresses(String name) {
-    return Optional.ofNullable(names.get(name));
+    return index().addresses(name);
   }
 
   /**
@@ -131,21 +53,21 @@ final class Zone {
    * in logs.
    */
   Optional<String> reverseLookup(Ipv4 address) {
-    return Optional.ofNullable(reverseRecords.get(address));
+    return index().name(address).map(name -> name + "." + network).filter(DnsName::isEncodable);
   }
 
   /** Returns whether one of the network's subnets contains the whole address range. */
   boolean contains(Cidr addresses) {
-    return subnets.stream().anyMatch(block -> block.contains(addresses));
+    return overlay.subnets().stream().anyMatch(subnet -> subnet.range().contains(addresses));
   }
 
   /** Returns whether an address is the node's gateway address on this network. */
   boolean isGateway(Ipv4 address) {
-    return gateways.contains(address);
+    return overlay.subnets().stream().anyMatch(subnet -> subnet.gateway().equals(address));
   }
 
   /** Returns whether containers on this network can reach networks outside the cluster. */
   boolean hasExternalAccess() {
-    return !internal;
+    return !overlay.internal();
   }
 }

@@ -76,8 +76,7 @@ public final class Libc {
 
   private Libc() {}
 
-  private static MethodHandle downcall(
-      String name, MemoryLayout result, MemoryLayout... parameters) {
+  static MethodHandle downcall(String name, MemoryLayout result, MemoryLayout... parameters) {
     return LINKER.downcallHandle(
         LINKER.defaultLookup().findOrThrow(name),
         FunctionDescriptor.of(result, parameters),
@@ -85,7 +84,7 @@ public final class Libc {
   }
 
   /** A native function call. It receives the memory segment in which errno is captured. */
-  private interface Call {
+  interface Call {
     long invoke(MemorySegment errno) throws Throwable;
   }
 
@@ -94,7 +93,7 @@ public final class Libc {
    *
    * @throws KernelException if the function returns a negative value
    */
-  private static int call(String operation, Call call) {
+  static int call(String operation, Call call) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment errno = arena.allocate(STATE);
       while (true) {
@@ -135,7 +134,7 @@ public final class Libc {
 
   static void setOption(int socket, int level, int option, MemorySegment value) {
     call(
-        "set option " + option + " on a netlink socket",
+        "set option " + option + " on a socket",
         errno ->
             (int)
                 SETSOCKOPT.invokeExact(

@@ -8,6 +8,8 @@ import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DataPlane;
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.sockets.GracePeriod;
+import dev.skep.net.sockets.ListeningSockets;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -38,18 +40,21 @@ public final class PublishedPorts implements DataPlane {
 
   private final Semaphore connectionPermits = new Semaphore(MAX_CONNECTIONS);
   private final NetworkNamespace node;
+  private final ListeningSockets sockets;
   private final DataPlane kernel;
   private final Map<Node.Port, Relay> relays = new HashMap<>();
   private volatile List<Node.Port> conflictingPorts = List.of();
   private boolean closed;
 
   /**
-   * Creates an instance that binds no ports until the first reconciliation.
+   * Creates an instance that binds no ports until it is restored or reconciled.
    *
    * @param node the namespace in which to bind the ports
+   * @param sockets opens the listening sockets; closed together with this data plane
    * @param kernel the underlying data plane, which is closed when this one is closed
    */
-  public PublishedPorts(NetworkNamespace node, DataPlane kernel) {
+  public PublishedPorts(NetworkNamespace node, ListeningSockets sockets, DataPlane kernel) {
+    this.sockets = sockets;
     this.node = node;
     this.kernel = kernel;
   }
@@ -72,12 +77,7 @@ public final class PublishedPorts implements DataPlane {
       // The closed data plane rejects the call. Ports bound now would never be released.
       return kernel.reconcile(desired);
     }
-    Set<Node.Port> ports =
-        desired.overlays().stream()
-            .flatMap(overlay -> overlay.services().stream())
-            .flatMap(service -> service.ports().stream())
-            .map(PublishedPorts::port)
-            .collect(Collectors.toSet());
+    Set<Node.Port> ports = ports(desired);
     relays
         .entrySet()
         .removeIf(port -> {
@@ -93,8 +93,31 @@ public final class PublishedPorts implements DataPlane {
         conflicts.add(port);
       }
     }
+    sockets.commit();
     reportConflicts(conflicts);
     return kernel.reconcile(conflicts.isEmpty() ? desired : withoutPorts(desired, conflicts));
+  }
+
+  /**
+   * Resumes the relays. The cached networks may be out of date, so conflicts are not reported, and
+   * other inherited sockets stay open until the first reconciliation.
+   */
+  @Override
+  public synchronized void restore(NodeNetworks networks) {
+    for (Node.Port port : ports(networks)) {
+      if (!closed && !relays.containsKey(port)) {
+        tryBind(port);
+      }
+    }
+    kernel.restore(networks);
+  }
+
+  private static Set<Node.Port> ports(NodeNetworks networks) {
+    return networks.overlays().stream()
+        .flatMap(overlay -> overlay.services().stream())
+        .flatMap(service -> service.ports().stream())
+        .map(PublishedPorts::port)
+        .collect(Collectors.toSet());
   }
 
   private static Node.Port port(IngressPort port) {
@@ -113,8 +136,8 @@ public final class PublishedPorts implements DataPlane {
       relays.put(
           port,
           port.protocol() == Protocol.TCP
-              ? TcpRelay.open(node, port.number(), connectionPermits)
-              : UdpRelay.open(node, port.number(), connectionPermits));
+              ? TcpRelay.open(node, sockets, port.number(), connectionPermits)
+              : UdpRelay.open(node, sockets, port.number(), connectionPermits));
       return true;
     } catch (IOException e) {
       return false;
@@ -160,11 +183,18 @@ public final class PublishedPorts implements DataPlane {
         : service.withPorts(availablePorts);
   }
 
+  /**
+   * Stops relaying. Recently accepted connections get a {@link GracePeriod} to complete. Later
+   * connection attempts are queued for the next process.
+   */
   @Override
   public synchronized void close() {
     closed = true;
+    kernel.close();
+    relays.values().forEach(Relay::stopReading);
+    GracePeriod.await(() -> relays.values().stream().noneMatch(Relay::isBusy));
     relays.values().forEach(Relay::close);
     relays.clear();
-    kernel.close();
+    sockets.close();
   }
 }

@@ -1,19 +1,25 @@
 package dev.skep.net.ports;
 
+import dev.skep.net.dns.DnsEndpoint;
+import java.io.Closeable;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reserves a published port and relays its IPv6 traffic to the same port over IPv4, where the
  * nftables rules route it to the tasks.
  */
 interface Relay extends AutoCloseable {
-  /** The DNS port, which is shared with the node's DNS server on the gateway addresses. */
-  int DNS_PORT = 53;
-
   /** Timeout for the listener thread to exit on shutdown. The thread normally exits much sooner. */
   Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
+
+  /** Returns whether the node's DNS server uses the same port on its own address. */
+  static boolean isShared(int port) {
+    return port == DnsEndpoint.PORT;
+  }
 
   /**
    * Returns the IPv4 address to relay to, which the nftables rules redirect to the load balancer.
@@ -24,8 +30,8 @@ interface Relay extends AutoCloseable {
   }
 
   /**
-   * Waits for the listener thread to exit after its socket was closed. The port is not released
-   * until the thread exits, and the caller may need to rebind it immediately.
+   * Waits for the listener thread to exit after it was stopped. The port is not released until the
+   * thread exits, and the caller may need to rebind it immediately.
    */
   static void awaitTermination(Thread listenerThread) {
     try {
@@ -35,7 +41,22 @@ interface Relay extends AutoCloseable {
     }
   }
 
-  /** Releases the port and closes all active connections. */
+  /** Closes a socket and ignores errors. */
+  static void closeQuietly(Closeable socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      LoggerFactory.getLogger(Relay.class).trace("ignoring an error while closing a socket", e);
+    }
+  }
+
+  /** Leaves new connections and datagrams in the kernel's queue. Active connections continue. */
+  void stopReading();
+
+  /** Returns whether a recent connection or request is still in progress. */
+  boolean isBusy();
+
+  /** Closes the listening socket and all active connections. */
   @Override
   void close();
 }

@@ -1,15 +1,15 @@
 package dev.skep.net.ports;
 
 import dev.skep.net.netlink.NetworkNamespace;
-import java.io.Closeable;
+import dev.skep.net.sockets.GracePeriod;
+import dev.skep.net.sockets.ListeningSockets;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
-import java.net.StandardSocketOptions;
-import java.util.Set;
+import java.nio.channels.ServerSocketChannel;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
@@ -31,17 +31,21 @@ final class TcpRelay implements Relay {
   private static final Logger LOG = LoggerFactory.getLogger(TcpRelay.class);
 
   private final NetworkNamespace node;
-  private final ServerSocket listener;
+  private final int port;
+  private final ServerSocketChannel listener;
   private final Thread listenerThread;
   private final Semaphore connectionPermits;
-  private final Set<Socket> connections = ConcurrentHashMap.newKeySet();
 
-  private TcpRelay(NetworkNamespace node, ServerSocket listener, Semaphore connectionPermits) {
+  /** The open connections, with the {@link System#nanoTime} at which they were accepted. */
+  private final Map<Socket, Long> connections = new ConcurrentHashMap<>();
+
+  private TcpRelay(
+      NetworkNamespace node, int port, ServerSocketChannel listener, Semaphore connectionPermits) {
+    this.port = port;
     this.node = node;
     this.connectionPermits = connectionPermits;
     this.listener = listener;
-    this.listenerThread =
-        Thread.ofVirtual().name("skep-port-" + listener.getLocalPort()).unstarted(this::acceptLoop);
+    this.listenerThread = Thread.ofVirtual().name("skep-port-" + port).unstarted(this::acceptLoop);
   }
 
   /**
@@ -51,35 +55,23 @@ final class TcpRelay implements Relay {
    *     permit is available
    * @throws IOException if another process is using the port
    */
-  static TcpRelay open(NetworkNamespace node, int port, Semaphore connectionPermits)
+  static TcpRelay open(
+      NetworkNamespace node, ListeningSockets sockets, int port, Semaphore connectionPermits)
       throws IOException {
-    TcpRelay relay = new TcpRelay(node, node.call(() -> listener(port)), connectionPermits);
+    ServerSocketChannel listener =
+        node.call(() -> sockets.openTcp(new InetSocketAddress(port), Relay.isShared(port)));
+    TcpRelay relay = new TcpRelay(node, port, listener, connectionPermits);
     relay.listenerThread.start();
     return relay;
   }
 
-  private static ServerSocket listener(int port) throws IOException {
-    ServerSocket listener = new ServerSocket();
-    try {
-      listener.setOption(StandardSocketOptions.SO_REUSEPORT, port == Relay.DNS_PORT);
-      listener.bind(new InetSocketAddress(port));
-      return listener;
-    } catch (IOException e) {
-      listener.close();
-      throw e;
-    }
-  }
-
   private void acceptLoop() {
-    while (!listener.isClosed()) {
+    while (listener.isOpen()) {
       try {
-        accept(listener.accept());
+        accept(listener.accept().socket());
       } catch (IOException e) {
-        if (!listener.isClosed()) {
-          LOG.warn(
-              "failed to accept a connection on port {}: {}",
-              listener.getLocalPort(),
-              e.getMessage());
+        if (listener.isOpen()) {
+          LOG.warn("failed to accept a connection on port {}: {}", port, e.getMessage());
           LockSupport.parkNanos(ACCEPT_RETRY_DELAY_NANOS);
         }
       }
@@ -88,10 +80,10 @@ final class TcpRelay implements Relay {
 
   private void accept(Socket client) {
     if (client.getInetAddress() instanceof Inet6Address && connectionPermits.tryAcquire()) {
-      connections.add(client);
+      connections.put(client, System.nanoTime());
       Thread.ofVirtual().start(() -> relay(client));
     } else {
-      close(client);
+      Relay.closeQuietly(client);
     }
   }
 
@@ -130,7 +122,7 @@ final class TcpRelay implements Relay {
     Socket backend = new Socket();
     try {
       backend.setTcpNoDelay(true);
-      backend.connect(Relay.ipv4Target(listener.getLocalPort()), CONNECT_TIMEOUT_MILLIS);
+      backend.connect(Relay.ipv4Target(port), CONNECT_TIMEOUT_MILLIS);
       return backend;
     } catch (IOException e) {
       backend.close();
@@ -145,8 +137,8 @@ final class TcpRelay implements Relay {
       to.shutdownOutput();
     } catch (IOException e) {
       // Close both sockets, which also unblocks the thread that copies the other direction.
-      close(from);
-      close(to);
+      Relay.closeQuietly(from);
+      Relay.closeQuietly(to);
     }
   }
 
@@ -157,21 +149,24 @@ final class TcpRelay implements Relay {
     } catch (SocketException e) {
       LOG.trace("client already disconnected", e);
     }
-    close(client);
+    Relay.closeQuietly(client);
   }
 
-  private static void close(Closeable socket) {
-    try {
-      socket.close();
-    } catch (IOException e) {
-      LOG.trace("ignoring an error while closing a socket", e);
-    }
+  @Override
+  public void stopReading() {
+    // The socket holder keeps the socket itself open.
+    Relay.closeQuietly(listener);
+    Relay.awaitTermination(listenerThread);
+  }
+
+  @Override
+  public boolean isBusy() {
+    return connections.values().stream().anyMatch(GracePeriod::isRunningSince);
   }
 
   @Override
   public void close() {
-    close(listener);
-    connections.forEach(TcpRelay::close);
-    Relay.awaitTermination(listenerThread);
+    stopReading();
+    connections.keySet().forEach(Relay::closeQuietly);
   }
 }

@@ -1,13 +1,19 @@
 package dev.skep.net.ports;
 
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.sockets.GracePeriod;
+import dev.skep.net.sockets.ListeningSockets;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedSelectorException;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -34,19 +40,29 @@ final class UdpRelay implements Relay {
   private static final Logger LOG = LoggerFactory.getLogger(UdpRelay.class);
 
   private final NetworkNamespace node;
-  private final DatagramSocket listener;
+  private final int port;
+  private final DatagramChannel listener;
+
+  /** Closing the selector stops reading, while the listener can still send responses. */
+  private final Selector selector;
+
   private final Thread listenerThread;
   private final Semaphore connectionPermits;
   private final Map<SocketAddress, DatagramSocket> clients = new ConcurrentHashMap<>();
 
-  private UdpRelay(NetworkNamespace node, DatagramSocket listener, Semaphore connectionPermits) {
+  /** The clients that await a response, with the {@link System#nanoTime} of their last request. */
+  private final Map<SocketAddress, Long> waiting = new ConcurrentHashMap<>();
+
+  private UdpRelay(
+      NetworkNamespace node, int port, DatagramChannel listener, Semaphore connectionPermits)
+      throws IOException {
+    this.port = port;
+    this.selector = Selector.open();
+    listener.configureBlocking(false).register(selector, SelectionKey.OP_READ);
     this.node = node;
     this.connectionPermits = connectionPermits;
     this.listener = listener;
-    this.listenerThread =
-        Thread.ofVirtual()
-            .name("skep-port-" + listener.getLocalPort())
-            .unstarted(this::receiveLoop);
+    this.listenerThread = Thread.ofVirtual().name("skep-port-" + port).unstarted(this::receiveLoop);
   }
 
   /**
@@ -56,19 +72,15 @@ final class UdpRelay implements Relay {
    *     when no permits are available
    * @throws IOException if another process is using the port
    */
-  static UdpRelay open(NetworkNamespace node, int port, Semaphore connectionPermits)
+  static UdpRelay open(
+      NetworkNamespace node, ListeningSockets sockets, int port, Semaphore connectionPermits)
       throws IOException {
-    UdpRelay relay = new UdpRelay(node, node.call(() -> listener(port)), connectionPermits);
-    relay.listenerThread.start();
-    return relay;
-  }
-
-  private static DatagramSocket listener(int port) throws IOException {
-    DatagramSocket listener = new DatagramSocket(null);
+    DatagramChannel listener =
+        node.call(() -> sockets.openUdp(new InetSocketAddress(port), Relay.isShared(port)));
     try {
-      listener.setOption(StandardSocketOptions.SO_REUSEPORT, port == Relay.DNS_PORT);
-      listener.bind(new InetSocketAddress(port));
-      return listener;
+      UdpRelay relay = new UdpRelay(node, port, listener, connectionPermits);
+      relay.listenerThread.start();
+      return relay;
     } catch (IOException e) {
       listener.close();
       throw e;
@@ -76,23 +88,25 @@ final class UdpRelay implements Relay {
   }
 
   private void receiveLoop() {
-    DatagramPacket packet = new DatagramPacket(new byte[MAX_DATAGRAM_BYTES], MAX_DATAGRAM_BYTES);
-    while (!listener.isClosed()) {
+    ByteBuffer datagram = ByteBuffer.allocate(MAX_DATAGRAM_BYTES);
+    while (selector.isOpen()) {
       try {
-        packet.setLength(MAX_DATAGRAM_BYTES);
-        listener.receive(packet);
-        if (packet.getAddress() instanceof Inet6Address) {
-          forward(packet);
+        @Nullable SocketAddress sender = listener.receive(datagram.clear());
+        if (sender == null) {
+          selector.select(_ -> {});
+        } else if (((InetSocketAddress) sender).getAddress() instanceof Inet6Address) {
+          forward(datagram, sender);
         }
+      } catch (ClosedSelectorException e) {
+        return;
       } catch (IOException e) {
         // Drop the datagram. UDP does not guarantee delivery.
-        LOG.trace("failed to relay a datagram on port {}", listener.getLocalPort(), e);
+        LOG.trace("failed to relay a datagram on port {}", port, e);
       }
     }
   }
 
-  private void forward(DatagramPacket packet) throws IOException {
-    SocketAddress client = packet.getSocketAddress();
+  private void forward(ByteBuffer datagram, SocketAddress client) throws IOException {
     @Nullable DatagramSocket backend = clients.get(client);
     if (backend == null) {
       if (!connectionPermits.tryAcquire(PERMITS_PER_CLIENT)) {
@@ -111,14 +125,21 @@ final class UdpRelay implements Relay {
       DatagramSocket opened = backend;
       Thread.ofVirtual().start(() -> relayResponses(opened, client));
     }
-    backend.send(new DatagramPacket(packet.getData(), packet.getLength()));
+    // The client is recorded only while its flow exists, so that ending the flow removes it.
+    clients.computeIfPresent(
+        client,
+        (_, flow) -> {
+          waiting.put(client, System.nanoTime());
+          return flow;
+        });
+    backend.send(new DatagramPacket(datagram.array(), datagram.arrayOffset(), datagram.position()));
   }
 
   private DatagramSocket connectToBackend() throws IOException {
     DatagramSocket backend = new DatagramSocket();
     try {
       backend.setSoTimeout(IDLE_TIMEOUT_MILLIS);
-      backend.connect((SocketAddress) Relay.ipv4Target(listener.getLocalPort()));
+      backend.connect((SocketAddress) Relay.ipv4Target(port));
       return backend;
     } catch (IOException e) {
       backend.close();
@@ -132,21 +153,34 @@ final class UdpRelay implements Relay {
       while (true) {
         packet.setLength(MAX_DATAGRAM_BYTES);
         backend.receive(packet);
-        listener.send(new DatagramPacket(packet.getData(), packet.getLength(), client));
+        listener.send(ByteBuffer.wrap(packet.getData(), 0, packet.getLength()), client);
+        waiting.remove(client);
       }
     } catch (IOException e) {
       // The flow timed out, the backend is unreachable, or the relay was closed.
-      LOG.trace("UDP flow on port {} ended", listener.getLocalPort(), e);
+      LOG.trace("UDP flow on port {} ended", port, e);
     } finally {
       clients.remove(client, backend);
+      waiting.remove(client);
       connectionPermits.release(PERMITS_PER_CLIENT);
     }
   }
 
   @Override
-  public void close() {
-    listener.close();
-    clients.values().forEach(DatagramSocket::close);
+  public void stopReading() {
+    Relay.closeQuietly(selector);
     Relay.awaitTermination(listenerThread);
+  }
+
+  @Override
+  public boolean isBusy() {
+    return waiting.values().stream().anyMatch(GracePeriod::isRunningSince);
+  }
+
+  @Override
+  public void close() {
+    stopReading();
+    Relay.closeQuietly(listener);
+    clients.values().forEach(DatagramSocket::close);
   }
 }

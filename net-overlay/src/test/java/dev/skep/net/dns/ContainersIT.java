@@ -31,8 +31,6 @@ class ContainersIT {
    */
   private static final String STANDALONE = "container-3";
 
-  private static final String OTHER = "container-4";
-
   private static TestBed testBed;
   private static Host host;
 
@@ -48,6 +46,7 @@ class ContainersIT {
     testBed.images().load(testBed.hosts(), Images.STANDARD);
     host.docker("network", "create", "--subnet", "10.77.0.0/24", "shop").orThrow();
     host.docker("network", "create", "--internal", "--subnet", "10.78.0.0/24", "vault").orThrow();
+    redirectQueriesToEndpoint();
     HostProcess server =
         host.start(
             ProcessSpec.of(
@@ -56,7 +55,8 @@ class ContainersIT {
                 "-cp",
                 System.getProperty(
                     "surefire.test.class.path", System.getProperty("java.class.path")),
-                DnsServerMain.class.getName()));
+                DnsServerMain.class.getName(),
+                host.runDirectory().resolve("dns").toString()));
     await()
         .atMost(Duration.ofSeconds(60))
         .failFast("the DNS server exited; see " + server.log(), () -> !server.isAlive())
@@ -64,7 +64,21 @@ class ContainersIT {
     run(ON_SHOP, "shop", "10.77.0.21", "10.77.0.1");
     run(ON_VAULT, "vault", "10.78.0.11", "10.78.0.1");
     run(STANDALONE, "shop", "10.77.0.241", "192.0.2.53");
-    run(OTHER, "shop", "10.77.0.30", "192.0.2.53");
+  }
+
+  /** Redirects the queries to the gateways and to the host's DNS server, like the data plane. */
+  private static void redirectQueriesToEndpoint() {
+    host.exec("ip", "address", "add", DnsEndpoint.ADDRESS + "/32", "dev", "lo").orThrow();
+    host.exec(
+            "nft",
+            """
+            add table ip test
+            add chain ip test dns { type nat hook prerouting priority -102; }
+            add rule ip test dns ip daddr { 10.77.0.1, 10.78.0.1, 192.0.2.53 } \
+            meta l4proto { tcp, udp } th dport 53 dnat to %s:%d
+            """
+                .formatted(DnsEndpoint.ADDRESS, DnsEndpoint.PORT))
+        .orThrow();
   }
 
   @AfterAll
@@ -107,9 +121,8 @@ class ContainersIT {
   }
 
   @Test
-  void redirectsStandaloneContainerQueriesToNodeDns() {
+  void answersRedirectedQueryOfStandaloneContainer() {
     assertThat(lookUp(STANDALONE, "db")).contains("10.77.0.10").doesNotContain("can't find");
-    assertThat(lookUp(OTHER, "db")).doesNotContain("10.77.0.10");
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.skep.net.dns;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.LoadBalancer;
+import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -10,6 +11,8 @@ import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Backend.State;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
+import dev.skep.api.wire.agent.NodeNetworks.StandaloneContainer;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -72,6 +75,18 @@ final class DnsFixtures {
 
   static Backend task(String name, String hostname, String address, State state) {
     return new Backend(id(name), name, hostname, Ipv4.parse(address), state, "");
+  }
+
+  /** Returns a standalone container, with its addresses on the engine's own networks. */
+  static StandaloneContainer container(
+      String shortId, String address, List<String> names, String... otherAddresses) {
+    return new StandaloneContainer(
+        new Attachment(
+            id("network"),
+            shortId,
+            Ipv4.parse(address),
+            names,
+            Arrays.stream(otherAddresses).map(Ipv4::parse).toList()));
   }
 
   private static Id id(String name) {

@@ -2,7 +2,9 @@ package dev.skep.net.dns;
 
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.DRAINING;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.SERVING;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.STARTING;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.UNAVAILABLE;
+import static dev.skep.net.dns.DnsFixtures.container;
 import static dev.skep.net.dns.DnsFixtures.internal;
 import static dev.skep.net.dns.DnsFixtures.network;
 import static dev.skep.net.dns.DnsFixtures.service;
@@ -11,9 +13,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -96,7 +101,48 @@ class DnsRecordsTest {
                   task("shop_web.1.x", "10.0.0.11", SERVING),
                   task("shop_web.2.x", "10.0.0.12", DRAINING))));
 
-  private static final DnsRecords RECORDS = DnsRecords.of(NETWORKS);
+  private static final DnsRecords RECORDS = DnsRecords.EMPTY.update(NETWORKS);
+
+  /** A database cluster that is starting, with standalone containers next to it. */
+  private static final DnsRecords MEMBERS =
+      DnsRecords.EMPTY.update(
+          DnsFixtures.networks(
+              network(
+                      "data",
+                      "10.1.0.0/24",
+                      service(
+                          "etcd",
+                          List.of(),
+                          null,
+                          task("etcd.1.a", "one", "10.1.0.11", SERVING)
+                              .withContainer("0123456789ab"),
+                          task("etcd.1.b", "one", "10.1.0.12", STARTING),
+                          task("etcd.2.a", "two", "10.1.0.13", DRAINING),
+                          task("etcd.2.b", "two", "10.1.0.14", STARTING)
+                              .withContainer("ba9876543210"),
+                          task("etcd.3.a", "three", "10.1.0.15", UNAVAILABLE)),
+                      service(
+                          "seed", List.of(), null, task("seed.1.a", "seed", "10.1.0.21", STARTING)),
+                      service("cold", List.of(), null, task("cold.1.a", "10.1.0.22", STARTING)))
+                  .withContainers(
+                      List.of(
+                          container("aaaaaaaaaaaa", "10.1.0.241", List.of("tool", "Alias")),
+                          container("bbbbbbbbbbbb", "10.1.0.242", List.of("etcd", "cold")))),
+              internal(
+                      "vault",
+                      "10.2.0.0/24",
+                      service("etcd", List.of(), null, task("etcd.1.a", "10.2.0.11", SERVING)))
+                  .withEndpoints(List.of(new Endpoint(Ipv4.parse("10.2.0.11"), "192.0.2.2")))
+                  .withContainers(
+                      List.of(
+                          container("aaaaaaaaaaaa", "10.2.0.241", List.of("tool")),
+                          container("cccccccccccc", "10.2.0.242", List.of("sealed")),
+                          container(
+                              "dddddddddddd",
+                              "10.2.0.243",
+                              List.of("bridged"),
+                              "172.18.0.2",
+                              "10.2.0.99")))));
 
   @ParameterizedTest(name = "{0}: {2} {3} from {1} is {4}")
   @CsvSource(
@@ -115,7 +161,7 @@ class DnsRecordsTest {
           container name resolves                        | 10.0.2.21 | A    | shop_cache.2.x       | 10.0.2.32
           container name works with a network suffix     | 10.0.2.21 | A    | shop_cache.2.x.shop_back | 10.0.2.32
           container hostname resolves                    | 10.0.2.21 | A    | beta                 | 10.0.2.32
-          draining container has no address              | 10.0.2.21 | A    | gamma                | NO_DATA
+          draining container keeps its own name          | 10.0.2.21 | A    | gamma                | 10.0.2.33
           unavailable container has no address           | 10.0.2.21 | A    | shop_cache.4.x       | NO_DATA
           service without serving tasks still exists     | 10.0.2.21 | A    | idle                 | NO_DATA
           known name has no IPv6 address                 | 10.0.2.31 | AAAA | db                   | NO_DATA
@@ -160,6 +206,54 @@ class DnsRecordsTest {
     Question question = new Question(name, DnsRecordType.valueOf(type));
 
     assertThat(format(RECORDS.resolve(question, Ipv4.parse(client)))).as(rule).isEqualTo(response);
+  }
+
+  @ParameterizedTest(name = "{0}: {2} {3} from {1} is {4}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          short container ID resolves                 | 10.1.0.11  | A   | 0123456789ab        | 10.1.0.11
+          short ID resolves while starting            | 10.1.0.11  | A   | ba9876543210        | 10.1.0.14
+          container name resolves while starting      | 10.1.0.11  | A   | etcd.1.b            | 10.1.0.12
+          serving task is preferred to starting       | 10.1.0.11  | A   | one                 | 10.1.0.11
+          starting task is preferred to draining      | 10.1.0.11  | A   | two                 | 10.1.0.14
+          service name omits starting tasks           | 10.1.0.11  | A   | etcd                | 10.1.0.11
+          tasks prefix omits starting tasks           | 10.1.0.11  | A   | tasks.etcd          | 10.1.0.11
+          all-tasks prefix includes starting tasks    | 10.1.0.11  | A   | all-tasks.etcd.data | 10.1.0.11 10.1.0.12 10.1.0.14
+          hostname resolves if it is the service name | 10.1.0.11  | A   | seed                | 10.1.0.21
+          container cannot take a service's name      | 10.1.0.11  | A   | cold                | NO_DATA
+          standalone container's alias resolves       | 10.1.0.11  | A   | alias               | 10.1.0.241
+          standalone container's short ID resolves    | 10.1.0.11  | A   | aaaaaaaaaaaa        | 10.1.0.241
+          standalone container has a reverse record   | 10.1.0.11  | PTR | 241.0.1.10.in-addr.arpa | tool.data
+          standalone container sees all its networks  | 10.1.0.241 | A   | sealed              | 10.2.0.242
+          standalone container sees no other network  | 10.1.0.242 | A   | sealed              | FORWARD
+          container can query from an engine network  | 172.18.0.2 | A   | sealed              | 10.2.0.242
+          engine network allows forwarding            | 172.18.0.2 | A   | example.com         | FORWARD
+          engine network applies to all addresses     | 10.2.0.243 | A   | example.com         | FORWARD
+          other engine container cannot query         | 172.18.0.3 | A   | sealed              | REFUSED
+          internal container is not forwarded         | 10.2.0.242 | A   | example.com         | REFUSED
+          unknown internal address is not forwarded   | 10.2.0.99  | A   | example.com         | REFUSED
+          forged remote address is not forwarded      | 10.2.0.11  | A   | example.com         | REFUSED
+          """)
+  void resolvesStartingTasksAndStandaloneContainers(
+      String rule, String client, String type, String name, String response) {
+    Question question = new Question(name, DnsRecordType.valueOf(type));
+
+    assertThat(format(MEMBERS.resolve(question, Ipv4.parse(client)))).as(rule).isEqualTo(response);
+  }
+
+  @Test
+  void updateReplacesRecordsOnlyIfNetworksChanged() {
+    Question question = new Question("db", DnsRecordType.A);
+    Ipv4 client = Ipv4.parse("10.0.2.31");
+    Overlay back = NETWORKS.overlays().getFirst();
+    assertThat(format(RECORDS.resolve(question, client))).isEqualTo("10.0.2.20");
+
+    DnsRecords updated = RECORDS.update(DnsFixtures.networks(back.withServices(List.of())));
+
+    assertThat(format(updated.resolve(question, client))).isEqualTo("FORWARD");
+    assertThat(RECORDS.update(NETWORKS)).isSameAs(RECORDS);
   }
 
   private static String format(DnsAnswer response) {

@@ -7,9 +7,10 @@ import static dev.skep.net.dns.DnsFixtures.service;
 import static dev.skep.net.dns.DnsFixtures.task;
 
 import dev.skep.api.wire.agent.NodeNetworks;
-import dev.skep.net.DnsRedirect;
+import dev.skep.net.sockets.ListeningSockets;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -50,12 +51,12 @@ final class DnsServerMain {
     DnsServer server =
         new DnsServer(
             new DnsServer.Settings(
-                53,
+                new InetSocketAddress(DnsEndpoint.ADDRESS.toString(), DnsEndpoint.PORT),
                 client -> List.of(upstream.address()),
                 Duration.ofSeconds(1),
-                RandomGenerator.getDefault()));
+                RandomGenerator.getDefault()),
+            new ListeningSockets(Path.of(arguments[0])));
     server.update(NETWORKS);
-    new DnsRedirect(() -> List.of(new InetSocketAddress("192.0.2.53", 53))).update(NETWORKS);
     System.out.println(READY_MESSAGE);
     new CountDownLatch(1).await();
   }

@@ -12,6 +12,7 @@ import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.net.DataPlane;
 import dev.skep.net.DnsDataPlane;
+import dev.skep.net.sockets.ListeningSockets;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -27,6 +28,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -42,6 +44,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the DNS server with real sockets on loopback addresses. */
 class DnsServerTest {
@@ -77,6 +80,7 @@ class DnsServerTest {
               service("many", List.of(), null, MANY),
               service("client", List.of(), null, task("client.1", "127.0.0.1", SERVING))));
 
+  @TempDir Path directory;
   private final List<AutoCloseable> resources = new ArrayList<>();
 
   @AfterEach
@@ -84,6 +88,11 @@ class DnsServerTest {
     for (AutoCloseable closeable : resources.reversed()) {
       closeable.close();
     }
+    sockets().commit();
+  }
+
+  private ListeningSockets sockets() {
+    return new ListeningSockets(directory.resolve("dns"));
   }
 
   private <T extends AutoCloseable> T closeAfterTest(T closeable) {
@@ -91,19 +100,23 @@ class DnsServerTest {
     return closeable;
   }
 
-  private static InetSocketAddress gateway() {
+  private static InetSocketAddress serverAddress() {
     return new InetSocketAddress(InetAddress.ofLiteral(NET + "1"), PORT);
   }
 
   private static RawDnsClient container() {
-    return new RawDnsClient(InetAddress.ofLiteral(NET + "11"), gateway());
+    return new RawDnsClient(InetAddress.ofLiteral(NET + "11"), serverAddress());
   }
 
   private DnsServer serverWithoutNetworks(InetSocketAddress... upstreams) {
     return closeAfterTest(
         new DnsServer(
             new DnsServer.Settings(
-                PORT, client -> List.of(upstreams), Duration.ofSeconds(1), new Random(1))));
+                serverAddress(),
+                client -> List.of(upstreams),
+                Duration.ofSeconds(1),
+                new Random(1)),
+            sockets()));
   }
 
   private DnsServer server(InetSocketAddress... upstreams) throws IOException {
@@ -112,9 +125,9 @@ class DnsServerTest {
     return server;
   }
 
-  /** Binds the gateway's address and port to simulate a conflict with another process. */
-  private DatagramSocket bindGateway() throws IOException {
-    return closeAfterTest(new DatagramSocket(gateway()));
+  /** Binds the server's address and port to simulate a conflict with another process. */
+  private DatagramSocket bindServerAddress() throws IOException {
+    return closeAfterTest(new DatagramSocket(serverAddress()));
   }
 
   private FakeUpstreamServer upstreamReturning(String address) throws IOException {
@@ -148,7 +161,7 @@ class DnsServerTest {
                 .datagramChannelType(NioDatagramChannel.class)
                 .socketChannelType(NioSocketChannel.class)
                 .searchDomains(List.of())
-                .nameServerProvider(new SingletonDnsServerAddressStreamProvider(gateway()))
+                .nameServerProvider(new SingletonDnsServerAddressStreamProvider(serverAddress()))
                 .build());
     return resolver.resolveAll(name).get().stream().map(InetAddress::getHostAddress).toList();
   }
@@ -303,7 +316,7 @@ class DnsServerTest {
 
     assertThat(query("example.com", DnsRecordType.A)).isEqualTo("ServFail");
     assertThat(query("db", DnsRecordType.A)).isEqualTo("NoError " + NET + "10");
-    RawDnsClient neighbor = new RawDnsClient(InetAddress.ofLiteral(NET + "21"), gateway());
+    RawDnsClient neighbor = new RawDnsClient(InetAddress.ofLiteral(NET + "21"), serverAddress());
     assertThat(
             RawDnsClient.format(
                 neighbor.exchange(RawDnsClient.query("example.com", DnsRecordType.A))))
@@ -319,7 +332,7 @@ class DnsServerTest {
 
   @Test
   void neverForwardsToItself() throws IOException {
-    server(gateway());
+    server(serverAddress());
 
     assertThat(query("example.com", DnsRecordType.A)).isEqualTo("ServFail");
   }
@@ -438,15 +451,45 @@ class DnsServerTest {
     try (Socket oneMore = container().connect()) {
       assertThat(oneMore.getInputStream().read()).as("the connection is closed").isEqualTo(-1);
     }
-    RawDnsClient neighbor = new RawDnsClient(InetAddress.ofLiteral(NET + "21"), gateway());
+    RawDnsClient neighbor = new RawDnsClient(InetAddress.ofLiteral(NET + "21"), serverAddress());
     assertThat(neighbor.exchangeOverTcp(RawDnsClient.query("db", DnsRecordType.A))).hasSize(1);
   }
 
   @Test
-  void stopsListeningOnRemovedNetwork() throws IOException {
+  void stopsListeningWithoutNetworks() throws IOException {
     server().update(DnsFixtures.networks());
 
-    Awaitility.await().ignoreExceptions().until(() -> bindGateway().isBound());
+    Awaitility.await().ignoreExceptions().until(() -> bindServerAddress().isBound());
+  }
+
+  @Test
+  void answersForwardedQueryDuringShutdown() throws IOException {
+    CompletableFuture<Thread> shutdown = new CompletableFuture<>();
+    FakeUpstreamServer upstream =
+        closeAfterTest(
+            new FakeUpstreamServer(query -> {
+              Thread closing = shutdown.join();
+              closing.start();
+              Awaitility.await()
+                  .pollInterval(Duration.ofMillis(5))
+                  .until(() -> closing.getState() == Thread.State.TIMED_WAITING);
+              return List.of(FakeUpstreamServer.response(query, 0, "192.0.2.1"));
+            }));
+    shutdown.complete(new Thread(server(upstream.address())::close));
+
+    assertThat(query("example.com", DnsRecordType.A)).isEqualTo("NoError 192.0.2.1");
+  }
+
+  @Test
+  void neverForwardsQueryFromInternalNetwork() throws IOException {
+    FakeUpstreamServer upstream = upstreamReturning("192.0.2.1");
+    server(upstream.address())
+        .update(DnsFixtures.networks(NETWORKS.overlays().getFirst().withInternal(true)));
+
+    assertThat(query("example.com", DnsRecordType.A)).isEqualTo("Refused");
+    assertThat(query("8.8.8.8.in-addr.arpa", DnsRecordType.PTR)).isEqualTo("Refused");
+    assertThat(queryOverTcp("example.com")).isEqualTo("Refused");
+    assertThat(upstream.queries).isEmpty();
   }
 
   private static DataPlane rejecting() {
@@ -463,12 +506,12 @@ class DnsServerTest {
 
   @Test
   void closedServerDoesNotBindOnUpdate() throws IOException {
-    DnsServer server = server();
+    DnsServer server = serverWithoutNetworks();
     server.close();
 
     server.update(NETWORKS);
 
-    assertThat(bindGateway().isBound()).isTrue();
+    assertThat(bindServerAddress().isBound()).isTrue();
   }
 
   @Test
@@ -492,11 +535,11 @@ class DnsServerTest {
 
   @Test
   void reportsAddressInUseAndBindsAfterRelease() throws IOException {
-    DatagramSocket conflicting = bindGateway();
+    DatagramSocket conflicting = bindServerAddress();
     DnsServer server = serverWithoutNetworks();
     assertThatThrownBy(() -> server.update(NETWORKS))
         .isInstanceOf(IOException.class)
-        .hasMessageContainingAll("network shop", NET + "1", "port " + PORT);
+        .hasMessageContainingAll("cannot serve DNS", NET + "1", "port " + PORT);
 
     conflicting.close();
     server.update(NETWORKS);

@@ -14,35 +14,46 @@ import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DataPlane;
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.sockets.ListeningSockets;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ServerSocket;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class PublishedPortsIT {
   private NodeNetworks forwarded = new NodeNetworks(0, 0, List.of());
 
-  private final PublishedPorts ports =
-      new PublishedPorts(
-          NetworkNamespace.CURRENT,
-          new DataPlane() {
-            @Override
-            public CompletionStage<Drift> reconcile(NodeNetworks desired) {
-              forwarded = desired;
-              return CompletableFuture.completedFuture(new Drift(0, 0, 0));
-            }
+  private PublishedPorts ports;
 
-            @Override
-            public void close() {}
-          });
+  @BeforeEach
+  void create(@TempDir Path directory) {
+    ports =
+        new PublishedPorts(
+            NetworkNamespace.CURRENT,
+            new ListeningSockets(directory.resolve("ports")),
+            new DataPlane() {
+              @Override
+              public CompletionStage<Drift> reconcile(NodeNetworks desired) {
+                forwarded = desired;
+                return CompletableFuture.completedFuture(new Drift(0, 0, 0));
+              }
+
+              @Override
+              public void close() {}
+            });
+  }
 
   @AfterEach
   void close() {
+    var _ = ports.reconcile(publishing());
     ports.close();
   }
 

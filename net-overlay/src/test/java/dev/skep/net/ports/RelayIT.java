@@ -9,6 +9,7 @@ import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.nftables.Nftables;
+import dev.skep.net.sockets.ListeningSockets;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -39,6 +40,7 @@ class RelayIT {
   @TempDir Path directory;
   private NamespaceDirectory namespaces;
   private NetworkNamespace node;
+  private ListeningSockets sockets;
 
   @BeforeAll
   static void requireRoot() {
@@ -48,6 +50,7 @@ class RelayIT {
   @BeforeEach
   void createNode() {
     namespaces = new NamespaceDirectory(directory.resolve("ns"));
+    sockets = new ListeningSockets(directory.resolve("ports"));
     node = namespaces.create("node");
     try (NetlinkSocket kernel = NetlinkSocket.open(node, Family.ROUTE)) {
       kernel.run(Links.setUp(kernel.query(Links.list()).getFirst()));
@@ -91,12 +94,14 @@ class RelayIT {
   void relaysIpv6ConnectionAndSupportsHalfClose() throws IOException {
     redirectToTask();
     try (ServerSocket task = node.call(() -> new ServerSocket(TASK_PORT));
-        Relay relay = TcpRelay.open(node, PUBLISHED_PORT, new Semaphore(2));
+        Relay relay = TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2));
         Socket client = connect("::1")) {
       client.getOutputStream().write("question".getBytes(StandardCharsets.UTF_8));
       client.shutdownOutput();
       try (Socket accepted = task.accept()) {
         assertThat(accepted.getInputStream().readAllBytes()).asString().isEqualTo("question");
+        relay.stopReading();
+        assertThat(relay.isBusy()).isTrue();
         accepted.getOutputStream().write("answer".getBytes(StandardCharsets.UTF_8));
       }
       assertThat(client.getInputStream().readAllBytes()).asString().isEqualTo("answer");
@@ -107,7 +112,7 @@ class RelayIT {
   @Test
   void resetsConnectionWhenNoTaskIsListening() throws IOException {
     redirectToTask();
-    try (Relay relay = TcpRelay.open(node, PUBLISHED_PORT, new Semaphore(2))) {
+    try (Relay relay = TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2))) {
       assertThat(relay).isNotNull();
       // The reset may arrive before the connect call returns.
       assertThatThrownBy(
@@ -123,7 +128,7 @@ class RelayIT {
 
   @Test
   void doesNotRelayToItselfWithoutNftablesRules() throws IOException {
-    try (Relay relay = TcpRelay.open(node, PUBLISHED_PORT, new Semaphore(2));
+    try (Relay relay = TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2));
         Socket client = connect("127.0.0.1")) {
       assertThat(relay).isNotNull();
       assertThat(client.getInputStream().read()).isEqualTo(-1);
@@ -134,7 +139,7 @@ class RelayIT {
   void relaysIpv6DatagramsInBothDirections() throws IOException {
     redirectToTask();
     try (DatagramSocket task = node.call(() -> new DatagramSocket(TASK_PORT));
-        Relay relay = UdpRelay.open(node, PUBLISHED_PORT, new Semaphore(2));
+        Relay relay = UdpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2));
         DatagramSocket client = node.call(() -> new DatagramSocket())) {
       assertThat(relay).isNotNull();
       client.setSoTimeout(TIMEOUT_MILLIS);
@@ -143,6 +148,8 @@ class RelayIT {
       DatagramPacket request = new DatagramPacket(new byte[100], 100);
       task.receive(request);
       assertThat(text(request)).isEqualTo("question");
+      relay.stopReading();
+      assertThat(relay.isBusy()).isTrue();
       task.send(packet("answer", request.getSocketAddress()));
       DatagramPacket response = new DatagramPacket(new byte[100], 100);
       client.receive(response);

@@ -84,7 +84,9 @@ final class Daemon implements AutoCloseable {
         settings,
         settings.simulated()
             ? address -> HostNetwork.none()
-            : HostNetwork.forLocalHost(settings.socket().resolveSibling("networks")));
+            : HostNetwork.forLocalHost(
+                settings.socket().resolveSibling("networks"),
+                settings.socket().resolveSibling("sockets")));
   }
 
   /**

@@ -15,6 +15,7 @@ import dev.skep.net.overlay.KernelDataPlane;
 import dev.skep.net.overlay.LoadBalancerMode;
 import dev.skep.net.overlay.NetworkSupport;
 import dev.skep.net.ports.PublishedPorts;
+import dev.skep.net.sockets.ListeningSockets;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
@@ -67,8 +68,9 @@ record HostNetwork(
    * networks. If a prerequisite is missing, a log message explains which features are affected.
    *
    * @param namespaces the directory for the load balancers' network namespaces
+   * @param sockets the directory for the marker files of the socket holders
    */
-  static Factory forLocalHost(Path namespaces) {
+  static Factory forLocalHost(Path namespaces, Path sockets) {
     if (!NetworkSupport.isPermitted()) {
       LOG.warn(
           "cluster networks require root: containers on this node use the engine's default bridge,"
@@ -84,8 +86,12 @@ record HostNetwork(
               NetworkNamespace.CURRENT, namespaces, resolve(address), loadBalancerMode);
       PublishedPorts ports =
           new PublishedPorts(
-              NetworkNamespace.CURRENT, new VxlanPortCheck(NetworkNamespace.CURRENT, kernel));
-      DnsServer dnsServer = new DnsServer(DnsServer.Settings.forLocalHost());
+              NetworkNamespace.CURRENT,
+              new ListeningSockets(sockets.resolve("ports")),
+              new VxlanPortCheck(NetworkNamespace.CURRENT, kernel));
+      DnsServer dnsServer =
+          new DnsServer(
+              DnsServer.Settings.forLocalHost(), new ListeningSockets(sockets.resolve("dns")));
       return new HostNetwork(
           new DnsDataPlane(ports, dnsServer, DnsRedirect.forLocalHost()::update),
           kernel::mtu,

@@ -35,6 +35,11 @@ final class VxlanPortCheck implements DataPlane {
   }
 
   @Override
+  public void restore(NodeNetworks networks) {
+    kernel.restore(networks);
+  }
+
+  @Override
   public void close() {
     kernel.close();
   }

@@ -491,10 +491,11 @@ public final class Member implements AutoCloseable {
     // Do not interrupt the maintenance thread, because it may be opening the store.
     maintenanceExecutor.shutdown();
     session.close();
-    agent.close();
     tunnels.close();
     reverseTunnels.close();
     role.close();
+    // The agent serves DNS, which must not pause while a leader transfers its leadership.
+    agent.close();
     connector.close();
   }
 }

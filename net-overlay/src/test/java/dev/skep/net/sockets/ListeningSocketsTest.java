@@ -1,0 +1,107 @@
+package dev.skep.net.sockets;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ListeningSocketsTest {
+  @TempDir Path directory;
+  private Path marker;
+  private InetSocketAddress address;
+
+  @BeforeEach
+  void chooseAddress() throws IOException {
+    marker = directory.resolve("sockets/test");
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      address = (InetSocketAddress) free.getLocalSocketAddress();
+    }
+  }
+
+  @AfterEach
+  void stopHolders() throws IOException {
+    SocketHolder.find(marker).forEach(SocketHolder::stop);
+  }
+
+  private void bindAndRelease() throws IOException {
+    new ServerSocket(address.getPort(), 1, address.getAddress()).close();
+  }
+
+  private void listenAndShutDown() throws IOException {
+    try (ListeningSockets sockets = new ListeningSockets(marker);
+        var _ = sockets.openTcp(address, false)) {
+      sockets.commit();
+    }
+  }
+
+  @Test
+  void closedChannelIsReleasedOnCommit() throws IOException {
+    ListeningSockets sockets = new ListeningSockets(marker);
+    try (var _ = sockets.openTcp(address, false)) {
+      sockets.commit();
+    }
+
+    sockets.commit();
+
+    bindAndRelease();
+    assertThat(SocketHolder.find(marker)).isEmpty();
+  }
+
+  @Test
+  void inheritedSocketThatIsNotRequestedIsReleasedOnCommit() throws IOException {
+    listenAndShutDown();
+    assertThatThrownBy(this::bindAndRelease).isInstanceOf(BindException.class);
+
+    new ListeningSockets(marker).commit();
+
+    bindAndRelease();
+    assertThat(SocketHolder.find(marker)).isEmpty();
+  }
+
+  @Test
+  void holderDoesNotKeepOtherSocketsOpen() throws IOException {
+    int otherPort;
+    try (ServerSocket other = new ServerSocket(0, 1, address.getAddress())) {
+      otherPort = other.getLocalPort();
+      listenAndShutDown();
+    }
+
+    new ServerSocket(otherPort, 1, address.getAddress()).close();
+  }
+
+  @Test
+  void killedHolderIsReplacedOnCommit() throws IOException {
+    try (ListeningSockets sockets = new ListeningSockets(marker);
+        var _ = sockets.openTcp(address, false)) {
+      sockets.commit();
+      stopHolders();
+
+      sockets.commit();
+
+      assertThat(SocketHolder.find(marker)).hasSize(1);
+    }
+  }
+
+  @Test
+  void listensEvenIfHolderCannotStart() throws IOException {
+    Files.createFile(directory.resolve("sockets"));
+
+    try (ListeningSockets sockets = new ListeningSockets(marker);
+        ServerSocketChannel channel = sockets.openTcp(address, false)) {
+      sockets.commit();
+
+      assertThat(channel.getLocalAddress()).isEqualTo(address);
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.net.sockets;
+
+import org.jspecify.annotations.NullMarked;
