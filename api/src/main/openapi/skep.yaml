@@ -109,6 +109,24 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/SwarmJoinRequestResponse" }
         default: { $ref: "#/components/responses/Error" }
+  /swarm/update:
+    post:
+      tags: [swarm]
+      operationId: updateSwarm
+      summary: Update the cluster settings
+      description: Available on managers only.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/SwarmUpdateRequest" }
+      responses:
+        "200":
+          description: The settings were updated.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
   /swarm/leave:
     post:
       tags: [swarm]
@@ -1796,6 +1814,9 @@ components:
           type: integer
           format: int32
           description: The UDP port for container traffic between nodes.
+        encryptNetworks:
+          type: boolean
+          description: Whether to encrypt all networks, regardless of their options.
     SwarmInitRequestResponse:
       description: The response to an init request, containing this node's ID and the worker join token.
       type: object
@@ -1838,6 +1859,13 @@ components:
       properties:
         role:
           type: string
+    SwarmUpdateRequest:
+      description: A request to change the cluster's settings. An omitted field leaves the setting unchanged.
+      type: object
+      properties:
+        encryptNetworks:
+          type: boolean
+          description: Whether to encrypt all networks, regardless of their options.
     SwarmLeaveRequest:
       description: A request to leave the cluster.
       type: object
@@ -2582,7 +2610,7 @@ components:
     PortView:
       description: A published port.
       type: object
-      required: [protocol, target, published, mode]
+      required: [protocol, target, published, mode, preserveClientIp]
       properties:
         protocol:
           type: string
@@ -2599,6 +2627,10 @@ components:
           type: string
           description: >-
             The publish mode: `ingress` to publish on every node, or `host` to publish only on the task's node.
+        preserveClientIp:
+          type: boolean
+          description: >-
+            Whether each node forwards external clients only to its own tasks, which then see the client's address.
     TaskLogLine:
       description: One line of a task's container logs.
       type: object
@@ -3288,7 +3320,7 @@ components:
     ClusterView:
       description: The cluster's settings.
       type: object
-      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, certificateExpiry, version, createdAt, updatedAt]
+      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptNetworks, certificateExpiry, version, createdAt, updatedAt]
       properties:
         id:
           type: string
@@ -3325,6 +3357,9 @@ components:
           type: integer
           format: int32
           description: The UDP port for container traffic between nodes.
+        encryptNetworks:
+          type: boolean
+          description: Whether all networks are encrypted, regardless of their options.
         certificateExpiry:
           type: string
           description: The validity period of node certificates, for example `2160h`.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -358,5 +359,14 @@ public final class ClusterFixture {
     ApplyResult applied = state.apply(new LogEntry(transaction, now));
     state = applied.state();
     return applied.outcome();
+  }
+
+  /** Replaces a node's network status with a modified copy of a healthy status. */
+  public ClusterFixture reportNetwork(String name, UnaryOperator<NodeNetworkStatus> change) {
+    Node node = node(name);
+    return apply(
+        new Mutation.DescribeNode(
+            node.id(),
+            node.description().withNetwork(change.apply(NodeNetworkStatus.healthy(1500)))));
   }
 }

@@ -155,6 +155,7 @@ final class AllocationInvariant implements Invariant {
       });
       claim(owners, subnet.range(), network);
     }
+    checkStandaloneBlocks(status);
     for (Network.LoadBalancer balancer : status.loadBalancers()) {
       for (Ipv4 address : addresses(balancer)) {
         if (!status.isAllocatable(address)) {
@@ -163,6 +164,19 @@ final class AllocationInvariant implements Invariant {
         }
         claim(owners, new NetworkAddress(network.meta().name(), address), network);
       }
+    }
+  }
+
+  private static void checkStandaloneBlocks(Network.Status status) {
+    List<Long> sizes = status.standaloneBlocks().stream().map(Cidr::size).toList();
+    if (2 * sizes.stream().mapToLong(size -> size).sum() > status.capacity()
+        || sizes.stream()
+            .anyMatch(size ->
+                size < Network.LoadBalancer.MIN_BLOCK_SIZE
+                    || size > Network.LoadBalancer.MAX_BLOCK_SIZE)) {
+      throw new InvariantViolation(
+          "blocks for standalone containers have a valid size and use at most half of the network",
+          status.standaloneBlocks() + " in " + status.subnets());
     }
   }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.network.EncryptionRules;
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.state.ClusterState;
@@ -44,7 +45,10 @@ final class ClusterSettings {
             .withTaskHistoryLimit(
                 requireNonNullElse(desired.taskHistoryLimit(), current.taskHistoryLimit()))
             .withCertificateExpiry(
-                requireNonNullElse(desired.certificateExpiry(), current.certificateExpiry()));
+                requireNonNullElse(desired.certificateExpiry(), current.certificateExpiry()))
+            .withEncryptNetworks(
+                requireNonNullElse(desired.encryptNetworks(), current.encryptNetworks()));
+    EncryptionRules.checkSettings(state, spec);
     change(cluster, desired.labels(), specifiedFields(desired), spec);
   }
 
@@ -65,6 +69,7 @@ final class ClusterSettings {
     put(fields, "addressPools", desired.addressPools());
     put(fields, "subnetSize", desired.subnetSize());
     put(fields, "certificateExpiry", desired.certificateExpiry());
+    put(fields, "encryptNetworks", desired.encryptNetworks());
     return fields;
   }
 
@@ -132,6 +137,8 @@ final class ClusterSettings {
             "subnetSize",
             "" + spec.subnetSize(),
             "certificateExpiry",
-            format(spec.certificateExpiry())));
+            format(spec.certificateExpiry()),
+            "encryptNetworks",
+            "" + spec.encryptNetworks()));
   }
 }

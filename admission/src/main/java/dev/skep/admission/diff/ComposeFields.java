@@ -184,7 +184,9 @@ final class ComposeFields {
   private void port(String path, Map<?, ?> port) {
     String protocol = ComposeValues.of("protocol", Objects.requireNonNull(port.get("protocol")));
     String mode = ComposeValues.of("mode", Objects.requireNonNull(port.get("mode")));
-    put(path + "[" + port.get("published") + ":" + port.get("target") + "/" + protocol + "]", mode);
+    put(
+        path + "[" + port.get("published") + ":" + port.get("target") + "/" + protocol + "]",
+        Boolean.TRUE.equals(port.get("preserveClientIp")) ? mode + ", preserve_client_ip" : mode);
   }
 
   /**

@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -104,13 +105,29 @@ public final class IpCapacityCheck {
         attached.stream().filter(spec -> spec.vipNetworks().contains(network)).count();
     boolean open = find(network).filter(Network::allowsStandaloneContainers).isPresent();
     boolean onAllNodes = open || network.equals(Network.INGRESS);
-    long blocks = open ? Math.min(nodes, LoadBalancer.maxStandaloneBlocks(capacity(network))) : 0;
+
     return new AddressDemand(
         tasks,
         surgeTasks,
         virtualIps,
         onAllNodes ? nodes : Math.min(nodes, tasks),
-        blocks * LoadBalancer.STANDALONE_BLOCK_SIZE);
+        open ? standaloneAddresses(network) : 0);
+  }
+
+  /** Returns the number of addresses in the nodes' existing and future blocks. */
+  private long standaloneAddresses(String network) {
+    List<Cidr> blocks =
+        state
+            .networkByName(network)
+            .map(Network::status)
+            .map(Network.Status::standaloneBlocks)
+            .orElse(List.of());
+    long used = blocks.stream().mapToLong(Cidr::size).sum();
+    Network.Subnet subnet = subnets(network).getFirst();
+    long available = subnet.standaloneCapacity() - used;
+    long pending = nodes - blocks.size();
+    int size = LoadBalancer.standaloneBlockSize(subnet, available, pending);
+    return used + size * Math.min(pending, available / size);
   }
 
   private long tasks(ServiceSpec spec) {
@@ -134,16 +151,26 @@ public final class IpCapacityCheck {
   }
 
   private long capacity(String name) {
+    return subnets(name).stream().mapToLong(Network.Subnet::capacity).sum();
+  }
+
+  /** Returns the subnets of a network, or one of the expected size if none is allocated yet. */
+  private List<Network.Subnet> subnets(String name) {
     Optional<Network> network = find(name);
     Optional<Network.Status> status = state.networkByName(name).map(Network::status);
     if (status.isPresent()) {
-      return status.get().capacity();
+      return status.get().subnets();
     }
     List<Network.Subnet> chosen =
         network.stream().flatMap(n -> n.cidrs().stream().map(n.spec()::subnetFor)).toList();
-    return (chosen.isEmpty()
-            ? List.of(Network.Subnet.of(state.settings().ingressSubnet()))
-            : chosen)
-        .stream().mapToLong(Network.Subnet::capacity).sum();
+    if (!chosen.isEmpty()) {
+      return chosen;
+    }
+    Cidr pool = state.settings().pools().getFirst();
+    Cidr expected =
+        network.filter(Network::allowsStandaloneContainers).isPresent()
+            ? Cidr.containing(pool.first(), state.settings().attachableSubnetSize(pool))
+            : state.settings().ingressSubnet();
+    return List.of(Network.Subnet.of(expected));
   }
 }

@@ -15,7 +15,6 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ResourceReferences;
-import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import java.util.Collections;
@@ -34,10 +33,11 @@ public final class NetworkAdmission {
   public static AdmittedRequest create(
       ClusterState state, Request request, DesiredNetwork desired) {
     checkName(state, desired.name());
-    checkDriver(desired);
+
     checkIngress(desired);
     TransactionBuilder tx = new TransactionBuilder(request, "network create");
     SubnetRules.check(state, tx, desired.name(), desired.spec());
+    EncryptionRules.checkNetwork(state, desired.name(), desired.spec());
     Metadata meta = tx.newMetadata(Kind.NETWORK, desired.name(), desired.labels());
     Network network = new Network(meta, desired.spec());
     tx.create(network);
@@ -74,15 +74,6 @@ public final class NetworkAdmission {
         && (desired.spec().attachable() || desired.spec().internal())) {
       throw Rejection.invalid(
           "network ingress is reserved for published ports and cannot be attachable or internal");
-    }
-  }
-
-  private static void checkDriver(DesiredNetwork desired) {
-    String driver = desired.spec().driver();
-    if (!driver.equals(NetworkRules.OVERLAY)) {
-      throw Rejection.unsupported(
-          "driver %s is not supported; cluster networks must use the %s driver"
-              .formatted(driver, NetworkRules.OVERLAY));
     }
   }
 

@@ -115,7 +115,13 @@ public final class StackNetworks {
   /** Creates a network from its definition in a file. */
   public static Network create(ClusterState state, TransactionBuilder tx, DesiredNetwork desired) {
     Rejection.check(NameRules.validateObjectName(desired.name()).map("network "::concat));
+    if (Network.PREDEFINED.contains(desired.name())) {
+      throw Rejection.invalid(
+          "network %s is predefined by the engine and cannot be created; reference it with 'external: true'"
+              .formatted(desired.name()));
+    }
     SubnetRules.check(state, tx, desired.name(), desired.spec());
+    EncryptionRules.checkNetwork(state, desired.name(), desired.spec());
     Metadata meta = tx.newMetadata(Kind.NETWORK, desired.name(), desired.labels());
     Network network = new Network(meta, desired.spec());
     tx.create(network, FieldDiff.created(network));

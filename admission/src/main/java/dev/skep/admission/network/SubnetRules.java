@@ -1,8 +1,10 @@
 package dev.skep.admission.network;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.AddressBlock;
 import dev.skep.api.validation.rules.NetworkRules;
@@ -22,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 final class SubnetRules {
   private SubnetRules() {}
 
-  /** Rejects a network spec that is invalid, unsupported, or overlaps another network. */
+  /**
+   * Rejects a network spec that is invalid, unsupported, or overlaps another network. Adds a
+   * warning if a subnet overlaps a range that a node uses.
+   */
   static void check(ClusterState state, TransactionBuilder tx, String network, Network.Spec spec) {
     if (spec.ipv6()) {
       throw Rejection.unsupported("network " + network + ": cluster networks support only IPv4");
@@ -44,6 +49,29 @@ final class SubnetRules {
                     .filter(other -> other.range().overlaps(block))
                     .map(other -> AddressBlock.overlapMessage(network, block, other)))
             .findFirst());
+    blocks.forEach(block -> warnAboutRoutes(state, tx, network, block));
+  }
+
+  private static void warnAboutRoutes(
+      ClusterState state, TransactionBuilder tx, String network, Cidr subnet) {
+    List<Node> affected =
+        state.nodesById().stream()
+            .filter(node -> node.hostRoutes().stream().anyMatch(subnet::overlaps))
+            .toList();
+    if (affected.isEmpty()) {
+      return;
+    }
+    Node first = affected.getFirst();
+    String message =
+        ("subnet %s of network %s overlaps with %s, which node %s%s already uses; a node that has"
+                + " the network cannot reach other hosts in the subnet, so choose a different one")
+            .formatted(
+                subnet,
+                network,
+                first.hostRoutes().stream().filter(subnet::overlaps).findFirst().orElseThrow(),
+                first.meta().name(),
+                affected.size() == 1 ? "" : " (and " + (affected.size() - 1) + " more)");
+    tx.warn(new AdmissionWarning(message, false));
   }
 
   private static @Nullable String checkGateways(Network.Spec spec, List<Cidr> blocks) {

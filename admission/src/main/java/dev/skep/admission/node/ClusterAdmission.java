@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.network.EncryptionRules;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.state.ClusterState;
 import java.time.Duration;
@@ -24,6 +25,7 @@ public final class ClusterAdmission {
     Cluster cluster = state.cluster().orElseThrow();
     Cluster desired = edit.apply(cluster);
     check(desired.spec());
+    EncryptionRules.checkSettings(state, desired.spec());
     TransactionBuilder tx = new TransactionBuilder(request, "swarm update");
     if (desired.equals(cluster)) {
       tx.reportUnchanged(cluster);

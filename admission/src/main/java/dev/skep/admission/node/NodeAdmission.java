@@ -13,6 +13,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.validation.rules.NetworkRules;
+import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.slots.SingletonFence;
 import java.util.ArrayList;
@@ -80,6 +81,37 @@ public final class NodeAdmission {
     tx.create(node);
     String role = node.role() == Node.Role.MANAGER ? "a manager" : "a worker";
     return tx.event(node, "NodeJoined", "joined as " + role).build();
+  }
+
+  /**
+   * Rejects the data path address of a joining host if the other nodes use another IP family,
+   * because a tunnel needs the same family at both ends. Hostnames are not checked.
+   */
+  public static void checkDataPathFamily(ClusterState state, String address) {
+    String family = family(address);
+    List<Node> known =
+        state.nodesById().stream()
+            .filter(node -> !family(node.dataPathAddress()).isEmpty())
+            .toList();
+    if (family.isEmpty()
+        || known.isEmpty()
+        || known.stream().anyMatch(node -> family(node.dataPathAddress()).equals(family))) {
+      return;
+    }
+    Node other = known.getFirst();
+    throw Rejection.invalid(
+        ("data path address %1$s is an %2$s address, but the cluster uses %3$s for container traffic"
+                + " (node %4$s has %5$s); join with --data-path-addr and an %3$s address of this host")
+            .formatted(
+                address,
+                family,
+                family(other.dataPathAddress()),
+                other.meta().name(),
+                other.dataPathAddress()));
+  }
+
+  private static String family(String address) {
+    return address.contains(":") ? "IPv6" : Ipv4.tryParse(address).isPresent() ? "IPv4" : "";
   }
 
   /** Returns the hostname of a node, or its ID if another node has the same hostname. */

@@ -2,7 +2,9 @@ package dev.skep.admission.service;
 
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.validation.rules.PortClaims;
 import java.util.Comparator;
@@ -41,5 +43,21 @@ final class PortRules {
                           ? "as an ingress port"
                           : "as a host-published port"));
         });
+  }
+
+  /** Rejects a service that publishes a port that carries container traffic between nodes. */
+  static void checkTunnelPorts(Cluster.Spec settings, ServiceSpec spec) {
+    for (PublishedPort port : spec.endpoint().ports()) {
+      if (settings.isTunnelPort(port.protocol(), port.published())) {
+        throw Rejection.invalid(
+            ("service %s cannot publish port %s/udp, because the nodes use UDP ports %s and %s for"
+                    + " overlay network traffic; publish a different port")
+                .formatted(
+                    spec.name(),
+                    port.published(),
+                    settings.dataPathPort(),
+                    Cluster.Spec.encryptionPort(settings.dataPathPort())));
+      }
+    }
   }
 }

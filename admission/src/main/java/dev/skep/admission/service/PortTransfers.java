@@ -1,5 +1,7 @@
 package dev.skep.admission.service;
 
+import static dev.skep.admission.decision.RejectedException.attributeTo;
+
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
@@ -8,6 +10,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.value.Kind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -44,12 +47,20 @@ public final class PortTransfers {
   }
 
   /**
-   * Rejects the transaction if two services would publish the same port after it is committed, and
-   * sorts its mutations into an order that the state machine accepts.
+   * Rejects the transaction if two services would publish the same port after it is committed, or
+   * if a service publishes a tunnel port. Then sorts its mutations into an order that the state
+   * machine accepts.
    */
   public static void checkAndReorder(ClusterState state, TransactionBuilder tx) {
     // No conflict is possible if the transaction publishes no ports, so skip scanning the services.
     if (tx.written(ServiceRevision.class).anyMatch(PortTransfers::publishes)) {
+      tx.written(ServiceRevision.class)
+          .map(ServiceRevision::spec)
+          .forEach(spec ->
+              attributeTo(
+                  Kind.SERVICE,
+                  spec.name(),
+                  () -> PortRules.checkTunnelPorts(state.settings(), spec)));
       PortRules ports = new PortRules(tx.servicesAfter(state));
       tx.written(Service.class).map(Service::id).forEach(ports::check);
     }

@@ -1,11 +1,13 @@
 package dev.skep.admission.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.node.ClusterAdmission;
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.payload.StagedPayloads;
@@ -18,9 +20,11 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -29,6 +33,7 @@ import dev.skep.api.validation.engine.OverlayOptions;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.Protocol;
 import dev.skep.api.value.TaskState;
 import java.util.ArrayList;
 import java.util.List;
@@ -155,14 +160,12 @@ class NetworkAdmissionTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "encrypted | '' | option encrypted is not supported: container traffic between nodes",
         "com.docker.network.driver.overlay.vxlanid_list | 4100 | the cluster allocates VXLAN IDs",
         "com.docker.network.driver.mtu | much | must be a number of bytes between 68 and 65535, not"
             + " 'much'",
         "com.docker.network.driver.mtu | 67 | must be a number of bytes between 68 and 65535, not"
             + " '67'",
-        "mtu | 1400 | the overlay driver has no option 'mtu'; the only supported option is"
-            + " com.docker"
+        "mtu | 1400 | the overlay driver has no option 'mtu'; the supported options are encrypted"
       })
   void rejectsUnsupportedDriverOptionRegardlessOfHowNetworkIsCreated(
       String option, String value, String problem) {
@@ -172,6 +175,132 @@ class NetworkAdmissionTest {
             assertThat(cluster(1).rejection(request).message())
                 .startsWith("network web: ")
                 .contains(problem));
+  }
+
+  @Test
+  void rejectsUnsupportedDriverRegardlessOfHowNetworkIsCreated() {
+    Network.Spec spec =
+        new Network.Spec("macvlan", false, false, false, Map.of("parent", "eth0"), List.of());
+    DesiredNetwork lan = new DesiredNetwork("lan", Map.of(), false, spec);
+    assertThat(List.of(create(lan), applyInSet(lan), applyInStack(lan)))
+        .allSatisfy(request ->
+            assertThat(cluster(1).rejection(request).message())
+                .startsWith("network lan: driver macvlan is not supported"));
+  }
+
+  @Test
+  void rejectsStackNetworkWithPredefinedName() {
+    assertThat(cluster(1).rejection(applyInStack(network("host"))).message())
+        .endsWith("reference it with 'external: true'");
+  }
+
+  private static Mutation reportNetwork(String node, NodeNetworkStatus status) {
+    return new Mutation.DescribeNode(
+        Samples.id(node), Samples.node(node).description().withNetwork(status));
+  }
+
+  private static Mutation withoutWireGuard(String node) {
+    return reportNetwork(
+        node, NodeNetworkStatus.healthy(1500).withEncryptionError("load the module"));
+  }
+
+  @Test
+  void encryptedNetworkNeedsOneNodeWithWireGuard() {
+    DesiredNetwork web = withOption("encrypted", "");
+    List<AdmissionFixture.Operation> requests =
+        List.of(create(web), applyInSet(web), applyInStack(web));
+    assertThat(requests)
+        .allSatisfy(request -> {
+          AdmissionFixture fixture = cluster(2);
+          fixture.and(List.of(withoutWireGuard("n0")));
+          assertThat(fixture.admits(request)).isTrue();
+        });
+    AdmissionFixture fixture = cluster(1);
+    fixture.and(List.of(withoutWireGuard("n0")));
+    assertThat(requests)
+        .allSatisfy(request ->
+            assertThat(fixture.rejection(request).message())
+                .isEqualTo(
+                    "network web is encrypted, but no node supports encryption; node n0: load the module"));
+  }
+
+  @Test
+  void clusterWideEncryptionNeedsWireGuardOnEveryNodeThatIsNotDown() {
+    AdmissionFixture.Operation encrypt =
+        (state, request) ->
+            ClusterAdmission.update(
+                state,
+                request,
+                cluster -> cluster.withSpec(cluster.spec().withEncryptNetworks(true)));
+    AdmissionFixture fixture = cluster(2);
+    fixture.and(List.of(withoutWireGuard("n1")));
+    assertThat(fixture.rejection(encrypt).message())
+        .isEqualTo(
+            "cannot encrypt all networks, because 1 node does not support encryption; node n1: load the module");
+
+    fixture.and(
+        List.of(
+            new Mutation.ReportNode(Samples.id("n1"), new Node.Status(Node.State.DOWN, "", ""))));
+    fixture.request(encrypt);
+    assertThat(fixture.state().settings().encryptNetworks()).isTrue();
+  }
+
+  @Test
+  void warnsAboutSubnetThatOverlapsARoute() {
+    AdmissionFixture fixture = cluster(2);
+    fixture.and(
+        List.of(
+            reportNetwork(
+                "n1",
+                NodeNetworkStatus.healthy(1500).withRoutes(List.of(Cidr.parse("10.8.0.0/16"))))));
+    assertThat(fixture.request(create(network("clear", "10.9.0.0/24"))).warnings()).isEmpty();
+    assertThat(fixture.request(create(network("web", "10.8.1.0/24"))).warnings())
+        .singleElement()
+        .satisfies(warning ->
+            assertThat(warning.message())
+                .startsWith(
+                    "subnet 10.8.1.0/24 of network web overlaps with 10.8.0.0/16, which node n1 already uses"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "UDP, 4789, INGRESS, false",
+    "UDP, 4790, HOST, false",
+    "UDP, 4791, HOST, true",
+    "TCP, 4789, INGRESS, true"
+  })
+  void rejectsPublishedTunnelPort(
+      Protocol protocol, int published, PublishedPort.PublishMode mode, boolean admitted) {
+    ServiceSpec app =
+        Samples.spec("app", 1).withPorts(List.of(new PublishedPort(protocol, 53, published, mode)));
+    assertThat(cluster(1).admits((state, request) -> ServiceAdmission.create(state, request, app)))
+        .isEqualTo(admitted);
+  }
+
+  @Test
+  void rejectsDataPathAddressOfAnotherFamily() {
+    AdmissionFixture fixture = cluster(1);
+    fixture.and(
+        List.of(
+            new Mutation.DescribeNode(
+                Samples.id("n0"),
+                Samples.node("n0").description().withDataPathAddress("192.0.2.1"))));
+    NodeAdmission.checkDataPathFamily(fixture.state(), "192.0.2.4");
+    NodeAdmission.checkDataPathFamily(fixture.state(), "node-4.example");
+    assertThatThrownBy(() -> NodeAdmission.checkDataPathFamily(fixture.state(), "fd00::4"))
+        .hasMessageContaining("fd00::4 is an IPv6 address, but the cluster uses IPv4")
+        .hasMessageContaining("--data-path-addr");
+  }
+
+  @ParameterizedTest(name = "{0} replicas")
+  @CsvSource({"1978, true", "1979, false"})
+  void expectsLargerSubnetAndBlocksForNewAttachableNetwork(long replicas, boolean admitted) {
+    AdmissionFixture fixture = cluster(2);
+    Network.Spec spec = new Network.Spec("overlay", true, false, false, Map.of(), List.of());
+    fixture.request(create(new DesiredNetwork("web", Map.of(), false, spec)));
+    ServiceSpec app = SpecModifier.networks("web").apply(Samples.spec("app", replicas));
+    assertThat(fixture.admits((state, request) -> ServiceAdmission.create(state, request, app)))
+        .isEqualTo(admitted);
   }
 
   @Test

@@ -6,6 +6,10 @@ import dev.skep.api.model.ContainerSpec.Dns;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.AssignedTask;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -40,17 +44,52 @@ final class ContainerResolvConf {
   /** Returns a copy of the task's payloads with the file's content added. */
   static Map<String, Bytes> addTo(Map<String, Bytes> payloads, Dns dns, Endpoints endpoints) {
     Map<String, Bytes> all = new HashMap<>(payloads);
-    all.put(PATH, Bytes.utf8(content(dns, endpoints.nameserver())));
+    all.put(PATH, Bytes.utf8(content(dns, endpoints.nameserver(), readHostFile())));
     return all;
   }
 
-  static String content(Dns dns, Optional<Ipv4> host) {
+  private static String readHostFile() {
+    try {
+      // Comments can be in any encoding, and decoding ISO 8859-1 never fails.
+      return Files.readString(Path.of(PATH), StandardCharsets.ISO_8859_1);
+    } catch (IOException e) {
+      // A host without the file has no search domains.
+      return "";
+    }
+  }
+
+  /**
+   * Returns the service's search domains, or else those of the host, as the engine does. The last
+   * {@code search} or {@code domain} line applies, and the root domain stands for an empty list.
+   */
+  private static List<String> searchDomains(Dns dns, String hostFile) {
+    List<String> domains =
+        dns.search().isEmpty()
+            ? hostFile
+                .lines()
+                .map(line -> List.of(line.replaceFirst("[#;].*", "").strip().split("\\s+")))
+                .filter(fields -> List.of("search", "domain").contains(fields.getFirst()))
+                .reduce((_, last) -> last)
+                .map(fields -> fields.subList(1, fields.size()))
+                .orElse(List.of())
+            : dns.search();
+    return domains.stream().filter(domain -> !domain.equals(".")).toList();
+  }
+
+  /**
+   * Returns the content of the file.
+   *
+   * @param host the address of the node's DNS server
+   * @param hostFile the content of the host's own {@code /etc/resolv.conf}
+   */
+  static String content(Dns dns, Optional<Ipv4> host, String hostFile) {
     StringBuilder content = new StringBuilder();
     host.ifPresent(address -> content.append("nameserver ").append(address).append('\n'));
     dns.nameservers()
         .forEach(address -> content.append("nameserver ").append(address).append('\n'));
-    if (!dns.search().isEmpty()) {
-      content.append("search ").append(String.join(" ", dns.search())).append('\n');
+    List<String> search = searchDomains(dns, hostFile);
+    if (!search.isEmpty()) {
+      content.append("search ").append(String.join(" ", search)).append('\n');
     }
     return content
         .append("options ")

@@ -29,6 +29,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.EngineFeature;
 import dev.skep.api.model.EngineOptions.PullPolicy;
+import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.ImageName;
@@ -231,9 +232,14 @@ public final class DockerRuntime implements ContainerRuntime {
     ContainerRequest request =
         new ContainerRequest(
             settings.taskSocket().redirect(task), settings.node(), host(), written, endpoints);
-    int initialCount = canCreateWithAllNetworks(endpoints) ? endpoints.all().size() : 1;
+    int initialCount = canCreateWithAllNetworks(endpoints) ? endpoints.count() : 1;
     ObservedContainer created = createContainer(task, request.command(initialCount));
-    connect(task, endpoints.all().subList(initialCount, endpoints.all().size()));
+    for (Endpoint endpoint : endpoints.all().stream().skip(initialCount).toList()) {
+      connect(task, endpoint.name(), new ContainerNetwork().withIpamConfig(endpoint.ipam()));
+    }
+    if (endpoints.bridge() && initialCount < endpoints.count()) {
+      connect(task, Network.BRIDGE, new ContainerNetwork());
+    }
     return created;
   }
 
@@ -278,24 +284,23 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   private boolean canCreateWithAllNetworks(Endpoints endpoints) throws RuntimeFailure {
-    return endpoints.all().size() <= 1 || EngineInfo.supportsMultipleNetworks(version());
+    return endpoints.count() <= 1 || EngineInfo.supportsMultipleNetworks(version());
   }
 
-  private void connect(AssignedTask task, List<Endpoint> endpoints) throws RuntimeFailure {
-    for (Endpoint endpoint : endpoints) {
-      try {
-        engine.run(docker ->
-            docker
-                .connectToNetworkCmd()
-                .withNetworkId(endpoint.name())
-                .withContainerId(task.name())
-                .withContainerNetwork(new ContainerNetwork().withIpamConfig(endpoint.ipam())));
-      } catch (RuntimeFailure.Rejected e) {
-        if (!e.message().contains(ALREADY_CONNECTED)) {
-          // Remove the container, which would otherwise start without this network.
-          remove(ContainerHandle.of(task));
-          throw e;
-        }
+  private void connect(AssignedTask task, String network, ContainerNetwork endpoint)
+      throws RuntimeFailure {
+    try {
+      engine.run(docker ->
+          docker
+              .connectToNetworkCmd()
+              .withNetworkId(network)
+              .withContainerId(task.name())
+              .withContainerNetwork(endpoint));
+    } catch (RuntimeFailure.Rejected e) {
+      if (!e.message().contains(ALREADY_CONNECTED)) {
+        // Remove the container, which would otherwise start without this network.
+        remove(ContainerHandle.of(task));
+        throw e;
       }
     }
   }

@@ -17,8 +17,12 @@ import java.util.stream.IntStream;
 /**
  * A container's endpoints on cluster networks, in the order specified by the task. The first
  * endpoint becomes {@code eth0}.
+ *
+ * @param all the endpoints on cluster networks
+ * @param bridge whether the container also has an endpoint on the engine's {@code bridge} network,
+ *     which comes last
  */
-record Endpoints(List<Endpoint> all) {
+record Endpoints(List<Endpoint> all, boolean bridge) {
   /** The endpoint driver option that sets the interface name. */
   static final String INTERFACE_NAME_OPTION = "com.docker.network.endpoint.ifname";
 
@@ -50,7 +54,7 @@ record Endpoints(List<Endpoint> all) {
 
   /** Returns the endpoints of a container that is not attached to any cluster network. */
   static Endpoints none() {
-    return new Endpoints(List.of());
+    return new Endpoints(List.of(), false);
   }
 
   /**
@@ -67,7 +71,15 @@ record Endpoints(List<Endpoint> all) {
                     networks.get(i),
                     names.apply(networks.get(i)),
                     task.addresses().get(i).address()))
-            .toList());
+            .toList(),
+        !networks.isEmpty()
+            && task.spec().networks().stream()
+                .anyMatch(attachment -> attachment.network().equals(Network.BRIDGE)));
+  }
+
+  /** Returns the number of endpoints, including the one on {@code bridge}. */
+  int count() {
+    return all.size() + (bridge ? 1 : 0);
   }
 
   boolean isEmpty() {
@@ -112,7 +124,7 @@ record Endpoints(List<Endpoint> all) {
    */
   Map<String, EndpointSettings> config(int count) {
     Map<String, EndpointSettings> config = new LinkedHashMap<>();
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; i < Math.min(count, all.size()); i++) {
       Endpoint endpoint = all.get(i);
       EndpointSettings settings = new EndpointSettings();
       settings.withIpamConfig(endpoint.ipam()).withMacAddress(endpoint.hardwareAddress());
@@ -122,6 +134,12 @@ record Endpoints(List<Endpoint> all) {
       // default gateway.
       settings.gatewayPriority = defaultGateway().filter(endpoint::equals).isPresent() ? 1 : 0;
       config.put(endpoint.name(), settings);
+    }
+    if (count > all.size()) {
+      // Without a pinned name, this interface could take the name of another one.
+      EndpointSettings settings = new EndpointSettings();
+      settings.driverOptions.put(INTERFACE_NAME_OPTION, "eth" + all.size());
+      config.put(Network.BRIDGE, settings);
     }
     return config;
   }

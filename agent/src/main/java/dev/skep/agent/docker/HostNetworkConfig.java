@@ -4,13 +4,11 @@ import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.InternetProtocol;
 import com.github.dockerjava.api.model.Ports;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.wire.agent.AssignedTask;
-import dev.skep.api.wire.agent.AssignedTask.NetworkAddress;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /**
  * The network mode and published host ports of a container.
@@ -21,72 +19,31 @@ import java.util.Set;
  */
 record HostNetworkConfig(String mode, List<PublishedPort> ports) {
   /**
-   * The engine's predefined networks. As in Swarm, aliases on these networks are ignored, because
-   * they have no effect there and stack files add the service name as an alias to every attachment.
+   * Returns the network mode and published host ports for a task. Admission has already rejected
+   * the combinations of networks and ports that the engine does not support.
    */
-  private static final Set<String> PREDEFINED = Set.of("bridge", "host", "none");
-
-  /** Returns the network mode and published host ports for a task. */
   static HostNetworkConfig of(AssignedTask task) throws RuntimeFailure.Rejected {
     String mode = mode(task);
-    List<PublishedPort> ports = new ArrayList<>();
-    for (PublishedPort port : task.hostPorts()) {
-      switch (mode) {
-        case "none" ->
-            throw new RuntimeFailure.Rejected(
-                "cannot publish port " + port.target() + ": the task uses the 'none' network");
-        case "host" -> checkNotRemapped(port);
-        default -> ports.add(port);
-      }
-    }
-    return new HostNetworkConfig(mode, List.copyOf(ports));
+    return new HostNetworkConfig(mode, mode.equals(Network.HOST) ? List.of() : task.hostPorts());
   }
 
+  /**
+   * Returns the network mode. As in Swarm, aliases on predefined networks are ignored, because they
+   * have no effect there.
+   */
   private static String mode(AssignedTask task) throws RuntimeFailure.Rejected {
+    if (!task.addresses().isEmpty()) {
+      return task.addresses().getFirst().name();
+    }
     List<NetworkAttachment> networks = task.spec().networks();
-    if (task.addresses().isEmpty()) {
-      return predefinedMode(networks);
-    }
     for (NetworkAttachment network : networks) {
-      if (PREDEFINED.contains(network.network())) {
-        throw new RuntimeFailure.Rejected(
-            "network "
-                + network.network()
-                + ": a predefined engine network cannot be combined with "
-                + String.join(", ", task.addresses().stream().map(NetworkAddress::name).toList()));
-      }
-    }
-    return task.addresses().getFirst().name();
-  }
-
-  private static String predefinedMode(List<NetworkAttachment> networks)
-      throws RuntimeFailure.Rejected {
-    for (NetworkAttachment network : networks) {
-      if (!PREDEFINED.contains(network.network())) {
+      if (!Network.PREDEFINED.contains(network.network())) {
         throw new RuntimeFailure.Rejected(
             "network %s: this node can only attach tasks to the bridge, host and none networks"
                 .formatted(network.network()));
       }
     }
-    if (networks.size() > 1) {
-      throw new RuntimeFailure.Rejected(
-          "networks "
-              + String.join(", ", networks.stream().map(NetworkAttachment::network).toList())
-              + ": only one predefined engine network can be used at a time");
-    }
-    return networks.isEmpty() ? "bridge" : networks.getFirst().network();
-  }
-
-  /**
-   * Checks that the published port equals the target port, because ports cannot be remapped on the
-   * host network.
-   */
-  private static void checkNotRemapped(PublishedPort port) throws RuntimeFailure.Rejected {
-    if (port.published() != 0 && port.published() != port.target()) {
-      throw new RuntimeFailure.Rejected(
-          "cannot publish port %s as %s on the host network; publish it as %s"
-              .formatted(port.target(), port.published(), port.target()));
-    }
+    return networks.isEmpty() ? Network.BRIDGE : networks.getFirst().network();
   }
 
   /** Returns the port bindings. The engine chooses the host port of an empty binding. */

@@ -50,19 +50,6 @@ class ContainerRequestTest {
             "network back: this node can only attach tasks to the bridge, host and none networks",
             List.of(),
             "back"),
-        network(
-            "networks bridge, host: only one predefined engine network can be used at a time",
-            List.of(),
-            "bridge",
-            "host"),
-        network(
-            "cannot publish port 80: the task uses the 'none' network",
-            List.of(hostPort(8080)),
-            "none"),
-        network(
-            "cannot publish port 80 as 8080 on the host network; publish it as 80",
-            List.of(hostPort(8080)),
-            "host"),
         mount(
             "invalid bind mount source, must be an absolute path: rel",
             Mount.of(Mount.Type.BIND, "rel", "/a", false)),

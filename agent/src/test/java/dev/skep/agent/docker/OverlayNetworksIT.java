@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.agent.Tasks;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Dns;
+import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NetworkEdit;
 import dev.skep.api.wire.agent.NetworkStateLine;
@@ -23,6 +24,7 @@ import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -220,6 +222,32 @@ class OverlayNetworksIT {
   private static boolean pinsInterfaces() {
     String api = engine.docker("version", "--format", "{{.Server.APIVersion}}").orThrow().text();
     return Integer.parseInt(api.substring(2)) >= 44;
+  }
+
+  @Test
+  void attachesBridgeNetworkBesideClusterNetworks() {
+    assignNetworks(FRONT, INGRESS);
+    AssignedTask beside = withBridge(taskOn(1, FRONT, INGRESS));
+    AssignedTask published = withBridge(taskOn(2, INGRESS));
+    node.agent.assign(fullAssignment(beside, published));
+    awaitState(beside, "running");
+    awaitState(published, "running");
+
+    String names = "{{range $name, $_ := .NetworkSettings.Networks}}{{$name}} {{end}}";
+    assertThat(engine.inspect(beside, names).strip()).isEqualTo("bridge front ingress");
+    assertThat(engine.inspect(published, names).strip()).isEqualTo("bridge ingress");
+    String bridgeAddress = engine.inspect(beside, "{{.NetworkSettings.Networks.bridge.IPAddress}}");
+    assertThat(engine.exec(beside, "ip", "-o", "-4", "addr"))
+        .contains(bridgeAddress + "/", "10.77.1.101/24");
+    if (pinsInterfaces()) {
+      assertThat(engine.exec(beside, "ip", "route")).contains("default via 10.77.1.1 dev eth0");
+    }
+  }
+
+  private static AssignedTask withBridge(AssignedTask task) {
+    List<NetworkAttachment> networks = new ArrayList<>(task.spec().networks());
+    networks.addFirst(new NetworkAttachment("bridge", List.of()));
+    return task.withSpec(task.spec().withNetworks(networks));
   }
 
   @Test

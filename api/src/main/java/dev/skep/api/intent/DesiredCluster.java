@@ -18,7 +18,8 @@ public record DesiredCluster(
     @Nullable Integer taskHistoryLimit,
     @Nullable List<String> addressPools,
     @Nullable Integer subnetSize,
-    @Nullable Duration certificateExpiry) {
+    @Nullable Duration certificateExpiry,
+    @Nullable Boolean encryptNetworks) {
   public DesiredCluster {
     labels = Map.copyOf(labels);
   }

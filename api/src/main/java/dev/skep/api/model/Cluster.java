@@ -3,6 +3,7 @@ package dev.skep.api.model;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Immutable;
+import dev.skep.api.value.Protocol;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.SealedValue;
 import java.time.Duration;
@@ -106,6 +107,12 @@ public record Cluster(
     /** Default time that a node must be down before its tasks are orphaned, as in Swarm. */
     public static final Duration DEFAULT_ORPHAN_TIMEOUT = Duration.ofHours(24);
 
+    /** An attachable network is 2^3 times as large as other networks. */
+    private static final int ATTACHABLE_EXTRA_BITS = 3;
+
+    /** Only a pool with at least 2^10 subnets provides larger subnets for attachable networks. */
+    private static final int LARGE_POOL_BITS = 10;
+
     public Spec {
       addressPools = Immutable.list(addressPools);
       swarmSettings = Immutable.map(swarmSettings);
@@ -150,6 +157,22 @@ public record Cluster(
     public Cidr ingressSubnet() {
       Cidr pool = pools().getFirst();
       return Cidr.containing(pool.first(), Math.max(subnetSize, pool.prefix()));
+    }
+
+    /**
+     * Returns the prefix length of the subnets that attachable networks get from a pool. They are
+     * larger if the pool has room, because each node reserves addresses for standalone containers.
+     */
+    public int attachableSubnetSize(Cidr pool) {
+      return subnetSize - pool.prefix() >= LARGE_POOL_BITS
+          ? subnetSize - ATTACHABLE_EXTRA_BITS
+          : Math.max(subnetSize, pool.prefix());
+    }
+
+    /** Returns whether the nodes use a port to exchange container traffic. */
+    public boolean isTunnelPort(Protocol protocol, int port) {
+      return protocol == Protocol.UDP
+          && (port == dataPathPort || port == encryptionPort(dataPathPort));
     }
 
     /** Returns how long a node must be down before its tasks are orphaned. */

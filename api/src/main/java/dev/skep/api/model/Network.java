@@ -9,6 +9,7 @@ import dev.skep.api.value.Ipv4;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -38,11 +39,20 @@ public record Network(Metadata meta, Spec spec, @Nullable Status status)
       "create a larger ingress network while no service publishes ports: skep network rm ingress;"
           + " skep network create --ingress --subnet 10.1.0.0/16 ingress";
 
+  /** Name of the engine's default bridge network. */
+  public static final String BRIDGE = "bridge";
+
+  /** Name of the engine's network for containers that share the host's network stack. */
+  public static final String HOST = "host";
+
+  /** Name of the engine's network for containers that have only a loopback interface. */
+  public static final String NONE = "none";
+
   /**
    * Names of the predefined networks that every engine has. Services can refer to them like cluster
    * networks.
    */
-  public static final Set<String> PREDEFINED = Set.of("host", "bridge", "none");
+  public static final Set<String> PREDEFINED = Set.of(HOST, BRIDGE, NONE);
 
   /** Creates a network that has no allocated addresses. */
   public Network(Metadata meta, Spec spec) {
@@ -93,6 +103,14 @@ public record Network(Metadata meta, Spec spec, @Nullable Status status)
       subnets = Immutable.list(subnets);
       gateways = Immutable.list(gateways);
       ranges = Immutable.list(ranges);
+    }
+
+    /**
+     * Returns whether the options request encryption. See also {@link
+     * Cluster.Spec#encryptNetworks}.
+     */
+    public boolean requestsEncryption() {
+      return options.containsKey(OverlayOptions.ENCRYPTED);
     }
 
     /**
@@ -156,6 +174,14 @@ public record Network(Metadata meta, Spec spec, @Nullable Status status)
       return loadBalancers.stream().filter(entry -> entry.node().equals(node)).findFirst();
     }
 
+    /** Returns the address blocks that nodes have for standalone containers. */
+    public List<Cidr> standaloneBlocks() {
+      return loadBalancers.stream()
+          .map(LoadBalancer::standaloneBlock)
+          .filter(Objects::nonNull)
+          .toList();
+    }
+
     /** Returns whether this status has the same VNI and subnets as the other. */
     public boolean hasSameVniAndSubnets(Status other) {
       return vni == other.vni && subnets.equals(other.subnets);
@@ -204,6 +230,14 @@ public record Network(Metadata meta, Spec spec, @Nullable Status status)
           && !block.contains(gateway);
     }
 
+    /**
+     * Returns the maximum number of addresses in all blocks for standalone containers. The other
+     * half of the subnet is left for services.
+     */
+    public long standaloneCapacity() {
+      return capacity() / 2;
+    }
+
     /** Returns the number of allocatable addresses in this subnet. */
     public long capacity() {
       Cidr allocationRange = allocationRange();
@@ -225,21 +259,33 @@ public record Network(Metadata meta, Spec spec, @Nullable Status status)
    *     containers; null if the network is not attachable or no block is free
    */
   public record LoadBalancer(Id node, Ipv4 address, @Nullable Cidr standaloneBlock) {
-    /** Prefix length of a node's address block for standalone containers. */
-    public static final int STANDALONE_PREFIX_LENGTH = 29;
+    /** Minimum number of addresses in a node's block for standalone containers. */
+    public static final int MIN_BLOCK_SIZE = 8;
 
-    /** Number of addresses in a node's block for standalone containers. */
-    public static final int STANDALONE_BLOCK_SIZE = 1 << Integer.SIZE - STANDALONE_PREFIX_LENGTH;
+    /** Maximum number of addresses in a node's block for standalone containers. */
+    public static final int MAX_BLOCK_SIZE = 256;
+
+    /** A block is this fraction of its subnet, unless that is outside the size limits. */
+    private static final int BLOCKS_PER_SUBNET = 64;
 
     /**
-     * Returns the maximum number of nodes that can be allocated an address block for standalone
-     * containers. These blocks use at most half of the network's addresses, which leaves the rest
-     * for services.
+     * Returns the number of addresses in each new block for standalone containers, which is a power
+     * of two. Blocks are generous because the engine cannot resize the IP range of a network that
+     * is in use. They are smaller only if the nodes would not all get one otherwise.
      *
-     * @param capacity the number of allocatable addresses in the network
+     * @param available the number of addresses that new blocks can use in total
+     * @param nodes the number of nodes that need a block
      */
-    public static long maxStandaloneBlocks(long capacity) {
-      return capacity / (2 * STANDALONE_BLOCK_SIZE);
+    public static int standaloneBlockSize(Subnet subnet, long available, long nodes) {
+      int size =
+          Math.clamp(
+              subnet.allocationRange().size() / BLOCKS_PER_SUBNET,
+              2 * MIN_BLOCK_SIZE,
+              MAX_BLOCK_SIZE);
+      while (size > MIN_BLOCK_SIZE && size * nodes > available) {
+        size /= 2;
+      }
+      return size;
     }
   }
 }

@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Withers;
+import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Protocol;
 import java.time.Instant;
@@ -39,6 +40,11 @@ public record Node(
    */
   public String dataPathAddress() {
     return description.dataPathAddress.isEmpty() ? status.address : description.dataPathAddress;
+  }
+
+  /** Returns the address ranges that the host uses for anything other than cluster networks. */
+  public List<Cidr> hostRoutes() {
+    return description.network == null ? List.of() : description.network.routes();
   }
 
   /**
@@ -232,6 +238,14 @@ public record Node(
       return new Description(
           hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null,
           null);
+    }
+
+    /**
+     * Returns why the node cannot use encrypted networks and how to fix it, or an empty string if
+     * it can or has not reported its network status.
+     */
+    public String encryptionError() {
+      return network == null ? "" : network.encryptionError();
     }
 
     /** Returns whether the node reported a volume with this name whose data is stored on it. */

@@ -37,7 +37,7 @@ public record ServiceEndpoint(List<VirtualAddress> addresses, List<PublishedPort
     return new ServiceEndpoint(
         addresses.stream().filter(vip -> networks.contains(vip.network())).toList(),
         ports.stream()
-            .filter(port -> dynamicPorts.contains(port.withoutPublishedPort()))
+            .filter(port -> dynamicPorts.contains(port.allocationKey()))
             .filter(port -> !spec.endpoint().publishesExplicitly(port.protocol(), port.published()))
             .toList());
   }

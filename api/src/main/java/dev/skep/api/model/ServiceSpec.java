@@ -326,10 +326,13 @@ public record ServiceSpec(
 
     /**
      * Returns the routing mesh ports that need an automatically allocated port number, in spec
-     * order.
+     * order and without their options.
      */
     public List<PublishedPort> dynamicPorts() {
-      return ports.stream().filter(PublishedPort::isDynamic).toList();
+      return ports.stream()
+          .filter(PublishedPort::isDynamic)
+          .map(PublishedPort::allocationKey)
+          .toList();
     }
 
     /**
@@ -337,10 +340,7 @@ public record ServiceSpec(
      * not conflict with any user-specified port.
      */
     boolean isSatisfiedBy(List<PublishedPort> allocated) {
-      return allocated.stream()
-              .map(PublishedPort::withoutPublishedPort)
-              .toList()
-              .equals(dynamicPorts())
+      return allocated.stream().map(PublishedPort::allocationKey).toList().equals(dynamicPorts())
           && allocated.stream()
               .noneMatch(port -> publishesExplicitly(port.protocol(), port.published()));
     }
@@ -363,13 +363,16 @@ public record ServiceSpec(
       return ports.stream()
           .map(port -> {
             int found = port.isDynamic() ? indexOf(remaining, port) : -1;
-            return found < 0 ? port : remaining.remove(found);
+            return found < 0 ? port : port.withPublished(remaining.remove(found).published());
           })
           .toList();
     }
 
     private static int indexOf(List<PublishedPort> allocated, PublishedPort desired) {
-      return allocated.stream().map(PublishedPort::withoutPublishedPort).toList().indexOf(desired);
+      return allocated.stream()
+          .map(PublishedPort::allocationKey)
+          .toList()
+          .indexOf(desired.allocationKey());
     }
 
     /** Returns an endpoint in VIP mode with no published ports. */
@@ -415,9 +418,11 @@ public record ServiceSpec(
       return published == 0 && mode == PublishMode.INGRESS;
     }
 
-    /** Returns a copy with the published port number cleared. */
-    PublishedPort withoutPublishedPort() {
-      return withPublished(0);
+    /**
+     * Returns the fields that identify a dynamic port, so that changing an option keeps its number.
+     */
+    PublishedPort allocationKey() {
+      return new PublishedPort(protocol, target, 0, mode);
     }
 
     /** Determines whether a port is published on every node or only on the task's host. */

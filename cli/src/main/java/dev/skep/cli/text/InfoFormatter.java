@@ -76,6 +76,7 @@ public final class InfoFormatter {
     out.add(" Default Address Pool: " + String.join(", ", settings.addressPools()));
     out.add(" SubnetSize: " + settings.subnetSize());
     out.add(" Data Path Port: " + settings.dataPathPort());
+    out.add(" Encrypt Networks: " + settings.encryptNetworks());
     out.add(" Orchestration:");
     out.add("  Task History Retention Limit: " + settings.taskHistoryLimit());
     DaemonInfo.Raft raft = info.raft();

@@ -200,6 +200,7 @@ public final class ServicePrettyPrinter {
           out.add("  Protocol = " + port.protocol());
           out.add("  TargetPort = " + port.target());
           out.add("  PublishMode = " + port.mode());
+          out.addIf(port.preserveClientIp(), "  PreserveClientIP = true");
         });
   }
 

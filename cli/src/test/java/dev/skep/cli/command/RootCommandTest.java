@@ -339,7 +339,7 @@ class RootCommandTest {
 
             To add a manager to this swarm, run 'skep swarm join-token manager' and follow the instructions.
 
-            Cluster management uses TCP port 2377 and container traffic uses UDP port 4790. Network subnets are allocated from 10.128.0.0/9.
+            Cluster management uses TCP port 2377 and container traffic uses UDP port 4790 (4791 if encrypted). Network subnets are allocated from 10.128.0.0/9.
             """);
     daemon.json("POST /swarm/join", 200, "{\"role\":\"manager\"}");
     skep("swarm", "join", "--token", "t", "10.0.0.1:2377");
@@ -552,6 +552,7 @@ class RootCommandTest {
              Default Address Pool: 10.0.0.0/8
              SubnetSize: 24
              Data Path Port: 4789
+             Encrypt Networks: false
              Orchestration:
               Task History Retention Limit: 5
              Raft:

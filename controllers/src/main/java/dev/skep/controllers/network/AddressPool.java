@@ -20,25 +20,36 @@ final class AddressPool {
   private final Set<Ipv4> reserved;
   private final NetworkUsage committed;
   private NetworkUsage usage;
-  private long blocksLeft;
+  private final Set<Ipv4> standalone;
+
+  /** The number of addresses that new blocks for standalone containers can still use. */
+  private long blockAddressesLeft;
 
   /**
    * Creates a pool for one network.
    *
    * @param reserved the static virtual IPs of services, which are never allocated automatically
+   * @param standalone the addresses that standalone containers use, which are never allocated
    */
-  AddressPool(String network, Network.Status status, NetworkUsage committed, Set<Ipv4> reserved) {
+  AddressPool(
+      String network,
+      Network.Status status,
+      NetworkUsage committed,
+      Set<Ipv4> reserved,
+      Set<Ipv4> standalone) {
     this.network = network;
     this.status = status;
     this.committed = committed;
     this.reserved = new HashSet<>(reserved);
     this.usage = committed;
     reserved.forEach(address -> usage = usage.with(address));
-    this.blocksLeft =
-        LoadBalancer.maxStandaloneBlocks(status.capacity())
-            - status.loadBalancers().stream()
-                .filter(balancer -> balancer.standaloneBlock() != null)
-                .count();
+    this.standalone = standalone;
+    standalone.stream()
+        .filter(status::isAllocatable)
+        .forEach(address -> usage = usage.with(address));
+    this.blockAddressesLeft =
+        status.subnets().stream().mapToLong(Network.Subnet::standaloneCapacity).sum()
+            - status.standaloneBlocks().stream().mapToLong(Cidr::size).sum();
   }
 
   /** Returns whether a free address is available. */
@@ -57,7 +68,8 @@ final class AddressPool {
   boolean isStaticAvailable(Ipv4 address) {
     return reserved.contains(address)
         && status.isAllocatable(address)
-        && !committed.isAllocated(address);
+        && !committed.isAllocated(address)
+        && !standalone.contains(address);
   }
 
   /** Allocates a static virtual IP, which must be available. */
@@ -71,7 +83,7 @@ final class AddressPool {
   /** Returns the wait reason for a service whose static virtual IP is unavailable. */
   String staticUnavailableMessage(Ipv4 address) {
     return status.isAllocatable(address)
-        ? ("address %s in network %s is still used by a task, a node or a service that is being"
+        ? ("address %s in network %s is still used by a container, a node or a service that is being"
                 + " removed; wait until it is released, or choose a different address")
             .formatted(address, network)
         : "network "
@@ -96,30 +108,42 @@ final class AddressPool {
     return found;
   }
 
-  /**
-   * Allocates an address block for standalone containers, or returns empty if none is available.
-   */
-  Optional<Cidr> allocateBlock() {
-    if (blocksLeft <= 0) {
-      return Optional.empty();
-    }
-    Optional<Cidr> free =
-        status.subnets().stream().flatMap(subnet -> highestFree(subnet).stream()).findFirst();
-    free.ifPresent(block -> {
-      usage = usage.with(block);
-      blocksLeft--;
-    });
-    return free;
+  /** Returns the number of addresses per block if the given number of nodes need a block. */
+  int blockSize(int nodes) {
+    return LoadBalancer.standaloneBlockSize(status.subnets().getFirst(), blockAddressesLeft, nodes);
   }
 
-  private Optional<Cidr> highestFree(Network.Subnet subnet) {
-    Cidr block =
-        Cidr.containing(subnet.allocationRange().last(), LoadBalancer.STANDALONE_PREFIX_LENGTH);
+  /**
+   * Allocates an address block for standalone containers, or returns empty if none is available.
+   * The block is smaller than requested if the subnet has no free block of that size.
+   *
+   * @param preferredSize the number of addresses, which is a power of two
+   */
+  Optional<Cidr> allocateBlock(int preferredSize) {
+    for (int size = preferredSize; size >= LoadBalancer.MIN_BLOCK_SIZE; size /= 2) {
+      int prefix = Integer.SIZE - Integer.numberOfTrailingZeros(size);
+      Optional<Cidr> free =
+          size > blockAddressesLeft
+              ? Optional.empty()
+              : status.subnets().stream()
+                  .flatMap(subnet -> highestFree(subnet, prefix).stream())
+                  .findFirst();
+      if (free.isPresent()) {
+        usage = usage.with(free.get());
+        blockAddressesLeft -= size;
+        return free;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<Cidr> highestFree(Network.Subnet subnet, int prefix) {
+    Cidr block = Cidr.containing(subnet.allocationRange().last(), prefix);
     while (subnet.allocationRange().contains(block)) {
       if (subnet.isAllocatable(block) && !usage.isAllocated(block)) {
         return Optional.of(block);
       }
-      block = Cidr.containing(block.first().plus(-1), LoadBalancer.STANDALONE_PREFIX_LENGTH);
+      block = Cidr.containing(block.first().plus(-1), prefix);
     }
     return Optional.empty();
   }
@@ -128,7 +152,7 @@ final class AddressPool {
   String blocksExhaustedMessage() {
     return ("network %s cannot reserve %s addresses for standalone containers on every node; use a"
             + " network with a larger subnet")
-        .formatted(network, LoadBalancer.STANDALONE_BLOCK_SIZE);
+        .formatted(network, LoadBalancer.MIN_BLOCK_SIZE);
   }
 
   /** Returns the wait reason for a network that has no free addresses. */

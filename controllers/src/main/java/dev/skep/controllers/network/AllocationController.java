@@ -46,6 +46,8 @@ public final class AllocationController
           case Change.Created(Service ignored) -> true;
           case Change.Updated(Service before, Service after) ->
               before.meta().version() != after.meta().version();
+          case Change.Updated(Node before, Node after) ->
+              !NetworkCollector.attachments(before).equals(NetworkCollector.attachments(after));
           case Change.Deleted(Service _),
               Change.Created(Network _),
               Change.Updated(Network _, Network _),

@@ -179,6 +179,7 @@ final class AllocationRound {
   private List<LoadBalancer> allocateLoadBalancers(Network network, List<Id> pendingNodes) {
     AddressPool addresses = allocator.addresses(network.meta().name()).orElseThrow();
     List<LoadBalancer> added = new ArrayList<>();
+    int blockSize = addresses.blockSize(pendingNodes.size());
     int withoutBlock = 0;
     for (int i = 0; i < pendingNodes.size() && hasCapacity(); i++) {
       Id node = pendingNodes.get(i);
@@ -194,7 +195,9 @@ final class AllocationRound {
       }
       Ipv4 address = existing.orElseGet(addresses::allocate);
       Optional<Cidr> standaloneBlock =
-          network.allowsStandaloneContainers() ? addresses.allocateBlock() : Optional.empty();
+          network.allowsStandaloneContainers()
+              ? addresses.allocateBlock(blockSize)
+              : Optional.empty();
       if (existing.isEmpty() || standaloneBlock.isPresent()) {
         allocationCount++;
         added.add(new LoadBalancer(node, address, standaloneBlock.orElse(null)));

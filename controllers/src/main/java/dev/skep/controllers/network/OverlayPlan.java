@@ -59,7 +59,7 @@ final class OverlayPlan {
       Map<Id, String> hosts,
       boolean encryptAll,
       LineInterner interner) {
-    this.encrypted = encryptAll || network.spec().options().containsKey(OverlayOptions.ENCRYPTED);
+    this.encrypted = encryptAll || network.spec().requestsEncryption();
     this.interner = interner;
     this.network = network;
     this.status = status;
@@ -70,8 +70,7 @@ final class OverlayPlan {
       addEndpoint(balancer.node(), balancer.address());
       if (balancer.standaloneBlock() != null) {
         // A standalone container needs the network before its node has reported it, so every
-        // address
-        // in the block is announced in advance.
+        // address in the block is announced in advance.
         balancer
             .standaloneBlock()
             .addresses()

@@ -80,6 +80,7 @@ final class PortPool {
 
   private boolean isFree(PublishedPort port, Endpoint desired) {
     return !allocatedPorts(port.protocol()).contains(port.published())
+        && !state.settings().isTunnelPort(port.protocol(), port.published())
         && !desired.publishesExplicitly(port.protocol(), port.published())
         && state.ingressPortOwner(port.protocol(), port.published()).isEmpty()
         && !state.isHostPortPublished(port.protocol(), port.published());

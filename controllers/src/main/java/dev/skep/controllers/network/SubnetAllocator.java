@@ -1,7 +1,9 @@
 package dev.skep.controllers.network;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Ipv4;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Allocates VNIs, subnets and per-network IP addresses during a reconciliation pass. */
@@ -26,6 +29,7 @@ final class SubnetAllocator {
   private final Map<String, Optional<AddressPool>> networks = new HashMap<>();
   private @Nullable SubnetPool subnetPool;
   private @Nullable Map<String, Set<Ipv4>> reserved;
+  private @Nullable Map<Id, Set<Ipv4>> standalone;
   private int nextVni;
 
   SubnetAllocator(ClusterState state) {
@@ -87,8 +91,28 @@ final class SubnetAllocator {
     if (reserved == null) {
       reserved = reserved();
     }
+    if (standalone == null) {
+      standalone = standalone();
+    }
     return new AddressPool(
-        name, status, state.networkUsage(name), reserved.getOrDefault(name, Set.of()));
+        name,
+        status,
+        state.networkUsage(name),
+        reserved.getOrDefault(name, Set.of()),
+        state.idByName(Kind.NETWORK, name).map(standalone::get).orElse(Set.of()));
+  }
+
+  /**
+   * Returns the addresses of standalone containers by network ID. A user can choose an address
+   * outside the node's block.
+   */
+  private Map<Id, Set<Ipv4>> standalone() {
+    return state
+        .nodes()
+        .flatMap(node -> NetworkCollector.attachments(node).stream())
+        .collect(
+            Collectors.groupingBy(
+                Attachment::network, Collectors.mapping(Attachment::address, Collectors.toSet())));
   }
 
   /** Returns the static virtual IPs of all services that are not being removed, by network name. */

@@ -19,6 +19,7 @@
  *       exactly once.
  *   <li>The lowest free address or port is allocated first, and a service is allocated before its
  *       tasks.
+ *   <li>An address that a node reports for a standalone container is not allocated.
  *   <li>If a pool is exhausted, the object gets a wait reason and is reconciled again when part of
  *       the pool is released.
  * </ul>

@@ -163,6 +163,9 @@ final class CandidateNode implements Comparable<CandidateNode> {
     if (requirements.findUnsupportedFeature(node) != null) {
       return NodeFilter.ENGINE_VERSION;
     }
+    if (requirements.needsEncryption() && !node.description().encryptionError().isEmpty()) {
+      return NodeFilter.ENCRYPTION;
+    }
     return checkPortsAndReplicaLimit(requirements);
   }
 

@@ -11,6 +11,7 @@ enum NodeFilter {
   CONSTRAINTS("scheduling constraints not satisfied"),
   PLATFORM("unsupported platform"),
   ENGINE_VERSION("unsupported engine version"),
+  ENCRYPTION("encrypted networks not supported"),
   HOST_PORTS("host-mode port already in use"),
   MAX_REPLICAS("max replicas per node limit exceed");
 
@@ -26,7 +27,7 @@ enum NodeFilter {
     return switch (this) {
       case READY -> nodeCount + " " + message;
       case MAX_REPLICAS -> message;
-      case RESOURCES, PLUGINS, CONSTRAINTS, PLATFORM, ENGINE_VERSION, HOST_PORTS ->
+      case RESOURCES, PLUGINS, CONSTRAINTS, PLATFORM, ENGINE_VERSION, ENCRYPTION, HOST_PORTS ->
           message + " on " + nodeCount;
     };
   }

@@ -1,30 +1,23 @@
 package dev.skep.controllers.placement;
 
 import dev.skep.api.model.ContainerSpec;
-import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.TaskSpec.NetworkAttachment;
-import dev.skep.api.state.ClusterState;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a node has the engine plugins that a task requires for its volume, network and log
- * drivers. Plugins are named {@code Type/name}, as nodes report them.
+ * Checks that a node has the engine plugins that a task requires for its volume and log drivers.
+ * Plugins are named {@code Type/name}, as nodes report them.
  */
 final class PluginFilter {
   private static final String VOLUME = "Volume/";
-  private static final String NETWORK = "Network/";
+
   private static final String LOG = "Log/";
 
   /** The built-in volume driver. Every engine has it, but older engines might not list it. */
   private static final String LOCAL = "local";
-
-  /** The driver of the networks that skep implements itself. */
-  private static final String OVERLAY = "overlay";
 
   /** The log driver that disables logging. */
   private static final String NO_LOG = "none";
@@ -37,7 +30,7 @@ final class PluginFilter {
   /**
    * Returns the plugins that the tasks of a spec require, in spec order. The list is usually empty.
    */
-  static List<String> requiredBy(ServiceSpec spec, ClusterState state) {
+  static List<String> requiredBy(ServiceSpec spec) {
     ContainerSpec container = spec.task().container();
     Stream<String> volumes =
         container.mounts().stream()
@@ -45,22 +38,13 @@ final class PluginFilter {
             .map(ContainerSpec.Mount::volumeDriver)
             .filter(driver -> !driver.isEmpty() && !driver.equals(LOCAL))
             .map(VOLUME::concat);
-    Stream<String> networks =
-        spec.task().networks().stream()
-            .map(NetworkAttachment::network)
-            .flatMap(name -> driverOf(name, state).stream())
-            .filter(driver -> !driver.isEmpty() && !driver.equals(OVERLAY))
-            .map(NETWORK::concat);
+
     ContainerSpec.@Nullable LogDriver log = container.log();
     Stream<String> logs =
         log == null || log.name().isEmpty() || log.name().equals(NO_LOG)
             ? Stream.empty()
             : Stream.of(LOG + log.name());
-    return Stream.of(volumes, networks, logs).flatMap(all -> all).distinct().toList();
-  }
-
-  private static Optional<String> driverOf(String network, ClusterState state) {
-    return state.networkByName(network).map(Network::spec).map(Network.Spec::driver);
+    return Stream.concat(volumes, logs).distinct().toList();
   }
 
   /**

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param plugins the required engine plugins; see {@link PluginFilter}
  * @param engineFeatures the settings that require a minimum engine version
  * @param constraints the parsed placement constraints
+ * @param needsEncryption whether the tasks are attached to an encrypted network
  * @param hasReservations whether the tasks reserve resources
  * @param usesHostPorts whether the tasks need a specific host port
  * @param maxPerNode the maximum number of the service's tasks per node, or 0 for no limit
@@ -26,6 +27,7 @@ record TaskRequirements(
     List<String> plugins,
     List<EngineFeature> engineFeatures,
     List<Constraint> constraints,
+    boolean needsEncryption,
     boolean hasReservations,
     boolean usesHostPorts,
     int maxPerNode) {
@@ -33,13 +35,22 @@ record TaskRequirements(
   static TaskRequirements of(ServiceSpec spec, ClusterState state) {
     return new TaskRequirements(
         spec,
-        PluginFilter.requiredBy(spec, state),
+        PluginFilter.requiredBy(spec),
         EngineFeature.usedBy(spec.task().container()),
         Constraint.of(spec),
+        spec.addressedNetworks().stream().anyMatch(network -> isEncrypted(network, state)),
         !spec.task().resources().reservations().equals(Amount.zero()),
         spec.endpoint().ports().stream()
             .anyMatch(port -> port.mode() == PublishMode.HOST && port.published() != 0),
         spec.task().placement().maxReplicasPerNode());
+  }
+
+  private static boolean isEncrypted(String network, ClusterState state) {
+    return state.settings().encryptNetworks()
+        || state
+            .networkByName(network)
+            .filter(found -> found.spec().requestsEncryption())
+            .isPresent();
   }
 
   /** Returns a required feature that the node's engine lacks, or null if there is none. */

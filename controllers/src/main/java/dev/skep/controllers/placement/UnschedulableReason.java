@@ -163,6 +163,9 @@ final class UnschedulableReason {
               "have "
                   + Objects.requireNonNull(requirements.findUnsupportedFeature(node))
                       .requirement());
+      case ENCRYPTION ->
+          Cause.doesNot(
+              "support encrypted networks (" + node.description().encryptionError() + ")");
       case HOST_PORTS ->
           Cause.has(
               Capacity.findHostPortConflict(candidate.reservations(), requirements.spec())

@@ -1,5 +1,6 @@
 package dev.skep.controllers.task;
 
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
@@ -75,6 +76,8 @@ public final class SchedulerController
           case Change.Deleted(Task task) -> task.node() != null;
           // Removing a node changes the wait reasons of pending tasks.
           case Change.Deleted(Node ignored) -> true;
+          case Change.Updated(Cluster before, Cluster after) ->
+              before.spec().encryptNetworks() != after.spec().encryptNetworks();
           default -> change.resource() instanceof Volume;
         };
     return relevant ? Set.of(Scope.CLUSTER) : Set.of();

@@ -9,10 +9,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
+import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.Protocol;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
@@ -108,7 +111,7 @@ class ClusterNetworksTest {
             "service web or www = 10.0.1.2",
             "task 1 10.0.1.5 serving",
             "task 2 10.0.1.3 serving",
-            "task 3 10.0.1.7 unavailable");
+            "task 3 10.0.1.7 starting");
     assertThat(configLinesFor("b"))
         .contains("10.0.1.5 on host-a")
         .doesNotContain("10.0.1.3 on host-b");
@@ -143,9 +146,9 @@ class ClusterNetworksTest {
           running@b,               serving
           running@b -> shutdown,   draining
           running@b -> remove,     draining
-          starting@b,              unavailable
-          ready@b -> ready,        unavailable
-          preparing@b,             unavailable
+          starting@b,              starting
+          ready@b -> ready,        starting
+          preparing@b,             starting
           starting@b -> shutdown,  unavailable
           failed@b,                absent
           shutdown@b -> shutdown,  absent
@@ -233,5 +236,67 @@ class ClusterNetworksTest {
     assertThat(configLinesFor("c"))
         .startsWith("ingress from 10.0.0.4")
         .contains("port 8080 to 80", "port 30000 to 81", "task 1 10.0.0.6 serving");
+  }
+
+  private NodeNetworks configFor(String node) {
+    fixture.reconcile(new AllocationController(), AllocationController.Scope.CLUSTER);
+    return ClusterNetworks.of(fixture.state()).forNode(Samples.id(node));
+  }
+
+  @Test
+  void encryptsNetworksWithTheOptionOrAllNetworksWithTheClusterDefault() {
+    fixture.put(network("safe", Map.of("encrypted", "false")));
+    fixture
+        .service("web", 1, networks("front", "safe"), ports(ingressPort(80, 80)))
+        .tasks("web", "1 running@a");
+    assertThat(configFor("a").overlays())
+        .filteredOn(Overlay::encrypted)
+        .extracting(Overlay::name)
+        .containsExactly("safe");
+
+    fixture.settings(spec -> spec.withEncryptNetworks(true));
+    assertThat(configFor("a").overlays()).hasSize(3).allMatch(Overlay::encrypted);
+  }
+
+  @Test
+  void dynamicPortKeepsItsNumberWhenPreserveClientIpChanges() {
+    fixture.service("other", 1, ports(ingressPort(80, 0)));
+    configFor("a");
+    fixture.service("web", 1, ports(ingressPort(80, 0))).tasks("web", "1 running@a");
+    configFor("a");
+    fixture.updateService("other", ports());
+    fixture.updateService("web", ports(ingressPort(80, 0).withPreserveClientIp(true)));
+
+    assertThat(configFor("a").overlays().getFirst().services())
+        .flatExtracting(Service::ports)
+        .containsExactly(new IngressPort(Protocol.TCP, 30_001, 80, true));
+  }
+
+  @Test
+  void dynamicUdpPortsAvoidTheTunnelPorts() {
+    fixture.settings(spec -> spec.withDataPathPort(30_000));
+    fixture.service(
+        "web", 1, ports(ingressPort(80, 0), ingressPort(53, 0).withProtocol(Protocol.UDP)));
+    fixture.tasks("web", "1 running@a");
+
+    assertThat(configLinesFor("a")).contains("port 30000 to 80", "port 30002 to 53");
+  }
+
+  @Test
+  void startingBackendHasTheShortIdOfItsContainer() {
+    fixture.service("web", 1, networks("front")).tasks("web", "1 preparing@a");
+    configFor("a");
+    Task before = fixture.newestTask("web", 1);
+    Task.Status status =
+        Task.Status.of(TaskState.STARTING, "starting")
+            .withContainer(new Task.ContainerStatus("0123456789abcdef".repeat(4), 1, 0));
+    fixture.apply(new Mutation.ReportTask(before.id(), before.node(), status));
+
+    Backend backend = tasks(ClusterNetworks.of(fixture.state())).getFirst();
+    assertThat(backend.state()).isEqualTo(Backend.State.STARTING);
+    assertThat(backend.container()).isEqualTo("0123456789ab");
+    assertThat(
+            ClusterNetworks.isAffectedBy(new Change.Updated(before, fixture.newestTask("web", 1))))
+        .isTrue();
   }
 }

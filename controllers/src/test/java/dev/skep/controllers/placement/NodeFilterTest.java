@@ -3,23 +3,24 @@ package dev.skep.controllers.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.EngineOptions;
-import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
-import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.model.TaskSpec.Resources;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.Change;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.network.AllocationController;
 import dev.skep.controllers.task.SchedulerController;
 import dev.skep.controllers.task.SchedulerController.Scope;
 import java.util.List;
@@ -329,53 +330,51 @@ class NodeFilterTest {
         .isEqualTo(schedulable ? "" : "no suitable node (missing plugin on 1 node)");
   }
 
-  @ParameterizedTest(name = "{0} on an engine with {1}: {2}")
-  @CsvSource({
-    "overlay, Network/bridge,  true",
-    "macvlan, Network/macvlan, true",
-    "macvlan, Network/bridge,  false",
-  })
-  void networkDriverOtherThanOverlayRequiresPlugin(
-      String driver, String plugin, boolean schedulable) {
-    ClusterFixture fixture = ClusterFixture.nodes().node("a", node -> withPlugins(node, plugin));
-    fixture.put(
-        new Network(
-            Metadata.of(Samples.id("net"), "net", Map.of()),
-            new Network.Spec(driver, false, false, false, Map.of(), List.of())));
-    SpecModifier attached =
-        spec ->
-            spec.withTask(
-                new TaskSpec(
-                    spec.task().container(),
-                    spec.task().resources(),
-                    spec.task().restart(),
-                    spec.task().placement(),
-                    List.of(new TaskSpec.NetworkAttachment("net", List.of())),
-                    0,
-                    IsolationPolicy.keep()));
-    assertThat(swarmReason(withPendingTask(fixture, attached)))
-        .isEqualTo(schedulable ? "" : "no suitable node (missing plugin on 1 node)");
+  @Test
+  void taskOnEncryptedNetworkWaitsForNodeWithWireGuard() {
+    ClusterFixture fixture = withoutWireGuard();
+    Network.Spec encrypted =
+        new Network.Spec("overlay", false, false, false, Map.of("encrypted", ""), List.of());
+    fixture.put(new Network(Metadata.of(Samples.id("net"), "net", Map.of()), encrypted));
+    fixture.service("web", 1, SpecModifier.networks("net")).tasks("web", "1 pending");
+    fixture.reconcile(new AllocationController(), AllocationController.Scope.CLUSTER);
+
+    assertThat(waitReason(fixture))
+        .isEqualTo(
+            "no suitable node (encrypted networks not supported on 1 node); 0/1 nodes are"
+                + " available: 1 does not support encrypted networks (load the wireguard module)");
+    assertThat(waitReason(fixture.reportNetwork("a", status -> status))).isEmpty();
+  }
+
+  @Test
+  void clusterWideEncryptionAppliesToTasksOnTheIngressNetwork() {
+    ClusterFixture fixture = withoutWireGuard().settings(spec -> spec.withEncryptNetworks(true));
+    withPendingTask(fixture, SpecModifier.ports(SpecModifier.ingressPort(80, 80)));
+    fixture.reconcile(new AllocationController(), AllocationController.Scope.CLUSTER);
+    assertThat(swarmReason(fixture)).contains("encrypted networks not supported");
+
+    Cluster before = fixture.state().cluster().orElseThrow();
+    Cluster after =
+        fixture.settings(spec -> spec.withEncryptNetworks(false)).state().cluster().orElseThrow();
+    assertThat(SCHEDULER.affectedKeys(new Change.Updated(before, after), fixture.state()))
+        .isNotEmpty();
+    assertThat(waitReason(fixture)).isEmpty();
+  }
+
+  @Test
+  void taskWithoutClusterNetworksNeedsNoWireGuard() {
+    ClusterFixture fixture = withoutWireGuard().settings(spec -> spec.withEncryptNetworks(true));
+    assertThat(waitReason(withPendingTask(fixture))).isEmpty();
   }
 
   private static Node withPlugins(Node node, String plugin) {
-    Node.Description current = node.description();
     return node.withDescription(
-        new Node.Description(
-            current.hostname(),
-            current.os(),
-            current.architecture(),
-            current.nanoCpus(),
-            current.memoryBytes(),
-            current.genericResources(),
-            current.engineVersion(),
-            current.engineLabels(),
-            plugin.isEmpty() ? List.of() : List.of(plugin),
-            current.runtime(),
-            current.skepVersion(),
-            "",
-            List.of(),
-            VolumeInventory.EMPTY,
-            null));
+        node.description().withPlugins(plugin.isEmpty() ? List.of() : List.of(plugin)));
+  }
+
+  private static ClusterFixture withoutWireGuard() {
+    return ClusterFixture.nodes("a")
+        .reportNetwork("a", status -> status.withEncryptionError("load the wireguard module"));
   }
 
   @ParameterizedTest(name = "{0}")

@@ -259,11 +259,15 @@ final class DeployBody {
    * warning about nothing listening on the target port points to that key.
    */
   private static Mapping port(Fields port) {
-    return BodyBuilder.at(port.at("target"))
-        .text("Protocol", port, "protocol")
-        .number("TargetPort", port, "target")
-        .number("PublishedPort", port, "published")
-        .text("PublishMode", port, "mode")
+    BodyBuilder body =
+        BodyBuilder.at(port.at("target"))
+            .text("Protocol", port, "protocol")
+            .number("TargetPort", port, "target")
+            .number("PublishedPort", port, "published")
+            .text("PublishMode", port, "mode");
+    return (port.within("x-skep").isSet("preserve_client_ip")
+            ? body.setFlag("PreserveClientIP", true)
+            : body)
         .build();
   }
 

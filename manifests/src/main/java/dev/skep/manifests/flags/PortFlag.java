@@ -28,7 +28,12 @@ final class PortFlag {
       removed.forEach(port -> ports.removeIf(port::matches));
     }
     for (List<ParsedPort> added : flags.added("publish", PortFlag::parse)) {
-      added.forEach(port -> ports.add(port.toPublishedPort()));
+      for (ParsedPort parsed : added) {
+        PublishedPort port = parsed.toPublishedPort();
+        // Adding a port again replaces its options.
+        ports.remove(port.withPreserveClientIp(!port.preserveClientIp()));
+        ports.add(port);
+      }
     }
     return List.copyOf(ports);
   }
@@ -48,7 +53,8 @@ final class PortFlag {
     Protocol protocol = Protocol.valueOf(spec.protocol().toUpperCase(Locale.ROOT));
     List<ParsedPort> ports = new ArrayList<>();
     for (PortSpec.Port port : spec.ports()) {
-      ports.add(new ParsedPort(protocol, target(port.target(), text), port.published(), null));
+      ports.add(
+          new ParsedPort(protocol, target(port.target(), text), port.published(), null, false));
     }
     return ports;
   }
@@ -68,10 +74,14 @@ final class PortFlag {
    * @param mode the publish mode; null if unspecified
    */
   private record ParsedPort(
-      Protocol protocol, int target, int published, @Nullable PublishMode mode) {
+      Protocol protocol,
+      int target,
+      int published,
+      @Nullable PublishMode mode,
+      boolean preserveClientIp) {
     PublishedPort toPublishedPort() {
       return new PublishedPort(
-          protocol, target, published, mode == null ? PublishMode.INGRESS : mode);
+          protocol, target, published, mode == null ? PublishMode.INGRESS : mode, preserveClientIp);
     }
 
     /** Returns whether {@code --publish-rm} removes a port. Unspecified fields match any value. */
@@ -89,6 +99,7 @@ final class PortFlag {
     int target = 0;
     int published = 0;
     PublishMode mode = null;
+    boolean preserveClientIp = false;
     for (CsvFields.Field field : CsvFields.of(text)) {
       String value = field.value().toLowerCase(Locale.ROOT);
       switch (field.key()) {
@@ -98,12 +109,13 @@ final class PortFlag {
             protocol = FlagValues.parseEnum(Protocol.class, value, "invalid protocol value %s");
         case "mode" ->
             mode = FlagValues.parseEnum(PublishMode.class, value, "invalid publish mode value %s");
+        case "preserve-client-ip" -> preserveClientIp = field.asBoolean();
         default -> throw new InvalidValueException("invalid field key " + field.key());
       }
     }
     if (target == 0) {
       throw new InvalidValueException("'" + text + "': missing mandatory field \"target\"");
     }
-    return new ParsedPort(protocol, target, published, mode);
+    return new ParsedPort(protocol, target, published, mode, preserveClientIp);
   }
 }

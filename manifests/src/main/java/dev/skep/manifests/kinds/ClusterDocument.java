@@ -42,7 +42,8 @@ final class ClusterDocument {
         number(spec, "taskHistoryLimit"),
         pools.isEmpty() ? null : pools,
         subnetSize,
-        duration(spec, "certificateExpiry", MIN_EXPIRY, MAX_EXPIRY));
+        duration(spec, "certificateExpiry", MIN_EXPIRY, MAX_EXPIRY),
+        spec.flag("encryptNetworks").orElse(null));
   }
 
   private static @Nullable Duration duration(Fields spec, String key, Duration min, Duration max) {

@@ -55,7 +55,8 @@ final class ServiceSchema {
               objectSchema()
                   .with(PORT_NUMBER, "target", "published")
                   .with(text(), "protocol", "mode")
-                  .composeSpec(text(), "name", "app_protocol", "host_ip")));
+                  .composeSpec(text(), "name", "app_protocol", "host_ip")
+                  .composeSpec(objectSchema().with(flag(), "preserve_client_ip"), "x-skep")));
 
   private static final ValueSchema BIND_OPTIONS =
       objectSchema()

@@ -269,12 +269,12 @@ class StackConverterTest {
               c: {image: x, networks: {n: {ipv4_address: 10.9.0.5}}}
             networks:
               n: {driver_opts: {com.docker.network.driver.mtu: 1400}, ipam: {config: [{subnet: 10.9.0.0/24}]}, attachable: true}
-              h: {external: true, name: host}
+              h: {external: true, name: bridge}
               unused: {}
             """);
     assertThat(stack.services().get(0).task().networks())
         .containsExactly(
-            new NetworkAttachment("host", List.of()),
+            new NetworkAttachment("bridge", List.of()),
             new NetworkAttachment("s_n", List.of("q", "a")));
     assertThat(stack.services().get(1).task().networks())
         .containsExactly(new NetworkAttachment("s_default", List.of("b")));
@@ -282,7 +282,7 @@ class StackConverterTest {
         .containsExactly(new NetworkAttachment("s_n", List.of("c"), Ipv4.parse("10.9.0.5")));
     assertThat(stack.networks())
         .extracting(DesiredNetwork::name, DesiredNetwork::external)
-        .containsExactly(tuple("s_default", false), tuple("host", true), tuple("s_n", false));
+        .containsExactly(tuple("s_default", false), tuple("bridge", true), tuple("s_n", false));
     assertThat(stack.networks().get(2).spec().subnets()).containsExactly("10.9.0.0/24");
     assertThat(stack.networks().get(2).spec().options())
         .isEqualTo(Map.of("com.docker.network.driver.mtu", "1400"));

@@ -100,6 +100,7 @@ class ApplySetReaderTest {
                   addressPools: [10.64.0.0/12]
                   subnetSize: 22
                   certificateExpiry: 720h
+                  encryptNetworks: true
                 """);
     assertThat(state.cluster())
         .isEqualTo(
@@ -110,7 +111,8 @@ class ApplySetReaderTest {
                 -1,
                 List.of("10.64.0.0/12"),
                 22,
-                Duration.ofDays(30)));
+                Duration.ofDays(30),
+                true));
   }
 
   @Test
@@ -141,11 +143,11 @@ class ApplySetReaderTest {
                     Network
                     metadata: {name: shared}
                     spec:
-                      options: {encrypted: ""}
+                      options: {encrypt: ""}
                       ipv6: true
                     """))
         .satisfiesExactly(
-            option -> assertThat(option).contains("5:13", "option encrypted is not supported"),
+            option -> assertThat(option).contains("5:13", "has no option 'encrypt'"),
             ipv6 -> assertThat(ipv6).contains("6:9", "support only IPv4; remove 'ipv6'"));
   }
 

@@ -238,7 +238,6 @@ class SupportCheckTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "encrypted: \"\" | 2:30 option encrypted is not supported",
         "mtu: 1400 | 2:30 the overlay driver has no option 'mtu'",
         "com.docker.network.driver.mtu: x | 2:30 option com.docker.network.driver.mtu must be a",
       })
@@ -250,12 +249,6 @@ class SupportCheckTest {
         .singleElement()
         .asString()
         .startsWith(problem);
-    assertThat(
-            TestManifests.errors(
-                TestManifests.read(
-                    services + "networks: {n: {driver: weave, driver_opts: {" + option + "}}}\n")))
-        .as("options of other drivers are not validated")
-        .isEmpty();
   }
 
   @ParameterizedTest

@@ -187,7 +187,7 @@ class ImportDirectoryTest {
             new FakeSwarm()
                 .network(
                     """
-                    {"Name": "safe", "Driver": "overlay", "Options": {"encrypted": "true"}}
+                    {"Name": "safe", "Driver": "overlay", "Options": {"encrypt": "true"}}
                     """)
                 .service(
                     """
@@ -204,7 +204,7 @@ class ImportDirectoryTest {
                     {"Name": "driver", "TaskTemplate": {"PluginSpec": {"Name": "d"}}}
                     """));
     assertThat(report)
-        .contains("**network safe**: option encrypted is not supported")
+        .contains("**network safe**: the overlay driver has no option 'encrypt'")
         .contains("**service old**: `TaskTemplate.ContainerSpec.Privileges.CredentialSpec.Config`")
         .contains("**service runs**: `deploy.max_concurrent` cannot be expressed in a Compose file")
         .contains("**service driver**: it installs a plugin");

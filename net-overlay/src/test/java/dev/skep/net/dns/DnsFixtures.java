@@ -2,7 +2,6 @@ package dev.skep.net.dns;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
-import dev.skep.api.model.Network.LoadBalancer;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
@@ -43,9 +42,7 @@ final class DnsFixtures {
         List.of(new Network.Subnet(range, range.first().plus(1), null)),
         range.first().plus(2),
         internal,
-        internal
-            ? null
-            : Cidr.containing(range.last().plus(-Byte.SIZE), LoadBalancer.STANDALONE_PREFIX_LENGTH),
+        internal ? null : Cidr.containing(range.last().plus(-Byte.SIZE), 29),
         0,
         List.of(),
         List.of(services),

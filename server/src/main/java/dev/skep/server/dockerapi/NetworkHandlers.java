@@ -9,6 +9,7 @@ import dev.skep.api.wire.docker.NetworkResponse;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.server.ops.OperationException;
 import dev.skep.server.ops.view.ObjectViews;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -197,8 +199,12 @@ final class NetworkHandlers {
         .createNetwork(desired)
         .thenApply(report -> {
           String id = report.changes().getFirst().id();
+          String warning =
+              report.warnings().stream()
+                  .map(ManifestProblem::message)
+                  .collect(Collectors.joining("; "));
           return DockerResponse.created(
-              new JsonObjectBuilder().put("Id", Tree.of(id)).put("Warning", Tree.of("")));
+              new JsonObjectBuilder().put("Id", Tree.of(id)).put("Warning", Tree.of(warning)));
         });
   }
 

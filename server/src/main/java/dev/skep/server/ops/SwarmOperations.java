@@ -85,6 +85,15 @@ public final class SwarmOperations {
         .orElse(info.address());
   }
 
+  /** Changes the cluster's settings. */
+  public CompletionStage<?> update(UnaryOperator<Cluster.Spec> edit) {
+    return authorizer
+        .change()
+        .submit((state, request) ->
+            ClusterAdmission.update(
+                state, request, cluster -> cluster.withSpec(edit.apply(cluster.spec()))));
+  }
+
   /** Changes the cluster's labels and settings, provided that it still has the given version. */
   public CompletionStage<?> update(
       long version, Map<String, String> labels, UnaryOperator<Cluster.Spec> edit) {

@@ -8,6 +8,7 @@ import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.SwarmInitRequest;
 import dev.skep.api.wire.rest.SwarmJoinRequest;
 import dev.skep.api.wire.rest.SwarmLeaveRequest;
+import dev.skep.api.wire.rest.SwarmUpdateRequest;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.NodeInfo;
@@ -15,6 +16,7 @@ import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.rest.ApiRoute.Command;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -31,6 +33,7 @@ final class SwarmRoutes {
                 CompletableFuture.completedStage(context.ops().swarm().info(NodeInfo::error))),
         new Command(POST, "/swarm/init", SwarmRoutes::init),
         new Command(POST, "/swarm/join", SwarmRoutes::join),
+        new Command(POST, "/swarm/update", SwarmRoutes::update),
         new Command(POST, "/swarm/leave", SwarmRoutes::leave),
         new Command(
             GET,
@@ -68,7 +71,8 @@ final class SwarmRoutes {
         .withAddressPools(
             body.addressPools().isEmpty() ? defaults.addressPools() : body.addressPools())
         .withSubnetSize(body.subnetSize() == 0 ? defaults.subnetSize() : body.subnetSize())
-        .withDataPathPort(body.dataPathPort());
+        .withDataPathPort(body.dataPathPort())
+        .withEncryptNetworks(body.encryptNetworks());
   }
 
   private static CompletionStage<?> join(RequestContext context) {
@@ -89,6 +93,17 @@ final class SwarmRoutes {
         .swarm()
         .join(request)
         .thenApply(role -> new SwarmJoinRequest.Response(NodeViews.apiName(role)));
+  }
+
+  private static CompletionStage<?> update(RequestContext context) {
+    SwarmUpdateRequest body = context.body(SwarmUpdateRequest.class);
+    return context
+        .ops()
+        .swarm()
+        .update(spec ->
+            spec.withEncryptNetworks(
+                Objects.requireNonNullElse(body.encryptNetworks(), spec.encryptNetworks())))
+        .thenApply(_ -> Map.of());
   }
 
   private static CompletionStage<?> leave(RequestContext context) {

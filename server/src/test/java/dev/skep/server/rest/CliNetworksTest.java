@@ -8,6 +8,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -100,12 +101,53 @@ class CliNetworksTest {
     assertThat(error("network", "create", "-d", "macvlan", "other"))
         .contains("driver macvlan is not supported");
     assertThat(error("network", "create", "--ipv6", "other")).contains("support only IPv4");
-    assertThat(error("network", "create", "--opt", "encrypted", "other"))
-        .startsWith("Error: network other: option encrypted is not supported");
+    cli.runOk("network", "create", "--opt", "encrypted", "safe");
     assertThat(error("network", "rm", "nothing")).isEqualTo("Error: network nothing not found\n");
     cli.runOk("service", "create", "-d", "--name=app", "--network=web", "app:1");
     assertThat(error("network", "rm", "web"))
         .endsWith(
             "\nTo remove network web, first remove or update the services that use it: app.\n");
+  }
+
+  @Test
+  void swarmUpdateTurnsEncryptionOnAndOff() {
+    cli.runOk("swarm", "update", "--encrypt-networks");
+    assertThat(state().settings().encryptNetworks()).isTrue();
+    assertThat(cli.skep("get", "cluster", "-o", "yaml").out()).contains("encryptNetworks: true");
+
+    cli.runOk("swarm", "update", "--encrypt-networks=false");
+    assertThat(state().settings().encryptNetworks()).isFalse();
+  }
+
+  @Test
+  void preserveClientIpOptionIsAppliedAndShown() throws IOException {
+    cli.runOk(
+        "service",
+        "create",
+        "-d",
+        "--name=app",
+        "-p",
+        "published=80,target=80,preserve-client-ip=true",
+        "app:1");
+    assertThat(cli.skep("describe", "service", "app").out()).containsIgnoringCase("client");
+    assertThat(cli.skep("service", "inspect", "--pretty", "app").out())
+        .contains("PreserveClientIP = true");
+    cli.runOk("service", "update", "-d", "--publish-add", "80:80", "app");
+    assertThat(cli.skep("service", "inspect", "--pretty", "app").out())
+        .containsOnlyOnce("PublishedPort")
+        .doesNotContain("PreserveClientIP");
+
+    String file =
+        Files.writeString(
+                directory.resolve("web.yml"),
+                """
+                services:
+                  web:
+                    image: web:1
+                    ports: [{target: 80, published: 81, x-skep: {preserve_client_ip: true}}]
+                """)
+            .toString();
+    assertThat(cli.skep("config", "-f", file).out()).contains("preserve_client_ip: true");
+    assertThat(cli.skep("diff", "-f", file).out()).contains("ingress, preserve_client_ip");
   }
 }

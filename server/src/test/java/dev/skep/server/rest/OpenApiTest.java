@@ -168,7 +168,7 @@ class OpenApiTest {
       return "integer int32";
     } else if (type == double.class) {
       return "number double";
-    } else if (type == boolean.class) {
+    } else if (type == boolean.class || type == Boolean.class) {
       return "boolean";
     } else if (type == Instant.class) {
       return "string date-time";

@@ -31,17 +31,16 @@ public record AddressSet(Map<Integer, Long> words, int size) {
     return (words.getOrElse(word(address), 0L) & bit(address)) != 0;
   }
 
-  /**
-   * Returns whether the set contains any address in the given CIDR block, which must have at most
-   * 64 addresses.
-   */
+  /** Returns whether the set contains any address in the given CIDR block. */
   boolean containsAnyOf(Cidr block) {
-    if (block.size() > Long.SIZE) {
-      throw new IllegalArgumentException(block + " has more than " + Long.SIZE + " addresses");
-    }
-    long all = block.size() == Long.SIZE ? -1 : (1L << block.size()) - 1;
+    long all = block.size() >= Long.SIZE ? -1 : (1L << block.size()) - 1;
     long mask = all << (block.first().bits() & Long.SIZE - 1);
-    return (words.getOrElse(word(block.first()), 0L) & mask) != 0;
+    for (int word = word(block.first()); word <= word(block.last()); word++) {
+      if ((words.getOrElse(word, 0L) & mask) != 0) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**

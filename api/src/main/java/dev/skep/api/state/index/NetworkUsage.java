@@ -42,10 +42,7 @@ public record NetworkUsage(
     return allocated.contains(address);
   }
 
-  /**
-   * Returns whether any address in the block is allocated. The block must have at most 64
-   * addresses.
-   */
+  /** Returns whether any address in the block is allocated. */
   public boolean isAllocated(Cidr block) {
     return allocated.containsAnyOf(block);
   }

@@ -36,11 +36,7 @@ public final class OverlayOptions {
               : Optional.of(
                   "option %s must be a number of bytes between %s and %s, not '%s'"
                       .formatted(MTU, MIN_MTU, MAX_MTU, value));
-      case ENCRYPTED ->
-          Optional.of(
-              "option encrypted is not supported: container traffic between nodes is not encrypted;"
-                  + " remove the option, and encrypt traffic in the services or in the underlying"
-                  + " network");
+      case ENCRYPTED -> Optional.empty();
       case VXLAN_IDS ->
           Optional.of(
               ("option %s is not supported because the cluster allocates VXLAN IDs; remove the"
@@ -50,7 +46,9 @@ public final class OverlayOptions {
           Optional.of(
               "the overlay driver has no option '"
                   + name
-                  + "'; the only supported option is "
+                  + "'; the supported options are "
+                  + ENCRYPTED
+                  + " and "
                   + MTU);
     };
   }

@@ -27,6 +27,7 @@ public final class ComposePaths {
           Map.entry("rollback.onFailure", "deploy.rollback_config.failure_action"),
           Map.entry("endpoint", ""),
           Map.entry("endpoint.mode", "deploy.endpoint_mode"),
+          Map.entry("endpoint.ports.preserveClientIp", "x-skep.preserve_client_ip"),
           Map.entry("task", ""),
           Map.entry("task.resources", "deploy.resources"),
           Map.entry("task.resources.limits.nanoCpus", "deploy.resources.limits.cpus"),

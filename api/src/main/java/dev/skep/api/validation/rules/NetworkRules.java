@@ -27,11 +27,13 @@ public final class NetworkRules {
   /** Returns all violations in the spec of a new network. */
   public static List<Violation> check(Network.Spec spec) {
     Violations violations = new Violations();
-    // Options of other drivers are validated by those drivers.
+
     if (spec.driver().equals(OVERLAY)) {
       spec.options().entrySet().stream()
           .sorted(Map.Entry.comparingByKey())
           .forEach(option -> checkOption(violations, option.getKey(), option.getValue()));
+    } else {
+      violations.add("driver", Rule.NETWORK_DRIVER, spec.driver());
     }
     violations.require(
         spec.subnets().size() <= 1,

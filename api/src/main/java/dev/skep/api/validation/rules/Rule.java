@@ -52,6 +52,19 @@ public enum Rule {
   INGRESS_ATTACHMENT(
       "Service cannot be explicitly attached to the ingress network \"ingress\"",
       "services cannot attach to the ingress network directly; publish a port instead"),
+  CLIENT_IP_IN_HOST_MODE(
+      "'preserve_client_ip' applies only to routing mesh ports; remove it, because a port with mode"
+          + " host already receives the client's address"),
+  EXCLUSIVE_NETWORK(
+      "network %1$s cannot be combined with network %2$s; remove one of them from the service"),
+  PORT_WITHOUT_NETWORK(
+      "a service on network none cannot publish port %s; remove the port or use another network"),
+  ROUTING_MESH_ON_HOST_NETWORK(
+      "a service on network host cannot use the routing mesh, and already listens on port %s of its"
+          + " node; remove the port, publish it with mode host, or use an overlay network"),
+  REMAPPED_PORT_ON_HOST_NETWORK(
+      "a service on network host cannot publish port %1$s as %2$s; publish it as %1$s, or use an"
+          + " overlay network"),
 
   REPLICAS("Number of replicas must be non-negative", "'replicas' must not be negative"),
   MAX_TASKS("%s %s exceed the limit of " + ServiceRules.MAX_REPLICAS),
@@ -84,6 +97,9 @@ public enum Rule {
   PAYLOAD_TOO_LARGE(
       EMPTY_PAYLOAD.requestMessage, "the content is too large; a %s must be smaller than %s bytes"),
 
+  NETWORK_DRIVER(
+      "driver %s is not supported; cluster networks must use the overlay driver, which is the"
+          + " default"),
   NETWORK_OPTION("%s"),
   MULTIPLE_SUBNETS(
       "multiple subnets (%s) are not supported because each node's bridge can have only one; use"

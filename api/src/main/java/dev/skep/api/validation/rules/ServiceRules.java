@@ -75,6 +75,7 @@ public final class ServiceRules {
             .noneMatch(attachment -> attachment.network().equals(Network.INGRESS)),
         "task.networks",
         Rule.INGRESS_ATTACHMENT);
+    PredefinedNetworkRules.check(spec, violations);
     checkTaskCount();
   }
 
@@ -132,6 +133,10 @@ public final class ServiceRules {
           port.mode() == PublishMode.HOST || endpoint.mode() == Endpoint.ResolutionMode.VIP,
           "endpoint.mode",
           Rule.INGRESS_PORT_WITH_DNSRR);
+      violations.require(
+          port.mode() == PublishMode.INGRESS || !port.preserveClientIp(),
+          "endpoint.ports[" + i + "].preserveClientIp",
+          Rule.CLIENT_IP_IN_HOST_MODE);
       if (port.published() != 0) {
         // The target port is irrelevant when checking for duplicate published ports.
         published.add(

@@ -99,7 +99,8 @@ public final class ServiceResponse {
         Protocol.valueOf(port.protocol().toUpperCase(Locale.ROOT)),
         port.target(),
         port.published(),
-        PublishMode.valueOf(port.mode().toUpperCase(Locale.ROOT)));
+        PublishMode.valueOf(port.mode().toUpperCase(Locale.ROOT)),
+        port.preserveClientIp());
   }
 
   private static VirtualAddress address(FieldCodec out, VirtualAddress value) {

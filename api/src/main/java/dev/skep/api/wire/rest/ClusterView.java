@@ -17,6 +17,7 @@ import java.util.Map;
  * @param addressPools the CIDR blocks from which network subnets are allocated, in order of use
  * @param subnetSize the prefix length of allocated subnets
  * @param dataPathPort the UDP port for container traffic between nodes
+ * @param encryptNetworks whether all networks are encrypted, regardless of their options
  * @param certificateExpiry the validity period of node certificates, for example {@code 2160h}
  * @param version the revision at which the settings were last written
  * @param createdAt the time at which the cluster was created
@@ -32,6 +33,7 @@ public record ClusterView(
     List<String> addressPools,
     int subnetSize,
     int dataPathPort,
+    boolean encryptNetworks,
     String certificateExpiry,
     long version,
     Instant createdAt,

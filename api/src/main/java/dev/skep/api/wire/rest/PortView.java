@@ -8,5 +8,13 @@ package dev.skep.api.wire.rest;
  * @param published the externally reachable port, or 0 if it has not been allocated yet
  * @param mode {@code ingress} to publish on every node, or {@code host} to publish only on the
  *     task's node
+ * @param preserveClientIp whether each node forwards external clients only to its own tasks, which
+ *     then see the client's address
  */
-public record PortView(String protocol, int target, int published, String mode) {}
+public record PortView(
+    String protocol, int target, int published, String mode, boolean preserveClientIp) {
+  /** Creates a port that does not preserve the client's address in the routing mesh. */
+  public PortView(String protocol, int target, int published, String mode) {
+    this(protocol, target, published, mode, false);
+  }
+}

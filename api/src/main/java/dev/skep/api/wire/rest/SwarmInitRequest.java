@@ -16,6 +16,7 @@ import java.util.List;
  * @param addressPools the CIDR blocks from which network subnets are allocated, in order of use
  * @param subnetSize the prefix length of allocated subnets
  * @param dataPathPort the UDP port for container traffic between nodes
+ * @param encryptNetworks whether to encrypt all networks, regardless of their options
  */
 public record SwarmInitRequest(
     String advertiseAddress,
@@ -25,7 +26,8 @@ public record SwarmInitRequest(
     String availability,
     List<String> addressPools,
     int subnetSize,
-    int dataPathPort) {
+    int dataPathPort,
+    boolean encryptNetworks) {
   public SwarmInitRequest {
     advertiseAddress = Immutable.string(advertiseAddress);
     listenAddress = Immutable.string(listenAddress);

@@ -231,4 +231,17 @@ class ServiceCodecTest {
     assertThat(read("{\"Mode\":{\"ReplicatedJob\":{}}}").mode())
         .isEqualTo(new Mode.ReplicatedJob(1, 1));
   }
+
+  @Test
+  void updateFromSwarmClientPreservesOptionsOfUnchangedPorts() {
+    String ports = "{\"EndpointSpec\":{\"Ports\":[{\"TargetPort\":80%s},{\"TargetPort\":81}]}}";
+    ServiceSpec current = read(ports.formatted(",\"PreserveClientIP\":true"));
+
+    ServiceSpec changed =
+        ServiceCodec.read(json(ports.formatted("")), current, InvalidFieldListener.THROW);
+
+    assertThat(changed.endpoint().ports())
+        .extracting(ServiceSpec.PublishedPort::preserveClientIp)
+        .containsExactly(true, false);
+  }
 }

@@ -15,6 +15,7 @@ import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.text.NetworkFormatter;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,6 +109,7 @@ public final class NetworkCommands extends CommandGroup {
               ranges,
               KeyValues.parse(labels));
       ChangeReport report = daemon().post(Listing.NETWORKS.path(), request, ChangeReport.class);
+      ProblemFormatter.printWarnings(report, invocation().err());
       println(report.changes().getFirst().id());
       return ok();
     }

@@ -6,18 +6,20 @@ import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.SwarmInitRequest;
 import dev.skep.api.wire.rest.SwarmJoinRequest;
 import dev.skep.api.wire.rest.SwarmLeaveRequest;
+import dev.skep.api.wire.rest.SwarmUpdateRequest;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements the {@code skep swarm} commands. */
-@Command(name = "swarm", description = "Create, join or leave a cluster")
+@Command(name = "swarm", description = "Create, join, update or leave a cluster")
 public final class SwarmCommands extends CommandGroup {
   private static final String DEFAULT_PORT = "2377";
 
@@ -26,6 +28,7 @@ public final class SwarmCommands extends CommandGroup {
     commands.put("join", Join::new);
     commands.put("join-token", Token::new);
     commands.put("leave", Leave::new);
+    commands.put("update", Update::new);
   }
 
   private static String joinInstructions(JoinToken token) {
@@ -51,7 +54,8 @@ public final class SwarmCommands extends CommandGroup {
     @Option(
         names = "--data-path-addr",
         paramLabel = "ADDRESS",
-        description = "Address or interface to use for container traffic")
+        description =
+            "Address or interface to use for container traffic (default: the advertised address)")
     private String dataPath = "";
 
     @Option(
@@ -93,6 +97,11 @@ public final class SwarmCommands extends CommandGroup {
                 + " Swarm)")
     private int dataPathPort;
 
+    @Option(
+        names = "--encrypt-networks",
+        description = "Encrypt the traffic between nodes on all networks")
+    private boolean encryptNetworks;
+
     @Override
     public Integer call() {
       SwarmInitRequest request =
@@ -104,7 +113,8 @@ public final class SwarmCommands extends CommandGroup {
               nodeOptions.availability,
               pools,
               subnetSize,
-              dataPathPort);
+              dataPathPort,
+              encryptNetworks);
       SwarmInitRequest.Response result =
           daemon().post("/swarm/init", request, SwarmInitRequest.Response.class);
       println("Swarm initialized: current node (" + result.nodeId() + ") is now a manager.\n");
@@ -132,6 +142,9 @@ public final class SwarmCommands extends CommandGroup {
             + port
             + " and container traffic uses UDP port "
             + cluster.dataPathPort()
+            + " ("
+            + Cluster.Spec.encryptionPort(cluster.dataPathPort())
+            + " if encrypted)"
             + ". Network subnets are allocated from "
             + String.join(", ", cluster.addressPools())
             + ".\n";
@@ -219,6 +232,25 @@ public final class SwarmCommands extends CommandGroup {
     public Integer call() {
       daemon().post("/swarm/leave", new SwarmLeaveRequest(force));
       println("Node left the swarm.");
+      return ok();
+    }
+  }
+
+  @Command(name = "update", description = "Update the cluster settings")
+  static final class Update extends ClientCommand {
+    @Option(
+        names = "--encrypt-networks",
+        description =
+            "Encrypt the traffic between nodes on all networks, including existing ones. To turn it off, use --encrypt-networks=false")
+    private @Nullable Boolean encryptNetworks;
+
+    @Override
+    public Integer call() {
+      if (encryptNetworks == null) {
+        throw CliException.usage("specify a setting to change, such as --encrypt-networks");
+      }
+      daemon().post("/swarm/update", new SwarmUpdateRequest(encryptNetworks));
+      println("Swarm updated.");
       return ok();
     }
   }

@@ -133,7 +133,8 @@ public final class ManifestExporter {
         "taskHistoryLimit",
         "addressPools",
         "subnetSize",
-        "certificateExpiry");
+        "certificateExpiry",
+        "encryptNetworks");
   }
 
   /** Returns the spec of a network, omitting default values. */

@@ -2,7 +2,10 @@ package dev.skep.server.cluster.membership;
 
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
+import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param apiAddress the host:port of this node's API and agent sessions when it is a manager
  * @param raftAddress the host:port of this node's Raft endpoint when it is a manager
  * @param listenAddress the host:port to bind, which may be a wildcard address
- * @param dataPathAddress the address for overlay network traffic
+ * @param dataPathAddress the IP address or hostname for overlay network traffic, or an empty string
+ *     if the user specified neither it nor the advertised address
  * @param managers the managers' last known session addresses
  * @param peers the managers' last known Raft addresses; empty on workers
  * @param ownAddress whether the advertised host was a local address, rather than a NAT address,
@@ -38,7 +42,26 @@ public record MemberRecord(
   /** A manager's node ID and Raft address. */
   public record RaftPeer(Id node, String address) {}
 
+  /**
+   * Returns the address for container traffic, and resolves it if it is a hostname. A hostname that
+   * is unknown or resolves to the loopback interface is of no use to other nodes, and counts as
+   * unspecified.
+   */
   public NodeAgent.DataPath dataPath() {
-    return new NodeAgent.DataPath(dataPathAddress, !dataPathAddress.equals(advertiseHost));
+    NodeAgent.DataPath unspecified = new NodeAgent.DataPath(advertiseHost, false);
+    if (dataPathAddress.isEmpty()) {
+      return unspecified;
+    }
+    if (dataPathAddress.contains(":") || Ipv4.tryParse(dataPathAddress).isPresent()) {
+      return new NodeAgent.DataPath(dataPathAddress, true);
+    }
+    try {
+      InetAddress resolved = InetAddress.getByName(dataPathAddress);
+      return resolved.isLoopbackAddress()
+          ? unspecified
+          : new NodeAgent.DataPath(resolved.getHostAddress(), true);
+    } catch (UnknownHostException e) {
+      return unspecified;
+    }
   }
 }

@@ -26,8 +26,8 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
    * The address for container traffic between nodes.
    *
    * @param address an IP address or hostname
-   * @param explicit whether the user specified the address explicitly; if not, it is the advertised
-   *     address
+   * @param explicit whether the user specified the address, as the data path address or as the
+   *     advertised address; if not, other nodes use the source address of this node's session
    */
   record DataPath(String address, boolean explicit) {}
 

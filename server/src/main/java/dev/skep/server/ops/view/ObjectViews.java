@@ -200,6 +200,7 @@ public final class ObjectViews {
         spec.addressPools(),
         spec.subnetSize(),
         spec.dataPathPort(),
+        spec.encryptNetworks(),
         formatDuration(spec.certificateExpiry()),
         cluster.meta().version(),
         cluster.meta().createdAt(),

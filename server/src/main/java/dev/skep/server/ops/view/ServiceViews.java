@@ -227,7 +227,8 @@ public final class ServiceViews {
                 port.protocol().wireName(),
                 port.target(),
                 port.published(),
-                NodeViews.apiName(port.mode())))
+                NodeViews.apiName(port.mode()),
+                port.preserveClientIp()))
         .toList();
   }
 

@@ -23,6 +23,7 @@ import dev.skep.api.wire.agent.AssignedTask.NetworkAddress;
 import dev.skep.api.wire.agent.NetworkEdit;
 import dev.skep.api.wire.agent.NetworkStateLine;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
@@ -260,11 +261,11 @@ class DispatcherTest {
     FakeChannel channel = connect(M2);
     Networks none = channel.awaitMessage(Networks.class, 0);
     Id task = fixture.assignOnNetwork("front", M2);
-    List<Overlay> overlays = awaitNetworks(channel, "front with 1 tasks, UNAVAILABLE");
+    List<Overlay> overlays = awaitNetworks(channel, "front with 1 tasks, STARTING");
     Assignments assigned = channel.awaitMessage(Assignments.class, 1);
 
     assertThat(none.number()).isEqualTo(1);
-    assertThat(none.edits()).isEmpty();
+    assertThat(none.edits()).flatExtracting(NetworkEdit::add).hasOnlyElementsOfType(Member.class);
     assertThat(assigned.put().getFirst().addresses())
         .containsExactly(
             new NetworkAddress(

@@ -28,6 +28,7 @@ class MemberFilesTest {
   private static final MemberRecord RECORD =
       MemberAddresses.record(
               new HostPort("10.0.0.1", 2377),
+              true,
               new HostPort("0.0.0.0", 2377),
               new HostPort("0.0.0.0", 2378),
               "")

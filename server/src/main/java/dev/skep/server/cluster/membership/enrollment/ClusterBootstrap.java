@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.enrollment;
 
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.node.NewNode;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
@@ -40,6 +41,7 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
    * @throws LifecycleException if an address in the request cannot be used
    */
   public Id bootstrap(InitRequest request) throws IOException {
+    checkEncryption(request);
     AdvertiseAddressSelector addresses = AdvertiseAddressSelector.forLocalHost();
     List<HostPort> listenAddresses =
         MemberAddresses.selectListenAddresses(addresses, request.listenAddress(), environment);
@@ -48,6 +50,7 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
     MemberRecord record =
         MemberAddresses.record(
             advertised,
+            !request.advertiseAddress().isBlank(),
             listen,
             listenAddresses.getLast(),
             addresses.dataPathAddress(request.dataPathAddress()));
@@ -75,6 +78,15 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
         key,
         bootstrapRecord);
     return node;
+  }
+
+  private void checkEncryption(InitRequest request) {
+    String error =
+        request.spec().encryptNetworks() ? environment.host().description().encryptionError() : "";
+    if (!error.isEmpty()) {
+      throw Rejection.failedPrecondition(
+          "cannot encrypt all networks, because this node does not support encryption: " + error);
+    }
   }
 
   private BootstrapRecord bootstrapRecord(

@@ -9,6 +9,7 @@ import dev.skep.server.cluster.membership.LifecycleException.Reason;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.MemberRecord;
 import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
+import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.Credentials;
@@ -121,6 +122,7 @@ public final class ClusterJoiner {
             : addresses.advertiseAddress(requestedAddress, listen.port());
     return MemberAddresses.record(
         advertised,
+        !requestedAddress.isBlank(),
         listen,
         listenAddresses.getLast(),
         addresses.dataPathAddress(attempt.request().dataPathAddress()));
@@ -142,13 +144,17 @@ public final class ClusterJoiner {
   }
 
   private EnrollmentProtocol.Request request(MemberRecord memberRecord) {
+    NodeAgent.DataPath dataPath = memberRecord.dataPath();
     return new EnrollmentProtocol.Request(
         token.text(),
         attempt.signingRequestPem(),
         memberRecord.advertiseHost(),
         new Node.Manager(memberRecord.apiAddress(), memberRecord.raftAddress()),
         attempt.request().availability(),
-        environment.host().description(),
+        environment
+            .host()
+            .description()
+            .withDataPathAddress(dataPath.explicit() ? dataPath.address() : ""),
         false);
   }
 

@@ -88,6 +88,7 @@ public final class EnrollmentService {
     SigningRequest key = signingRequest(request);
     Id node = key.nodeId();
     if (access.store().state().node(node).isEmpty()) {
+      checkDataPath(request);
       NewNode newNode =
           new NewNode(
               node,
@@ -104,6 +105,16 @@ public final class EnrollmentService {
       submit((state, admissionRequest) -> NodeAdmission.admit(state, admissionRequest, newNode));
     }
     return issueCertificate(node, key, request.address());
+  }
+
+  private void checkDataPath(EnrollmentProtocol.Request request) {
+    String specified = request.description().dataPathAddress();
+    try {
+      NodeAdmission.checkDataPathFamily(
+          access.store().state(), specified.isEmpty() ? request.address() : specified);
+    } catch (RejectedException e) {
+      throw new LifecycleException(Reason.BAD_ADDRESS, e.rejection().message());
+    }
   }
 
   /** Issues a new certificate to a member, with the member's current desired role. */

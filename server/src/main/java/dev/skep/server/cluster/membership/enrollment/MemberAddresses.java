@@ -16,18 +16,23 @@ public final class MemberAddresses {
    * Creates the member record for a new node, with an empty list of managers.
    *
    * @param advertised the address at which other nodes reach this node's API when it is a manager
+   * @param userAdvertised whether the user specified the advertised address
    * @param listen the listen address for the API
    * @param raftListen the listen address for Raft
    * @param dataPath the data path address, or an empty string to use the advertised address
    */
   public static MemberRecord record(
-      HostPort advertised, HostPort listen, HostPort raftListen, String dataPath) {
+      HostPort advertised,
+      boolean userAdvertised,
+      HostPort listen,
+      HostPort raftListen,
+      String dataPath) {
     return new MemberRecord(
         advertised.host(),
         advertised.toString(),
         new HostPort(advertised.host(), raftListen.port()).toString(),
         listen.toString(),
-        dataPath.isBlank() ? advertised.host() : dataPath,
+        dataPath.isBlank() && userAdvertised ? advertised.host() : dataPath,
         List.of(),
         List.of(),
         ManagerAddressCheck.isLocalAddress(advertised.host()));

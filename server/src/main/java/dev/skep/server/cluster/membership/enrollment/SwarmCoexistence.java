@@ -122,6 +122,7 @@ record SwarmCoexistence(IntPredicate isTcpPortInUse, IntPredicate isUdpPortInUse
       port =
           IntStream.range(port + 1, port + MAX_ATTEMPTS)
               .filter(isUdpPortInUse.negate())
+              .filter(candidate -> !isUdpPortInUse.test(Cluster.Spec.encryptionPort(candidate)))
               .findFirst()
               .orElse(port);
     }

@@ -1,0 +1,10 @@
+package dev.skep.api.wire.rest;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request to change the cluster's settings. A null component leaves the setting unchanged.
+ *
+ * @param encryptNetworks whether to encrypt all networks, regardless of their options
+ */
+public record SwarmUpdateRequest(@Nullable Boolean encryptNetworks) {}
