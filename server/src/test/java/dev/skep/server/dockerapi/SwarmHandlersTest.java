@@ -2,10 +2,15 @@ package dev.skep.server.dockerapi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Cluster;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.Transaction;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.dockerapi.DockerClient.Response;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -59,6 +64,20 @@ class SwarmHandlersTest {
     assertThat(update(changed)).isEqualTo(200);
     assertThat(JsonWriter.compact(docker.get("/info").body().at("Swarm").at("Cluster").at("Spec")))
         .isEqualTo(changed);
+  }
+
+  @Test
+  void updatePreservesNetworkEncryption() {
+    init("{}");
+    var store = docker.manager().store();
+    Cluster cluster = store.state().cluster().orElseThrow();
+    Mutation encrypt = new Mutation.Put(cluster.withSpec(cluster.spec().withEncryptNetworks(true)));
+    store.commit(Transaction.of(Samples.id("encrypt"), List.of(encrypt)));
+
+    assertThat(update("{\"Orchestration\":{\"TaskHistoryRetentionLimit\":2}}")).isEqualTo(200);
+
+    assertThat(store.state().settings().taskHistoryLimit()).isEqualTo(2);
+    assertThat(store.state().settings().encryptNetworks()).isTrue();
   }
 
   @Test
