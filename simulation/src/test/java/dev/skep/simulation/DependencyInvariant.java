@@ -155,12 +155,13 @@ final class DependencyInvariant implements Invariant {
             .filter(update -> update.revision().equals(task.revision()))
             .isPresent();
     boolean currentIsSatisfied =
-        commit
-            .after()
-            .service(task.service())
+        // A plan can be based on a spec that is replaced before the plan is committed.
+        Stream.concat(
+                Stream.of(commit.after()),
+                commit.planned().map(PlannedTransaction::baseState).stream())
+            .flatMap(state -> state.service(task.service()).stream())
             .map(Service::revision)
-            .filter(satisfiedRevisions::contains)
-            .isPresent();
+            .anyMatch(satisfiedRevisions::contains);
     if (isRolledOut || currentIsSatisfied || satisfiedRevisions.contains(task.revision())) {
       return;
     }

@@ -41,7 +41,11 @@ final class Simulation {
 
   private static final long POLL_INTERVAL = 3_000;
 
-  private static final long MAX_FREEZE_DURATION = 12_000;
+  /**
+   * Time in milliseconds for which a converged cluster must have no problems and no commits. It is
+   * longer than a process freeze, and than the time after which a blocked update is checked again.
+   */
+  private static final long QUIET_PERIOD = 12_000;
 
   private Simulation() {}
 
@@ -107,18 +111,19 @@ final class Simulation {
   }
 
   /**
-   * Runs the simulation until the cluster has stayed converged for longer than the maximum process
-   * freeze. Returns the time it took to converge, in milliseconds.
+   * Runs the simulation until the cluster has stayed converged for the quiet period. Returns the
+   * time it took to converge, in milliseconds.
    */
   private static long converge(SimWorld world) {
     long start = world.eventQueue().millis();
     long convergedSince = start;
-    while (world.eventQueue().millis() - convergedSince < MAX_FREEZE_DURATION) {
+    while (world.eventQueue().millis() - convergedSince < QUIET_PERIOD) {
       world.runUntil(world.eventQueue().millis() + POLL_INTERVAL);
       List<String> problems = ConvergenceCheck.problems(world);
       if (!problems.isEmpty()) {
         convergedSince = world.eventQueue().millis();
       }
+      convergedSince = Math.max(convergedSince, world.lastCommitAt());
       if (convergedSince - start > CONVERGENCE_TIMEOUT) {
         throw new InvariantViolation("the cluster converges", String.join("\n  ", problems));
       }

@@ -26,6 +26,13 @@ public final class Dependents {
    */
   public static List<Service> affectedBy(Change change, ClusterState state) {
     return switch (change) {
+      // A running task that an update keeps opens the gate of its new revision.
+      case Change.Updated(Task before, Task after)
+          when !before.revision().equals(after.revision()) ->
+          Stream.concat(
+                  state.service(after.service()).filter(service -> !service.isRemoving()).stream(),
+                  dependentsOf(after.service(), state).stream())
+              .toList();
       case Change.Updated(Task before, Task after) when hasProgressed(before, after) ->
           dependentsOf(after.service(), state);
       // A slot that receives a new task is no longer abandoned, which can change the wait reason.
@@ -75,7 +82,6 @@ public final class Dependents {
   private static boolean hasProgressed(Task before, Task after) {
     return before.state() != after.state()
         || before.desired() != after.desired()
-        || !before.revision().equals(after.revision())
         || (before.node() != null && after.node() == null)
         || DependencyCondition.hasStarted(before) != DependencyCondition.hasStarted(after);
   }

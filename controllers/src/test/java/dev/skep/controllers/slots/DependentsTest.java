@@ -51,6 +51,13 @@ class DependentsTest {
   }
 
   @Test
+  void keepingATaskForANewRevisionAffectsItsOwnService() {
+    Task before = fixture.newestTask("web", 1);
+    Task after = before.withRevision(fixture.service("other").revision());
+    assertThat(affectedServices(new Change.Updated(before, after))).containsExactly("web");
+  }
+
+  @Test
   void unchangedTaskAffectsNoService() {
     Task task = fixture.newestTask("db", 1);
     assertThat(affectedServices(new Change.Updated(task, task))).isEmpty();
