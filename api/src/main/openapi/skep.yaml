@@ -1400,6 +1400,32 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/TaskUsageView" }
         default: { $ref: "#/components/responses/Error" }
+  /network-check:
+    get:
+      tags: [nodes]
+      operationId: checkNetwork
+      summary: Test the network between all nodes
+      description: Every node probes all other nodes. The request takes up to 45 seconds.
+      responses:
+        "200":
+          description: The problems that were found, if any.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/NetworkCheckView" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/network-probe:
+    get:
+      tags: [nodes]
+      operationId: probeLocalNetwork
+      summary: Probe the paths from this node to all other nodes
+      description: Also available on workers. The request takes up to 6 seconds.
+      responses:
+        "200":
+          description: The probe results.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/NetworkProbeView" }
+        default: { $ref: "#/components/responses/Error" }
 components:
   parameters:
     Fresh:
@@ -2814,6 +2840,7 @@ components:
         - availability
         - state
         - message
+        - conditions
         - address
         - labels
         - host
@@ -2843,6 +2870,10 @@ components:
         message:
           type: string
           description: The reason for the state, or empty if there is none.
+        conditions:
+          type: array
+          items: { $ref: "#/components/schemas/NodeViewCondition" }
+          description: The node's network problems. Empty if the node is down.
         address:
           type: string
           description: The source address of the node's session.
@@ -2875,6 +2906,19 @@ components:
           type: string
           format: date-time
           description: The commit time of the last spec update.
+    NodeViewCondition:
+      description: A network problem that requires operator action. It does not affect the node's state.
+      type: object
+      required: [type, message]
+      properties:
+        type:
+          type: string
+          description: >-
+            `peer-unreachable`, `mtu-too-large`, `firewall-broken`, `subnet-conflict`, `address-conflict`, or
+            `network-failed`.
+        message:
+          type: string
+          description: What is wrong and how to fix it.
     NodeViewManagerStatus:
       description: The Raft status of a manager.
       type: object
@@ -3430,6 +3474,83 @@ components:
         source:
           type: string
           description: The controller or admission operation that caused the change (events only).
+    NetworkCheckView:
+      type: object
+      description: The result of testing the network between all nodes.
+      required: [nodes, tested, problems, skipped]
+      properties:
+        nodes:
+          description: The number of nodes in the cluster.
+          type: integer
+          format: int32
+        tested:
+          description: The number of nodes that probed their peers.
+          type: integer
+          format: int32
+        problems:
+          description: The problems that were found.
+          type: array
+          items: { $ref: "#/components/schemas/NetworkCheckViewFinding" }
+        skipped:
+          description: The nodes that cannot be tested, for example because they are simulated.
+          type: array
+          items: { $ref: "#/components/schemas/NetworkCheckViewFinding" }
+    NetworkCheckViewFinding:
+      type: object
+      description: A finding about one or more nodes.
+      required: [type, nodes, message]
+      properties:
+        type:
+          description: The type of a node condition, `clock-skew`, `no-response`, or `not-tested`.
+          type: string
+        nodes:
+          description: The hostnames of the affected nodes, starting with the most likely cause.
+          type: array
+          items: { type: string }
+        message:
+          description: What is wrong and how to fix it.
+          type: string
+    NetworkProbeView:
+      type: object
+      description: The result of probing the paths from one node to all other nodes.
+      required: [tunnels]
+      properties:
+        tunnels:
+          description: The tunnels through which the node probed at least one other node.
+          type: array
+          items: { $ref: "#/components/schemas/NetworkProbeViewTunnel" }
+    NetworkProbeViewTunnel:
+      type: object
+      description: The probe result for one tunnel.
+      required: [encrypted, port, peers, failures]
+      properties:
+        encrypted:
+          description: Whether the tunnel uses WireGuard instead of plain VXLAN.
+          type: boolean
+        port:
+          description: The tunnel's UDP port.
+          type: integer
+          format: int32
+        peers:
+          description: The number of nodes that were probed.
+          type: integer
+          format: int32
+        failures:
+          description: The nodes that did not reply to full-size probes.
+          type: array
+          items: { $ref: "#/components/schemas/NetworkProbeViewFailure" }
+    NetworkProbeViewFailure:
+      type: object
+      description: A node that did not reply to full-size probes.
+      required: [node, mtu]
+      properties:
+        node:
+          description: The node ID.
+          type: string
+        mtu:
+          description: The largest MTU that works between the hosts in bytes, or 0 if there was no reply.
+          type: integer
+          format: int32
     UsageView:
       type: object
       description: The current resource usage of nodes and tasks.

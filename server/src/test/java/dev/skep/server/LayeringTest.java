@@ -260,7 +260,7 @@ class LayeringTest {
         .and()
         .resideOutsideOfPackages("dev.skep.server.engineproxy", "dev.skep.server.cluster..")
         .and()
-        .haveNameNotMatching(".*\\.(ClusterUsage|WebhookClient|HostTunnelTarget|UnixListener)")
+        .haveNameNotMatching(".*\\.(NodeApiClient|WebhookClient|HostTunnelTarget|UnixListener)")
         .should()
         .callCodeUnitWhere(
             DescribedPredicate.describe(

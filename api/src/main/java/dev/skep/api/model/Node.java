@@ -2,6 +2,7 @@ package dev.skep.api.model;
 
 import dev.skep.api.Withers;
 import dev.skep.api.value.Cidr;
+import dev.skep.api.value.ClusterTime;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Protocol;
 import java.time.Instant;
@@ -62,6 +63,11 @@ public record Node(
     return status.state() == State.DOWN;
   }
 
+  /** Returns the node's network problems, or none if it is down, because they are then stale. */
+  public List<NodeNetworkStatus.Condition> networkConditions() {
+    return isDown() ? List.of() : description.networkConditions();
+  }
+
   /** Returns whether this node's tasks must be rescheduled because the node is down or drained. */
   public boolean evictsTasks() {
     return status.state() == State.DOWN || availability == Availability.DRAIN;
@@ -120,6 +126,8 @@ public record Node(
      */
     public static final int MAX_DOWN_TIMES = 6;
 
+    private static final String CLOCK_SKEW = "clock is ";
+
     public Status {
       downTimes = Immutable.list(downTimes);
     }
@@ -132,6 +140,16 @@ public record Node(
     /** Returns the status of a newly admitted node. */
     public static Status unknown() {
       return new Status(State.UNKNOWN, "", "");
+    }
+
+    /** Returns the message for a node whose clock is ahead by the given number of seconds. */
+    public static String clockSkewMessage(long seconds) {
+      return CLOCK_SKEW + ClusterTime.describeSkew(seconds) + "; check NTP on this host";
+    }
+
+    /** Returns whether the message is a {@linkplain #clockSkewMessage clock skew message}. */
+    public boolean reportsClockSkew() {
+      return message.startsWith(CLOCK_SKEW);
     }
 
     /** Returns whether this status equals the other, ignoring the outage history. */
@@ -246,6 +264,11 @@ public record Node(
      */
     public String encryptionError() {
       return network == null ? "" : network.encryptionError();
+    }
+
+    /** Returns the network problems that the node last reported. */
+    public List<NodeNetworkStatus.Condition> networkConditions() {
+      return network == null ? List.of() : network.conditions();
     }
 
     /** Returns whether the node reported a volume with this name whose data is stored on it. */

@@ -63,6 +63,19 @@ public record NodeNetworkStatus(
    * @param message what is wrong and how to fix it
    */
   public record Condition(Type type, String message) {
+    /** Returns the conditions that have appeared or whose message has changed. */
+    public static List<Condition> added(List<Condition> before, List<Condition> after) {
+      return after.stream().filter(condition -> !before.contains(condition)).toList();
+    }
+
+    /** Returns the conditions that are gone and were not replaced by one of the same type. */
+    public static List<Condition> resolved(List<Condition> before, List<Condition> after) {
+      List<Type> replaced = added(before, after).stream().map(Condition::type).toList();
+      return before.stream()
+          .filter(condition -> !after.contains(condition) && !replaced.contains(condition.type()))
+          .toList();
+    }
+
     /** The kinds of networking problems. */
     public enum Type {
       /** Probes to other nodes get no response. */

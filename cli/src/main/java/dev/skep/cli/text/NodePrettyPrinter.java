@@ -37,6 +37,9 @@ public final class NodePrettyPrinter {
         " Message:              \t" + DockerFormat.capitalize(node.message()));
     out.add(" Availability:         \t" + DockerFormat.capitalize(node.availability()));
     out.addIf(!node.address().isEmpty(), " Address:\t\t" + node.address());
+    out.addIf(!node.conditions().isEmpty(), "Conditions:");
+    node.conditions()
+        .forEach(condition -> out.add(" " + condition.type() + ":\t" + condition.message()));
     NodeView.ManagerStatus manager = node.manager();
     if (manager != null) {
       out.add("Manager Status:");

@@ -27,15 +27,16 @@ public final class NodeTable {
 
   /**
    * Builds the table, sorted by hostname. The node that served the request is marked with an
-   * asterisk. The message and alarm columns are added if any node has a message or an alarm.
+   * asterisk. The message and alarm columns are added if any node has a message, a condition or an
+   * alarm.
    */
   public static TextTable of(List<NodeView> nodes, boolean wide) {
     List<Column<NodeView>> columns = new ArrayList<>(DEFAULT_COLUMNS);
     if (wide) {
       columns.addAll(WIDE_COLUMNS);
     }
-    if (wide || nodes.stream().anyMatch(node -> !node.message().isEmpty())) {
-      columns.add(new Column<>("MESSAGE", NodeView::message));
+    if (wide || nodes.stream().anyMatch(node -> !node.messageWithConditions().isEmpty())) {
+      columns.add(new Column<>("MESSAGE", NodeView::messageWithConditions));
     }
     if (nodes.stream().anyMatch(node -> !alarm(node).isEmpty())) {
       columns.add(new Column<>("ALARM", NodeTable::alarm));

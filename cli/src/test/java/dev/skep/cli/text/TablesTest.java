@@ -46,6 +46,7 @@ class TablesTest {
         "active",
         state,
         state.equals("disconnected") ? "engine unavailable" : "",
+        List.of(),
         "10.0.0.1",
         manager,
         Map.of("disk", "ssd"),

@@ -2,10 +2,10 @@ package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.value.ClusterTime;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Observations.EngineOutage;
@@ -56,7 +56,6 @@ public final class NodeAvailabilityController
   private static final String DAEMON_SILENT = "skepd is not responding, but its host is reachable";
   private static final String FLAPPING =
       "node is flapping; no new tasks until its connection is stable";
-  private static final String CLOCK_SKEW = "clock is ";
   private static final String GRACE_PERIOD_EXPIRED =
       "heartbeat failure for node in \"unknown\" state";
 
@@ -192,21 +191,10 @@ public final class NodeAvailabilityController
 
   private Plan planReady(Node node, NodeObservation observation, Instant now) {
     List<Mutation> mutations = new ArrayList<>();
-    // An agent that cannot list its volumes still has them, so keep the last known inventory.
-    Node.Description description =
-        observation.description().volumes() == null
-            ? observation.description().withVolumes(node.description().volumes())
-            : observation.description();
+    Node.Description description = withLastKnownReports(observation.description(), node);
     if (!node.description().equals(description)) {
       mutations.add(new Mutation.DescribeNode(node.id(), description));
-      observation.description().conflictingPorts().stream()
-          .filter(port -> !node.description().conflictingPorts().contains(port))
-          .map(port ->
-              event(
-                  node,
-                  "PortConflict",
-                  "another process on this node is using published port " + port))
-          .forEach(mutations::add);
+      mutations.addAll(networkEvents(node, description));
     }
     Node.Status readyStatus = readyStatus(node, observation, now);
     if (!node.status().equalsIgnoringHistory(readyStatus)) {
@@ -219,8 +207,7 @@ public final class NodeAvailabilityController
               node,
               "NodeReady",
               "node is ready, connected from " + observation.address() + suffix));
-    } else if (readyStatus.message().startsWith(CLOCK_SKEW)
-        && !node.status().message().startsWith(CLOCK_SKEW)) {
+    } else if (readyStatus.reportsClockSkew() && !node.status().reportsClockSkew()) {
       mutations.add(event(node, "ClockSkew", readyStatus.message()));
     }
     Instant next =
@@ -229,6 +216,34 @@ public final class NodeAvailabilityController
             .min(Comparator.naturalOrder())
             .orElseThrow();
     return Plan.of(mutations).withRequeueAt(Optional.of(next));
+  }
+
+  /** Keeps the stored volumes and network status until the agent has reported them again. */
+  private static Node.Description withLastKnownReports(Node.Description observed, Node node) {
+    Node.Description stored = node.description();
+    return observed
+        .withVolumes(observed.volumes() == null ? stored.volumes() : observed.volumes())
+        .withNetwork(observed.network() == null ? stored.network() : observed.network());
+  }
+
+  /** Returns the events for the port conflicts and network conditions that have changed. */
+  private List<Mutation> networkEvents(Node node, Node.Description description) {
+    List<Mutation> events = new ArrayList<>();
+    for (Node.Port port : description.conflictingPorts()) {
+      if (!node.description().conflictingPorts().contains(port)) {
+        String message = "another process on this node is using published port " + port;
+        events.add(event(node, "PortConflict", message));
+      }
+    }
+    List<Condition> before = node.description().networkConditions();
+    List<Condition> after = description.networkConditions();
+    for (Condition resolved : Condition.resolved(before, after)) {
+      events.add(event(node, "NetworkProblemResolved", "resolved: " + resolved.message()));
+    }
+    for (Condition added : Condition.added(before, after)) {
+      events.add(event(node, "NetworkProblem", added.message()));
+    }
+    return events;
   }
 
   /**
@@ -245,8 +260,7 @@ public final class NodeAvailabilityController
         flapping.map(f -> now.plus(f.holdDown())).orElse(previous.heldUntil());
     if (heldUntil == null || !heldUntil.isAfter(now)) {
       long skew = observation.clockSkewSeconds();
-      String message =
-          skew == 0 ? "" : CLOCK_SKEW + ClusterTime.describeSkew(skew) + "; check NTP on this host";
+      String message = skew == 0 ? "" : Node.Status.clockSkewMessage(skew);
       return new Node.Status(Node.State.READY, message, observation.address());
     }
     String holdDownMessage = previous.state() == Node.State.READY ? previous.message() : FLAPPING;

@@ -4,15 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.state.Samples;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Observations.HostProbe;
 import dev.skep.controllers.Observations.NodeObservation;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests how engine outages, silent daemons and clock skew affect the status of a node. */
+/** Tests how engine outages, silent daemons, clock skew and network problems affect a node. */
 class NodeGracePeriodsTest {
   private static final NodeAvailabilityController AVAILABILITY = new NodeAvailabilityController();
   private static final Id NODE = Samples.id("a");
@@ -117,6 +120,37 @@ class NodeGracePeriodsTest {
     assertThat(fixture.node("a").evictsTasks()).isFalse();
     fixture.advanceTime(Duration.ofSeconds(1)).reconcile(AVAILABILITY, NODE);
     assertThat(fixture.node("a").evictsTasks()).isTrue();
+  }
+
+  private void reportNetwork(int second, Condition... conditions) {
+    NodeNetworkStatus status = NodeNetworkStatus.healthy(1500).withConditions(List.of(conditions));
+    observation = observation.withDescription(observation.description().withNetwork(status));
+    heartbeatAt(second, "");
+  }
+
+  @Test
+  void recordsEventsForNetworkConditionsAndKeepsNodeSchedulable() {
+    reportNetwork(0, new Condition(Condition.Type.PEER_UNREACHABLE, "cannot reach b"));
+    assertThat(fixture.node("a").acceptsTasks()).isTrue();
+    reportNetwork(1, new Condition(Condition.Type.PEER_UNREACHABLE, "cannot reach b, c"));
+    reportNetwork(2);
+    assertThat(fixture.events())
+        .containsExactly(
+            "NetworkProblem a: cannot reach b",
+            "NetworkProblem a: cannot reach b, c",
+            "NetworkProblemResolved a: resolved: cannot reach b, c");
+  }
+
+  @Test
+  void keepsNetworkConditionsUntilNewSessionReportsAndHidesThemWhileDown() {
+    Condition condition = new Condition(Condition.Type.MTU_TOO_LARGE, "set the MTU to 1400");
+    reportNetwork(0, condition);
+    observation = observation.withDescription(observation.description().withNetwork(null));
+    heartbeatAt(1, "");
+    assertThat(fixture.node("a").networkConditions()).containsExactly(condition);
+
+    assertThat(stateAt(10)).isEqualTo(Node.State.DOWN);
+    assertThat(fixture.node("a").networkConditions()).isEmpty();
   }
 
   @Test

@@ -9,6 +9,7 @@ import dev.skep.net.DataPlane;
 import dev.skep.net.DnsDataPlane;
 import dev.skep.net.DnsRedirect;
 import dev.skep.net.ServiceConnectionCount;
+import dev.skep.net.TunnelPath;
 import dev.skep.net.dns.DnsServer;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.overlay.KernelDataPlane;
@@ -41,6 +42,7 @@ import org.slf4j.LoggerFactory;
  *     custom name servers
  * @param connections returns the connections to services that were opened through this host; may
  *     block briefly
+ * @param tunnelPaths returns the paths to other nodes that are in use; returns quickly
  */
 record HostNetwork(
     DataPlane dataPlane,
@@ -48,7 +50,8 @@ record HostNetwork(
     Supplier<List<Node.Port>> portsInUse,
     boolean enabled,
     Consumer<Predicate<Ipv4>> nameservers,
-    Supplier<List<ServiceConnectionCount>> connections) {
+    Supplier<List<ServiceConnectionCount>> connections,
+    Supplier<List<TunnelPath>> tunnelPaths) {
   private static final Logger LOG = LoggerFactory.getLogger(HostNetwork.class);
 
   /** Creates the host network when this host joins a cluster. */
@@ -98,7 +101,8 @@ record HostNetwork(
           ports::conflictingPorts,
           true,
           dnsServer::disableForwardingFor,
-          kernel::connectionCounts);
+          kernel::connectionCounts,
+          kernel::tunnelPaths);
     };
   }
 
@@ -122,6 +126,12 @@ record HostNetwork(
 
   private static HostNetwork withoutKernel(boolean enabled) {
     return new HostNetwork(
-        new SimulatedDataPlane(), DockerRuntime::defaultMtu, List::of, enabled, _ -> {}, List::of);
+        new SimulatedDataPlane(),
+        DockerRuntime::defaultMtu,
+        List::of,
+        enabled,
+        _ -> {},
+        List::of,
+        List::of);
   }
 }

@@ -18,8 +18,8 @@ import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
-import dev.skep.net.PeerProbingDataPlane;
-import dev.skep.net.Ping;
+import dev.skep.api.wire.rest.NetworkProbeView;
+import dev.skep.net.probe.PeerProbingDataPlane;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.metrics.AgentMetrics;
 import java.nio.file.Path;
@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -45,14 +46,6 @@ final class LocalAgent implements NodeAgent {
    */
   private static final Duration NETWORK_REMOVAL_TIMEOUT = Duration.ofSeconds(15);
 
-  /**
-   * Time without a session after which the node is considered isolated. A leader failover takes
-   * less time than this.
-   */
-  private static final Duration ISOLATION_TIMEOUT = Duration.ofSeconds(5);
-
-  private static final Duration PEER_PROBE_INTERVAL = Duration.ofSeconds(2);
-
   private static final Logger LOG = LoggerFactory.getLogger(LocalAgent.class);
 
   private final ContainerRuntime runtime;
@@ -66,11 +59,6 @@ final class LocalAgent implements NodeAgent {
   private volatile long ignoredNetworkRevision;
 
   private final PeerProbingDataPlane dataPlane;
-
-  private volatile boolean sessionOpen;
-
-  /** The {@link System#nanoTime} value at which the last session ended. */
-  private volatile long sessionEndNanos = System.nanoTime();
 
   private final DataPath dataPath;
   private final StatusOutbox outbox;
@@ -107,7 +95,7 @@ final class LocalAgent implements NodeAgent {
     this.metrics = metrics;
     this.network = network;
     this.dataPlane =
-        new PeerProbingDataPlane(metrics.instrument(network.dataPlane()), Ping::findReachable);
+        new PeerProbingDataPlane(metrics.instrument(network.dataPlane()), network.tunnelPaths());
     this.dataPath = dataPath;
     this.runtime = runtime;
     this.ownsRuntime = ownsRuntime;
@@ -129,10 +117,11 @@ final class LocalAgent implements NodeAgent {
     engineProbe.check();
     this.usage = new UsageMeter(new CgroupUsageSource(), agent::statuses, clock);
     metrics.attach(agent, usage, network.connections());
+    metrics.attachProbes(dataPlane::status);
     long period = UsageMeter.SAMPLE_INTERVAL.toMillis();
     timers.scheduleAtFixedRate(
         () -> executor.execute(usage::tick), 0, period, TimeUnit.MILLISECONDS);
-    executor.execute(this::probePeers);
+    executor.execute(dataPlane::probeUntilInterrupted);
     executor.execute(this::probeEngine);
   }
 
@@ -141,19 +130,9 @@ final class LocalAgent implements NodeAgent {
     return usage;
   }
 
-  private void probePeers() {
-    try {
-      while (!executor.isShutdown()) {
-        Thread.sleep(PEER_PROBE_INTERVAL);
-        try {
-          dataPlane.probePeers(this::isIsolated);
-        } catch (RuntimeException e) {
-          LOG.error("failed to probe peer hosts; will retry", e);
-        }
-      }
-    } catch (InterruptedException e) {
-      // The agent was closed.
-    }
+  @Override
+  public CompletionStage<NetworkProbeView> probePeers() {
+    return dataPlane.check();
   }
 
   private void probeEngine() {
@@ -172,10 +151,6 @@ final class LocalAgent implements NodeAgent {
     } catch (InterruptedException e) {
       // The agent was closed.
     }
-  }
-
-  private boolean isIsolated() {
-    return !sessionOpen && System.nanoTime() - sessionEndNanos > ISOLATION_TIMEOUT.toNanos();
   }
 
   @Override
@@ -206,14 +181,7 @@ final class LocalAgent implements NodeAgent {
 
   @Override
   public void onSessionStart() {
-    sessionOpen = true;
     agent.onSessionStart();
-  }
-
-  @Override
-  public void onSessionEnd() {
-    sessionEndNanos = System.nanoTime();
-    sessionOpen = false;
   }
 
   @Override

@@ -7,6 +7,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.net.DataPlane;
 import dev.skep.net.ServiceConnectionCount;
 import io.prometheus.metrics.core.metrics.Counter;
@@ -90,6 +91,27 @@ public final class AgentMetrics implements AutoCloseable {
         List.of(taskCounts(agent.statuses().values()), readiness(agent.problem().orElse(""))));
     group.addCallback(() -> ContainerMetrics.of(usage.count(), agent.assigned()));
     group.addCallback(() -> ConnectionMetrics.of(connections.get()));
+  }
+
+  /**
+   * Attaches the probes of the paths to other nodes.
+   *
+   * @param status supplies the latest probe results; called on every scrape
+   */
+  public void attachProbes(Supplier<NetworkProbeView> status) {
+    group.addCallback(() -> List.of(unreachablePeers(status.get())));
+  }
+
+  private static GaugeSnapshot unreachablePeers(NetworkProbeView status) {
+    GaugeBuilder peers =
+        new GaugeBuilder(
+            "skep_network_peers_unreachable",
+            "Number of other nodes that do not reply to full-size probes from this node.",
+            "path");
+    for (NetworkProbeView.Tunnel tunnel : status.tunnels()) {
+      peers.addSeries(tunnel.failures().size(), tunnel.encrypted() ? "wireguard" : "vxlan");
+    }
+    return peers.snapshot();
   }
 
   private static GaugeSnapshot taskCounts(Collection<Task.Status> statuses) {

@@ -2,8 +2,10 @@ package dev.skep.server.ops;
 
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.ops.containers.TerminalHangup;
+import dev.skep.server.ops.daemons.NodeApiClient;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.network.NetworkChecker;
 import dev.skep.server.ops.usage.ClusterUsage;
 import dev.skep.server.ops.watch.ObjectFeed;
 import io.vertx.core.Vertx;
@@ -21,7 +23,8 @@ public record Operations(
     ResourceOperations resources,
     VolumeOperations volumes,
     ContainerOperations containers,
-    UsageOperations usage) {
+    UsageOperations usage,
+    NetworkCheckOperations networkCheck) {
 
   /** Provides the operations of a node to its clients. */
   @FunctionalInterface
@@ -40,7 +43,9 @@ public record Operations(
       InstantSource clock) {
     ObjectFeed objects = new ObjectFeed(vertx);
     TerminalHangup terminalHangup = new TerminalHangup(vertx);
-    ClusterUsage usage = new ClusterUsage(vertx, endpoints.daemons(), clock);
+    NodeApiClient daemons = new NodeApiClient(vertx, endpoints.daemons());
+    ClusterUsage usage = new ClusterUsage(daemons, clock);
+    NetworkChecker networkChecker = new NetworkChecker(daemons);
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
       return new Operations(
@@ -52,7 +57,8 @@ public record Operations(
           new ResourceOperations(authorizer),
           new VolumeOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),
-          new UsageOperations(authorizer, usage));
+          new UsageOperations(authorizer, usage),
+          new NetworkCheckOperations(authorizer, networkChecker));
     };
   }
 }

@@ -8,7 +8,7 @@ public enum Permission {
   NODE_WRITE,
   /** Send requests to this node's Docker Engine, which is equivalent to root on the host. */
   NODE_ENGINE,
-  /** Read the cluster's objects, events, usage and container logs. */
+  /** Read the cluster's objects, events, usage and container logs, and test its network. */
   CLUSTER_READ,
   /** Change the cluster's desired state. */
   CLUSTER_WRITE,

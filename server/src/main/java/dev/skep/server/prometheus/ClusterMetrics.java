@@ -54,6 +54,7 @@ final class ClusterMetrics {
     return Stream.concat(
             Stream.of(
                 nodes(state),
+                networkConditions(state.nodesById()),
                 GaugeBuilder.single(
                     "skep_stacks", "Number of stacks in the cluster.", state.count(Kind.STACK)),
                 GaugeBuilder.single(
@@ -83,6 +84,23 @@ final class ClusterMetrics {
       }
     }
     return nodes.snapshot();
+  }
+
+  static GaugeSnapshot networkConditions(List<Node> nodes) {
+    GaugeBuilder conditions =
+        new GaugeBuilder(
+            "skep_node_network_condition",
+            "A metric with a constant value of 1 for each type of network problem that a node has.",
+            "node",
+            "node_id",
+            "type");
+    for (Node node : nodes) {
+      node.networkConditions().stream()
+          .map(condition -> NodeViews.apiName(condition.type()))
+          .distinct()
+          .forEach(type -> conditions.addSeries(1, node.meta().name(), node.id().toString(), type));
+    }
+    return conditions.snapshot();
   }
 
   private Stream<GaugeSnapshot> services(ClusterState state) {

@@ -50,6 +50,7 @@ const NodeCard = memo(({ cluster, node, showTerminated, usage }) => {
     <header>
       <h2><a href=${`#/node/${node.id}`}>${node.hostname}</a></h2>
       ${node.state !== 'ready' && html`<span class="chip error">${node.state}</span>`}
+      ${node.conditions.length > 0 && html`<span class="chip error" title=${node.conditions.map((each) => each.message).join('\n')}>network</span>`}
       ${node.availability !== 'active' && html`<span class="chip">${node.availability}</span>`}
       ${role && html`<span class="role">${role}</span>`}
     </header>

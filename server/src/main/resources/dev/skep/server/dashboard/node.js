@@ -53,6 +53,7 @@ function NodeDetails({ feed, cluster, node, usage }) {
       </p>
     </div>
     ${node.message && html`<p class="warning">${node.message}</p>`}
+    ${node.conditions.map((condition) => html`<p class="warning">${condition.message}</p>`)}
     ${manager?.alarm && html`<p class="warning">${manager.alarm}</p>`}
     <${Meters} node=${node} usage=${usage} reserved=${reserved} />
     <${Properties} entries=${[

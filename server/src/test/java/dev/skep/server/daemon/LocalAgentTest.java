@@ -80,7 +80,13 @@ class LocalAgentTest {
             directory.resolve("assignments"),
             LeaseManager.withoutWatchdog(() -> 0),
             new HostNetwork(
-                dataPlane, DockerRuntime::defaultMtu, List::of, true, any -> {}, List::of),
+                dataPlane,
+                DockerRuntime::defaultMtu,
+                List::of,
+                true,
+                any -> {},
+                List::of,
+                List::of),
             new DataPath("10.0.0.1", false),
             new AgentMetrics(new PrometheusRegistry()),
             () -> {});

@@ -66,11 +66,6 @@ final class SimulatedFleetNode implements SessionAgent {
   }
 
   @Override
-  public void onSessionEnd() {
-    // Unacknowledged reports are sent again in the next session.
-  }
-
-  @Override
   public boolean applyNetworks(Networks change) {
     networkRevision = Math.max(networkRevision, change.revision());
     return change.number() == ++lastNetworks;

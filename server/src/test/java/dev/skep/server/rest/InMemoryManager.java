@@ -6,6 +6,7 @@ import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
@@ -16,6 +17,7 @@ import dev.skep.api.store.Store;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.runtime.ControllerDriver;
 import dev.skep.controllers.runtime.DriverSettings;
@@ -94,6 +96,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final Map<Id, Observations.NodeObservation> observations = new ConcurrentHashMap<>();
   private volatile @Nullable LifecycleException unavailableReason =
       LifecycleException.notInCluster();
+
+  private volatile NetworkProbeView probeResult = new NetworkProbeView(List.of());
 
   public InMemoryManager() {
     this(new NodeTunnels(desired -> false, RANDOM));
@@ -298,6 +302,17 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     observe(node, before.withDescription(before.description().withVolumes(inventory)));
   }
 
+  /** Reports a node's network status like an agent. */
+  void reportNetwork(Id node, NodeNetworkStatus status) {
+    Observations.NodeObservation before = Objects.requireNonNull(observations.get(node));
+    observe(node, before.withDescription(before.description().withNetwork(status)));
+  }
+
+  /** Sets the result of this node's probes. */
+  void setProbeResult(NetworkProbeView result) {
+    probeResult = result;
+  }
+
   private void observe(Id node, Observations.NodeObservation observation) {
     observations.put(node, observation);
     thread.execute(() -> {
@@ -419,6 +434,11 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
       throw reason;
     }
     return access;
+  }
+
+  @Override
+  public CompletionStage<NetworkProbeView> probePeers() {
+    return CompletableFuture.completedStage(probeResult);
   }
 
   @Override

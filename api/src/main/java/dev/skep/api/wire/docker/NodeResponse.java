@@ -29,7 +29,7 @@ public final class NodeResponse {
         .put("Spec.Availability", Tree.of(node.availability()))
         .put("Description", description(node.host(), detail.trustRoot()))
         .put("Status.State", Tree.of(node.state()))
-        .putIfNotEmpty("Status.Message", Tree.of(node.message()))
+        .putIfNotEmpty("Status.Message", Tree.of(node.messageWithConditions()))
         .put("Status.Addr", Tree.of(node.address()))
         .putIfNotEmpty("ManagerStatus.Leader", Tree.of(manager.leader()))
         .putIfNotEmpty("ManagerStatus.Reachability", Tree.of(manager.reachability()))

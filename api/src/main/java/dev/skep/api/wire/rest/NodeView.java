@@ -4,6 +4,8 @@ import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param availability {@code active}, {@code pause}, or {@code drain}
  * @param state {@code unknown}, {@code down}, {@code ready}, or {@code disconnected}
  * @param message the reason for the state, or empty if there is none
+ * @param conditions the node's network problems; empty if the node is down
  * @param address the source address of the node's session
  * @param manager the manager status, or null for a worker
  * @param labels the node labels, which placement constraints can match
@@ -33,6 +36,7 @@ public record NodeView(
     String availability,
     String state,
     String message,
+    List<Condition> conditions,
     String address,
     @Nullable ManagerStatus manager,
     Map<String, String> labels,
@@ -42,8 +46,25 @@ public record NodeView(
     Instant createdAt,
     Instant updatedAt) {
   public NodeView {
+    conditions = Immutable.list(conditions);
     labels = WireDefaults.map(labels);
   }
+
+  /** Returns the message and the messages of all conditions as one line. */
+  public String messageWithConditions() {
+    return Stream.concat(Stream.of(message), conditions.stream().map(Condition::message))
+        .filter(part -> !part.isEmpty())
+        .collect(Collectors.joining("; "));
+  }
+
+  /**
+   * A network problem that requires operator action. It does not affect the node's state.
+   *
+   * @param type {@code peer-unreachable}, {@code mtu-too-large}, {@code firewall-broken}, {@code
+   *     subnet-conflict}, {@code address-conflict}, or {@code network-failed}
+   * @param message what is wrong and how to fix it
+   */
+  public record Condition(String type, String message) {}
 
   /**
    * The Raft status of a manager.

@@ -31,6 +31,7 @@ public final class NetworkCommands extends CommandGroup {
     commands.put("ls", Ls::new);
     commands.put("inspect", Inspect::new);
     commands.put("rm", Rm::new);
+    commands.put("check", NetworkCheckCommand::new);
   }
 
   @Command(name = "create", description = "Create a cluster-wide network")

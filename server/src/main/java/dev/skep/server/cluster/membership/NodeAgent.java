@@ -2,9 +2,11 @@ package dev.skep.server.cluster.membership;
 
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
+import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.server.cluster.dispatcher.client.SessionAgent;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletionStage;
 
 /** The agent that runs tasks on this host while it is part of a cluster. */
 public interface NodeAgent extends SessionAgent, AutoCloseable {
@@ -33,6 +35,9 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
 
   /** Returns the meter for the resource usage of this host and its tasks. */
   UsageMeter usage();
+
+  /** Probes the paths to all other nodes. The stage completes within about six seconds. */
+  CompletionStage<NetworkProbeView> probePeers();
 
   /**
    * Stops all tasks before this node leaves the cluster, and blocks until they have stopped.

@@ -3,6 +3,7 @@ package dev.skep.server.cluster.membership;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import java.util.concurrent.CompletionStage;
@@ -54,6 +55,14 @@ public interface NodeLifecycle {
    *     cluster
    */
   UsageMeter usage();
+
+  /**
+   * Probes the paths to all other nodes. The stage completes within about six seconds.
+   *
+   * @throws LifecycleException {@link LifecycleException#notInCluster} if the node is not part of a
+   *     cluster
+   */
+  CompletionStage<NetworkProbeView> probePeers();
 
   /**
    * Returns the interface for reading and modifying the cluster state. Available only on managers.

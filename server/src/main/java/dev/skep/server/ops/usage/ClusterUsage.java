@@ -7,19 +7,9 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
-import dev.skep.api.wire.codec.ApiCodec;
-import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
-import dev.skep.server.cluster.tunnel.UnreachableException;
-import dev.skep.server.engineproxy.EngineAddress;
-import dev.skep.server.engineproxy.EngineAddressResolver;
-import dev.skep.server.httpclient.BufferedResponse;
-import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClientAgent;
-import io.vertx.core.http.HttpClientOptions;
-import io.vertx.core.http.HttpMethod;
+import dev.skep.server.ops.daemons.NodeApiClient;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -27,8 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Collects resource usage from the nodes. Thread-safe and non-blocking. */
@@ -39,26 +27,15 @@ public final class ClusterUsage {
    */
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Idle timeout for connections, which cleans up after requests that have timed out. */
-  private static final int IDLE_TIMEOUT_SECONDS = 10;
-
   /** How long a result is cached, which is half of a node's sampling interval. */
   private static final Duration CACHE_TTL = Duration.ofSeconds(5);
 
-  private final Vertx vertx;
-  private final HttpClientAgent client;
-  private final EngineAddressResolver daemons;
+  private final NodeApiClient client;
   private final InstantSource clock;
   private @Nullable CachedUsage cached;
 
-  public ClusterUsage(Vertx vertx, EngineAddressResolver daemons, InstantSource clock) {
-    this.vertx = vertx;
-    this.client =
-        vertx.createHttpClient(
-            new HttpClientOptions()
-                .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
-                .setIdleTimeoutUnit(TimeUnit.SECONDS));
-    this.daemons = daemons;
+  public ClusterUsage(NodeApiClient client, InstantSource clock) {
+    this.client = client;
     this.clock = clock;
   }
 
@@ -124,36 +101,7 @@ public final class ClusterUsage {
   }
 
   private <T extends Record> CompletionStage<T> query(Id node, String path, Class<T> type) {
-    return daemons
-        .addressOf(node)
-        .thenCompose(daemon -> query(daemon, "/skep/v1" + path))
-        .thenApply(reply -> decode(reply, type))
-        .toCompletableFuture()
-        .orTimeout(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-        .exceptionallyCompose(failure ->
-            CompletableFuture.failedStage(
-                failure instanceof TimeoutException
-                    ? new UnreachableException(
-                        "the node did not report its resource usage within "
-                            + REQUEST_TIMEOUT.toSeconds()
-                            + " s")
-                    : failure));
-  }
-
-  private CompletionStage<BufferedResponse> query(EngineAddress daemon, String uri) {
-    return BufferedResponse.send(
-            vertx, client, daemon.request(HttpMethod.GET, uri), Buffer.buffer())
-        .recover(failure -> {
-          throw new UnreachableException(
-              "cannot get resource usage from " + daemon.text() + ": " + failure.getMessage());
-        })
-        .toCompletionStage();
-  }
-
-  private static <T extends Record> T decode(BufferedResponse reply, Class<T> type) {
-    if (!reply.isOk()) {
-      throw new UnreachableException(JsonReader.read(reply.body().toString()).at("message").text());
-    }
-    return ApiCodec.decode(reply.body().toString(), type);
+    return client.get(
+        node, new NodeApiClient.Query<>(path, type, "resource usage", REQUEST_TIMEOUT));
   }
 }

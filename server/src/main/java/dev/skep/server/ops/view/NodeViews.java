@@ -50,6 +50,10 @@ public final class NodeViews {
         apiName(node.availability()),
         apiName(node.status().state()),
         node.status().message(),
+        node.networkConditions().stream()
+            .map(
+                condition -> new NodeView.Condition(apiName(condition.type()), condition.message()))
+            .toList(),
         node.status().address(),
         manager(state, node, alarms),
         node.meta().labels(),

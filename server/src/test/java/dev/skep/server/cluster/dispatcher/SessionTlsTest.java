@@ -172,7 +172,6 @@ class SessionTlsTest {
     Id task = fixture.assign(1, M2);
 
     first.close().toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
-    Eventually.holds("the agent to detect the end of the session", () -> agent.ended.get() == 1);
     agent.report(task, TaskState.RUNNING);
     serve(port);
 
@@ -425,7 +424,6 @@ class SessionTlsTest {
   private static final class FakeAgent implements SessionAgent {
     final List<Assignments> assigned = new CopyOnWriteArrayList<>();
     final AtomicInteger sessions = new AtomicInteger();
-    final AtomicInteger ended = new AtomicInteger();
     final AtomicInteger rejections = new AtomicInteger();
     final AtomicInteger acknowledged = new AtomicInteger();
     volatile Runnable available = () -> {};
@@ -462,11 +460,6 @@ class SessionTlsTest {
       number = 0;
       pending.addAll(0, sent);
       sent.clear();
-    }
-
-    @Override
-    public void onSessionEnd() {
-      ended.incrementAndGet();
     }
 
     @Override

@@ -33,9 +33,6 @@ public interface SessionAgent {
    */
   void onSessionStart();
 
-  /** Called when the session ends. The node has no manager until the next session starts. */
-  void onSessionEnd();
-
   /**
    * Applies task assignments.
    *

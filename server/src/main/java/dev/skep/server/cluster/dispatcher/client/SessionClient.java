@@ -182,9 +182,6 @@ public final class SessionClient implements AutoCloseable {
       }
       LOG.atError().addKeyValue("manager", address).setCause(e).log("session failed");
     } finally {
-      if (established) {
-        agent.onSessionEnd();
-      }
       established = false;
       current.set(null);
     }

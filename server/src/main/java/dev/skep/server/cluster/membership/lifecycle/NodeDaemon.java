@@ -4,6 +4,7 @@ import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.util.Futures;
+import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinAttempt;
@@ -298,6 +299,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
               .token(role, rotate, environment.random());
         },
         executor);
+  }
+
+  @Override
+  public CompletionStage<NetworkProbeView> probePeers() {
+    return currentMember().agent().probePeers();
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
@@ -178,9 +179,6 @@ final class TestNode implements AutoCloseable {
     public void onSessionStart() {}
 
     @Override
-    public void onSessionEnd() {}
-
-    @Override
     public List<SessionMessage> pendingRequests(boolean due) {
       return List.of();
     }
@@ -200,6 +198,11 @@ final class TestNode implements AutoCloseable {
 
     @Override
     public void onAcknowledged(long number) {}
+
+    @Override
+    public CompletionStage<NetworkProbeView> probePeers() {
+      throw new UnsupportedOperationException("not used in these tests");
+    }
 
     @Override
     public UsageMeter usage() {

@@ -1,0 +1,30 @@
+package dev.skep.server.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.wire.rest.NetworkProbeView;
+import dev.skep.api.wire.rest.NetworkProbeView.Failure;
+import dev.skep.api.wire.rest.NetworkProbeView.Tunnel;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class AgentMetricsTest {
+  @Test
+  void countsUnreachablePeersByPath() {
+    PrometheusRegistry registry = new PrometheusRegistry();
+    Tunnel vxlan = new Tunnel(false, 4789, 2, List.of());
+    Tunnel wireGuard = new Tunnel(true, 4790, 2, List.of(new Failure("b", 0)));
+    try (AgentMetrics metrics = new AgentMetrics(registry)) {
+      metrics.attachProbes(() -> new NetworkProbeView(List.of(vxlan, wireGuard)));
+
+      assertThat(registry.scrape())
+          .filteredOn(
+              metric -> metric.getMetadata().getName().equals("skep_network_peers_unreachable"))
+          .flatExtracting(metric -> ((GaugeSnapshot) metric).getDataPoints())
+          .extracting(point -> point.getLabels().get("path") + " " + point.getValue())
+          .containsExactly("vxlan 0.0", "wireguard 1.0");
+    }
+  }
+}
