@@ -170,7 +170,7 @@ public final class Agent implements AutoCloseable {
     }
     images.ifPresent(collector -> collector.start(cachedState.images()));
     watches =
-        List.of(runtime.watch(new RuntimeEventHandler()), runtime.watchVolumes(volumes::refresh));
+        List.of(runtime.watch(new RuntimeEventHandler()), runtime.watchVolumes(volumes::refresh), runtime.watchNetworks(networks::resync, this::onNetworkStatusChanged));
     volumes.refresh();
     scheduler.schedulePeriodically(settings.resyncInterval(), volumes::retryIfFailed);
     scheduler.schedulePeriodically(settings.resyncInterval(), workers::resync);
@@ -277,6 +277,12 @@ public final class Agent implements AutoCloseable {
         .filter(task -> !task.spec().container().dns().nameservers().isEmpty())
         .flatMap(task -> task.addresses().stream())
         .anyMatch(attachment -> attachment.address().equals(address));
+  }
+
+  /** Reports a change in the state of the node's networking, and adapts the networks to it. */
+  public void onNetworkStatusChanged() {
+    outbox.wakeSender();
+    networks.resync();
   }
 
   /** Returns whether all cluster networks have been removed from the engine and the kernel. */

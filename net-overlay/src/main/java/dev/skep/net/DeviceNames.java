@@ -12,11 +12,22 @@ import java.util.regex.Pattern;
 public final class DeviceNames {
   private static final Pattern MANAGED_DEVICE = Pattern.compile("skep-(?:vx|lb|in)(\\d{1,8})");
 
+  private static final Pattern BRIDGE = Pattern.compile("skep(\\d{1,8})");
+
+  /** The prefix of the names of all devices that skep creates on a host. */
+  public static final String PREFIX = "skep";
+
   private DeviceNames() {}
+
+  /** Returns the VNI of the network that a bridge belongs to, or empty for any other device. */
+  public static OptionalInt parseBridgeVni(String device) {
+    Matcher name = BRIDGE.matcher(device);
+    return name.matches() ? OptionalInt.of(Integer.parseInt(name.group(1))) : OptionalInt.empty();
+  }
 
   /**
    * Returns the name of the bridge that the network's containers are attached to. The Docker Engine
-   * creates the bridge with the name set in the network option {@code
+   * finds the bridge through the network option {@code
    * com.docker.network.bridge.name}.
    */
   public static String bridge(int vni) {

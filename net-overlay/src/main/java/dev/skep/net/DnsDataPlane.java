@@ -1,5 +1,6 @@
 package dev.skep.net;
 
+import dev.skep.net.DataPlane.Drift;
 import dev.skep.api.Id;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -20,9 +21,8 @@ import org.slf4j.LoggerFactory;
  *
  * @param kernel the underlying data plane, which is closed when this one is closed
  * @param dnsServer the DNS server, which is closed when this data plane is closed
- * @param redirect receives the networks on every DNS update, typically {@link DnsRedirect#update}
  */
-public record DnsDataPlane(DataPlane kernel, DnsServer dnsServer, Consumer<NodeNetworks> redirect)
+public record DnsDataPlane(DataPlane kernel, DnsServer dnsServer)
     implements DataPlane {
   private static final Logger LOG = LoggerFactory.getLogger(DnsDataPlane.class);
 
@@ -31,7 +31,6 @@ public record DnsDataPlane(DataPlane kernel, DnsServer dnsServer, Consumer<NodeN
     return kernel
         .reconcile(desired)
         .handle((drift, failure) -> {
-          redirect.accept(desired);
           Map<Id, String> failedNetworks = updateDns(desired);
           Throwable cause = failure == null ? null : Futures.unwrap(failure);
           if (cause instanceof PartialSyncException partial) {

@@ -49,6 +49,10 @@ final class AgentTask {
     unassigned = true;
   }
 
+  boolean isTerminal() {
+    return state.isTerminal();
+  }
+
   boolean isUnassigned() {
     return unassigned;
   }

@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task.Status;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -260,8 +261,12 @@ final class SimAgent {
       }
     });
     for (AssignedTask assigned : change.put()) {
-      host.cacheTask(assigned);
-      tasks.computeIfAbsent(assigned.id(), id -> task(assigned)).assign(assigned);
+      AgentTask task = tasks.computeIfAbsent(assigned.id(), id -> task(assigned));
+      task.assign(assigned);
+      // The manager can send a task again before it has learned that the task has terminated.
+      if (!task.isTerminal()) {
+        host.cacheTask(assigned);
+      }
     }
     List.copyOf(tasks.keySet()).forEach(this::advanceTask);
   }

@@ -36,7 +36,8 @@ version=${kernel##*/}
 mkdir -p "$root/lib/modules/$version"
 cd "$kernel"
 cp -r --parents modules.order modules.builtin* kernel/net kernel/lib kernel/crypto \
-  kernel/drivers/net/veth.ko* kernel/drivers/net/vxlan "$root/lib/modules/$version/"
+  kernel/drivers/net/veth.ko* kernel/drivers/net/vxlan kernel/drivers/net/wireguard kernel/arch/x86/crypto \
+  "$root/lib/modules/$version/"
 "$3" depmod -b "$root" "$version"
 
 cd "$root"

@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import dev.skep.net.Bridges;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_CONFLICT;
@@ -98,13 +99,12 @@ public final class DockerRuntime implements ContainerRuntime {
   /**
    * Creates a runtime. The engine does not have to be running yet.
    *
-   * @param mtu returns the MTU of a network, in bytes
    * @throws java.io.UncheckedIOException if the directory cannot be used
    */
-  public DockerRuntime(Settings settings, ToIntFunction<Overlay> mtu) {
+  public DockerRuntime(Settings settings, Bridges bridges) {
     this.settings = settings;
     this.engine = new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
-    this.networks = new OverlayNetworks(engine, settings.node(), mtu, settings.procRoot());
+    this.networks = new OverlayNetworks(engine, settings.node(), bridges, settings.procRoot());
     this.previousIdentities = new PreviousIdentityCleaner(engine, settings.node());
     this.files = new TaskFiles(settings.directory().resolve("task-files"));
     this.localVolumes = new LocalVolumes(engine);
@@ -197,6 +197,16 @@ public final class DockerRuntime implements ContainerRuntime {
   public NetworkResult ensureNetworks(List<Overlay> desired) throws RuntimeFailure {
     previousIdentities.ensureRemoved();
     return networks.reconcile(desired);
+  }
+
+  @Override
+  public Watch watchNetworks(Runnable onRemoved, Runnable onStatusChanged) {
+    return networks.watch(onRemoved, onStatusChanged);
+  }
+
+  @Override
+  public NetworkStatus networkStatus() {
+    return networks.status();
   }
 
   @Override
@@ -419,7 +429,6 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public void close() {
-    networks.close();
     engine.close();
   }
 

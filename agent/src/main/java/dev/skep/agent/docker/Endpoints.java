@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import java.util.Comparator;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import dev.skep.agent.docker.EngineModel.EndpointSettings;
 import dev.skep.api.model.Network;
@@ -47,9 +48,7 @@ record Endpoints(List<Endpoint> all, boolean bridge) {
       return new ContainerNetwork.Ipam().withIpv4Address(address.toString());
     }
 
-    private boolean isIngress() {
-      return network.name().equals(Network.INGRESS);
-    }
+
   }
 
   /** Returns the endpoints of a container that is not attached to any cluster network. */
@@ -99,22 +98,18 @@ record Endpoints(List<Endpoint> all, boolean bridge) {
    */
   Optional<Ipv4> nameserver() {
     return all.stream()
-        .filter(endpoint -> !endpoint.isIngress())
+        .filter(endpoint -> !endpoint.network().isIngress())
         .findFirst()
         .or(() -> all.stream().findFirst())
         .map(endpoint -> endpoint.network().subnets().getFirst().gateway());
   }
 
   /**
-   * Returns the endpoint that provides the default route, or empty if all networks are internal.
+   * Returns the endpoint that provides the default route, or empty if all networks are internal. The
+   * rule is that of older engines, and the data plane relies on it to preserve client addresses.
    */
   private Optional<Endpoint> defaultGateway() {
-    List<Endpoint> external =
-        all.stream().filter(endpoint -> !endpoint.network().internal()).toList();
-    return external.stream()
-        .filter(endpoint -> !endpoint.isIngress())
-        .findFirst()
-        .or(() -> external.stream().findFirst());
+    return all.stream().filter(endpoint -> !endpoint.network().internal()).min(Comparator.comparing(Endpoint::name));
   }
 
   /**

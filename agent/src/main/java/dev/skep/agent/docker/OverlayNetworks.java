@@ -1,5 +1,11 @@
 package dev.skep.agent.docker;
 
+import dev.skep.net.Bridges;
+import java.util.stream.Stream;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.net.netlink.KernelException;
+import dev.skep.agent.runtime.ContainerRuntime;
+import com.github.dockerjava.api.model.EventType;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
@@ -34,10 +40,10 @@ import org.slf4j.LoggerFactory;
  * networks that skep created are modified, including those of a previous node ID of this host.
  * Calls are serialized, so that no network is created twice.
  *
- * <p>The engine creates each bridge and attaches containers to it. The data plane looks up the
- * bridge by name and connects it to the other hosts through a VXLAN tunnel.
+ * <p>The engine attaches containers to each bridge. The data plane owns the bridge and connects it to
+ * the other hosts through a VXLAN tunnel.
  */
-final class OverlayNetworks implements AutoCloseable {
+final class OverlayNetworks {
   /** The engine network label that holds the ID of the corresponding cluster network. */
   static final String NETWORK_LABEL = "dev.skep.network";
 
@@ -49,8 +55,11 @@ final class OverlayNetworks implements AutoCloseable {
 
   private final DockerEngine engine;
   private final Id node;
-  private final ToIntFunction<Overlay> mtu;
-  private final StandaloneContainers standalone;
+  private final Bridges bridges;
+  private final ContainerInterfaces containers;
+  private volatile Runnable statusListener = () -> {};
+  private volatile List<Condition> conditions = List.of();
+  private List<Overlay> available = List.of();
   private Map<Id, Overlay> known = Map.of();
   private final NetworkNames names = new NetworkNames();
 
@@ -60,15 +69,56 @@ final class OverlayNetworks implements AutoCloseable {
   /**
    * Creates a manager for the networks of one node.
    *
-   * @param mtu returns the MTU of a network, in bytes
    * @param procRoot the proc(5) file system of the engine's PID namespace; see {@link
    *     DockerRuntime.Settings}
    */
-  OverlayNetworks(DockerEngine engine, Id node, ToIntFunction<Overlay> mtu, Path procRoot) {
-    this.mtu = mtu;
+  OverlayNetworks(DockerEngine engine, Id node, Bridges bridges, Path procRoot) {
+    this.bridges = bridges;
     this.engine = engine;
     this.node = node;
-    this.standalone = new StandaloneContainers(engine, procRoot);
+    this.containers = new ContainerInterfaces(engine, procRoot, () -> statusListener.run());
+  }
+
+  /** See {@link ContainerRuntime#watchNetworks}. */
+  ContainerRuntime.Watch watch(Runnable onRemoved, Runnable onStatusChanged) {
+    statusListener = onStatusChanged;
+    return new EngineEvents(
+        engine,
+        events ->
+            events
+                .withEventTypeFilter(EventType.CONTAINER, EventType.NETWORK)
+                .withEventFilter("start", "rename", "connect", "disconnect", "destroy"),
+        () -> {
+          onRemoved.run();
+          containers.refresh();
+        },
+        (action, attributes) -> {
+          if (!action.equals("destroy")) {
+            containers.refresh();
+          } else if (!attributes.containsKey("image")) {
+            onRemoved.run();
+          }
+        });
+  }
+
+  /** See {@link ContainerRuntime#networkStatus}. */
+  ContainerRuntime.NetworkStatus status() {
+    return new ContainerRuntime.NetworkStatus(containers.attachments(), conditions);
+  }
+
+  /** Returns a condition for each standalone container that has an address of something else. */
+  private Stream<Condition> findAddressConflicts(Overlay overlay) {
+    return containers.attachments().stream()
+        .filter(container -> container.network().equals(overlay.id()))
+        .filter(container ->
+            container.address().equals(overlay.loadBalancer())
+                || overlay.services().stream().anyMatch(service -> container.address().equals(service.address()))
+                || overlay.endpoints().stream().anyMatch(endpoint -> container.address().equals(endpoint.address())))
+        .map(container ->
+            new Condition(
+                Condition.Type.ADDRESS_CONFLICT,
+                "address %s of container %s is in use or reserved on network %s; run the container with another --ip"
+                    .formatted(container.address(), container.names().getFirst(), overlay.name())));
   }
 
   /**
@@ -88,27 +138,55 @@ final class OverlayNetworks implements AutoCloseable {
         existing.remove(entry.getKey());
       }
     }
-    List<Overlay> available = new ArrayList<>();
     Map<Id, String> delayed = new HashMap<>();
+    List<Overlay> ready = new ArrayList<>();
     for (Overlay overlay : desired) {
-      Optional<String> conflict = conflict(overlay, existing.values());
-      if (conflict.isPresent()) {
-        delayed.put(overlay.id(), conflict.get());
-        continue;
-      }
-      try {
-        ensure(overlay, existing.get(overlay.id().toString()));
-        lastErrors.remove(overlay.id());
-        available.add(overlay);
-      } catch (RuntimeFailure.Rejected e) {
-        if (!e.message().equals(lastErrors.put(overlay.id(), e.message()))) {
-          LOG.warn("{}", e.message());
-        }
+      conflict(overlay, existing.values()).ifPresent(reason -> delayed.put(overlay.id(), reason));
+      // A network that the engine cannot create again after a prune keeps carrying traffic.
+      if (!delayed.containsKey(overlay.id())
+          && (tryEnsure(overlay, existing.get(overlay.id().toString()))
+              || available.stream().anyMatch(earlier -> earlier.id().equals(overlay.id())))) {
+        ready.add(overlay);
       }
     }
-    standalone.setNetworks(
-        available.stream().collect(Collectors.toMap(Function.identity(), names::nameOf)));
-    return new NetworkResult(available, delayed);
+    available = ready;
+    containers.setNetworks(ready.stream().map(overlay -> describe(overlay, existing.get(overlay.id().toString()))).toList());
+    updateConditions(delayed);
+    return new NetworkResult(ready, delayed);
+  }
+
+  private boolean tryEnsure(Overlay overlay, @Nullable Network existing) throws RuntimeFailure {
+    try {
+      ensure(overlay, existing);
+      lastErrors.remove(overlay.id());
+      return true;
+    } catch (RuntimeFailure.Rejected e) {
+      if (!e.message().equals(lastErrors.put(overlay.id(), e.message()))) {
+        LOG.warn("{}", e.message());
+      }
+      return false;
+    }
+  }
+
+  private ContainerInterfaces.EngineNetwork describe(Overlay overlay, @Nullable Network existing) {
+    int mtu = bridges.mtu(overlay);
+    int engineMtu =
+        existing == null ? mtu : Integer.parseInt(orEmpty(existing.getOptions()).getOrDefault(OverlayOptions.MTU, "0"));
+    return new ContainerInterfaces.EngineNetwork(overlay.id(), names.nameOf(overlay), overlay.standaloneBlock() != null, mtu, engineMtu);
+  }
+
+  private void updateConditions(Map<Id, String> delayed) {
+    List<Condition> current =
+        Stream.concat(
+                Stream.concat(lastErrors.values().stream(), delayed.values().stream())
+                    .sorted()
+                    .map(message -> new Condition(Condition.Type.NETWORK_FAILED, message)),
+                available.stream().flatMap(this::findAddressConflicts))
+            .toList();
+    if (!current.equals(conditions)) {
+      conditions = current;
+      statusListener.run();
+    }
   }
 
   /**
@@ -241,6 +319,11 @@ final class OverlayNetworks implements AutoCloseable {
 
   private void create(Overlay overlay) throws RuntimeFailure {
     String name = NetworkNames.choose(engine, overlay);
+    try {
+      bridges.create(overlay);
+    } catch (KernelException e) {
+      throw new RuntimeFailure.Rejected(String.valueOf(e.getMessage()), e);
+    }
     engine.run(docker -> configure(docker.createNetworkCmd().withName(name), overlay));
     names.register(overlay, name);
   }
@@ -268,7 +351,7 @@ final class OverlayNetworks implements AutoCloseable {
             BRIDGE_NAME_OPTION,
             DeviceNames.bridge(overlay.vni()),
             OverlayOptions.MTU,
-            String.valueOf(mtu.applyAsInt(overlay)));
+            String.valueOf(bridges.mtu(overlay)));
     var labels = Map.of(Labels.NODE, node.toString(), NETWORK_LABEL, overlay.id().toString());
     return command
         .withCheckDuplicate(true)
@@ -280,7 +363,11 @@ final class OverlayNetworks implements AutoCloseable {
   }
 
   private static String suggestedFix(Overlay overlay, String error) {
-    if (error.contains("overlap")) {
+    if (error.contains("iptables")) {
+      return "restart the Docker Engine to restore its firewall rules";
+    }
+    // Docker Engine 20.10 reports an identical subnet as a gateway address that is in use.
+    if (error.contains("overlap") || error.contains("Address already in use")) {
       return "remove the engine network that overlaps with "
           + overlay.subnets().getFirst().range()
           + " (see docker network ls), or recreate "
@@ -307,8 +394,4 @@ final class OverlayNetworks implements AutoCloseable {
     }
   }
 
-  @Override
-  public void close() {
-    standalone.close();
-  }
 }

@@ -1,5 +1,7 @@
 package dev.skep.agent.runtime;
 
+import dev.skep.api.model.NodeNetworkStatus.Attachment;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
@@ -58,6 +60,29 @@ public interface ContainerRuntime extends AutoCloseable {
    * longer listed are removed once no container is attached to them.
    */
   NetworkResult ensureNetworks(List<Overlay> networks) throws RuntimeFailure;
+
+  /**
+   * Calls the listeners, on any thread, until the returned watch is closed.
+   *
+   * @param onRemoved called when a network may have been removed, for example by a prune
+   * @param onStatusChanged called when the {@link #networkStatus} has changed
+   */
+  default Watch watchNetworks(Runnable onRemoved, Runnable onStatusChanged) {
+    return () -> {};
+  }
+
+  /** Returns the last known state of the cluster networks in the runtime, without blocking. */
+  default NetworkStatus networkStatus() {
+    return new NetworkStatus(List.of(), List.of());
+  }
+
+  /**
+   * The state of the cluster networks in a runtime.
+   *
+   * @param attachments the standalone containers on those networks
+   * @param conditions the problems that the runtime cannot repair
+   */
+  record NetworkStatus(List<Attachment> attachments, List<Condition> conditions) {}
 
   /**
    * The result of creating networks.

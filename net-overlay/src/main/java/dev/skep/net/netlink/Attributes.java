@@ -1,5 +1,8 @@
 package dev.skep.net.netlink;
 
+import java.util.function.BiConsumer;
+import java.util.ArrayList;
+import java.util.List;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +22,10 @@ final class Attributes {
 
   /** Parses the attributes from the given offset to the end of the buffer. */
   Attributes(ByteBuffer bytes, int start) {
+    forEach(bytes, start, values::put);
+  }
+
+  private static void forEach(ByteBuffer bytes, int start, BiConsumer<Integer, byte[]> action) {
     int offset = start;
     while (offset + HEADER_BYTES <= bytes.limit()) {
       int length = Short.toUnsignedInt(bytes.getShort(offset));
@@ -27,9 +34,16 @@ final class Attributes {
       }
       byte[] value = new byte[length - HEADER_BYTES];
       bytes.get(offset + HEADER_BYTES, value);
-      values.put(bytes.getShort(offset + 2) & TYPE_MASK, value);
+      action.accept(bytes.getShort(offset + 2) & TYPE_MASK, value);
       offset += align(length);
     }
+  }
+
+  /** Returns the items of an attribute that contains a list of nested attributes. */
+  List<Attributes> list(int type) {
+    List<Attributes> items = new ArrayList<>();
+    bytes(type).ifPresent(list -> forEach(buffer(list), 0, (_, item) -> items.add(new Attributes(buffer(item), 0))));
+    return items;
   }
 
   /** Rounds a length up to netlink's four-byte alignment. */

@@ -1,5 +1,7 @@
 package dev.skep.net.netlink;
 
+import java.util.function.Predicate;
+import java.util.Optional;
 import dev.skep.api.value.Ipv4;
 import java.util.List;
 import java.util.Set;
@@ -19,7 +21,12 @@ public final class Conntrack {
   private static final int CTA_ID = 12;
   private static final int CTA_ZONE = 18;
   private static final int CTA_TUPLE_IP = 1;
+  private static final int CTA_TUPLE_PROTO = 2;
   private static final int CTA_IP_V4_SRC = 1;
+  private static final int CTA_IP_V4_DST = 2;
+  private static final int CTA_PROTO_NUM = 1;
+  private static final int CTA_PROTO_SRC_PORT = 2;
+  private static final int CTA_PROTO_DST_PORT = 3;
 
   /** Size of struct nfgenmsg, in bytes. */
   private static final int HEADER_BYTES = 4;
@@ -27,47 +34,62 @@ public final class Conntrack {
   private Conntrack() {}
 
   /**
-   * Deletes all conntrack entries whose reply source is one of the given backends, regardless of
-   * the original destination.
+   * A tracked connection.
    *
-   * @param socket a socket of the {@link NetlinkSocket.Family#NETFILTER} family
-   * @return the number of deleted entries
+   * @param protocol the IANA protocol number
+   * @param destination the address to which the client sent its first packet
+   * @param port the port to which the client sent its first packet
+   * @param backend the destination address after NAT
+   * @param backendPort the destination port after NAT
    */
-  public static int deleteByBackend(NetlinkSocket socket, Set<Ipv4> backends) {
-    List<NetlinkRequest> deletions = socket.query(deletionsFor(backends));
-    socket.run(deletions);
-    return deletions.size();
-  }
+  public record Flow(int protocol, Ipv4 destination, int port, Ipv4 backend, int backendPort) {}
 
   /**
-   * Returns a query that produces one delete request per matching conntrack entry. The kernel
-   * cannot delete entries by address, so each request identifies its entry by the attributes
-   * returned in the table dump.
+   * Deletes the matching entries. The kernel cannot delete entries by address, so each request
+   * identifies its entry by the attributes that the table dump returned.
+   *
+   * @param socket a socket of the {@link NetlinkSocket.Family#NETFILTER} family
    */
-  private static NetlinkQuery<NetlinkRequest> deletionsFor(Set<Ipv4> backends) {
-    return NetlinkQuery.of(
-        "list conntrack entries",
-        GET,
-        header(),
-        body -> {
-          Attributes attributes = new Attributes(body, HEADER_BYTES);
-          return attributes
-              .nested(CTA_TUPLE_REPLY)
-              .nested(CTA_TUPLE_IP)
-              .bytes(CTA_IP_V4_SRC)
-              .map(InterfaceAddresses::ipv4)
-              .filter(backends::contains)
-              .map(backend -> deletion(backend, attributes));
-        });
+  public static void deleteIf(NetlinkSocket socket, Predicate<Flow> condition) {
+    socket.run(
+        socket.query(
+            NetlinkQuery.of(
+                "list conntrack entries",
+                GET,
+                header(),
+                body -> {
+                  Attributes entry = new Attributes(body, HEADER_BYTES);
+                  return parse(entry).filter(condition).map(flow -> deletion(flow, entry));
+                })));
   }
 
-  private static NetlinkRequest deletion(Ipv4 backend, Attributes connection) {
+  private static Optional<Flow> parse(Attributes entry) {
+    Attributes original = entry.nested(CTA_TUPLE_ORIG);
+    Attributes reply = entry.nested(CTA_TUPLE_REPLY);
+    Attributes transport = original.nested(CTA_TUPLE_PROTO);
+    return address(original, CTA_IP_V4_DST)
+        .flatMap(destination ->
+            address(reply, CTA_IP_V4_SRC)
+                .map(backend ->
+                    new Flow(
+                        transport.bytes(CTA_PROTO_NUM).map(number -> Byte.toUnsignedInt(number[0])).orElse(0),
+                        destination,
+                        transport.port(CTA_PROTO_DST_PORT),
+                        backend,
+                        reply.nested(CTA_TUPLE_PROTO).port(CTA_PROTO_SRC_PORT))));
+  }
+
+  private static Optional<Ipv4> address(Attributes tuple, int type) {
+    return tuple.nested(CTA_TUPLE_IP).bytes(type).map(InterfaceAddresses::ipv4);
+  }
+
+  private static NetlinkRequest deletion(Flow flow, Attributes entry) {
     NetlinkBody body = header();
-    connection.bytes(CTA_TUPLE_ORIG).ifPresent(tuple -> body.nested(CTA_TUPLE_ORIG, tuple));
+    entry.bytes(CTA_TUPLE_ORIG).ifPresent(tuple -> body.nested(CTA_TUPLE_ORIG, tuple));
     for (int type : List.of(CTA_ID, CTA_ZONE)) {
-      connection.bytes(type).ifPresent(value -> body.attribute(type, value));
+      entry.bytes(type).ifPresent(value -> body.attribute(type, value));
     }
-    return NetlinkRequest.delete("delete the conntrack entry for " + backend, DELETE, body);
+    return NetlinkRequest.delete("delete the conntrack entry for " + flow.backend(), DELETE, body);
   }
 
   private static NetlinkBody header() {

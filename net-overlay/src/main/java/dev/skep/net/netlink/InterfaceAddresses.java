@@ -14,6 +14,8 @@ public final class InterfaceAddresses {
 
   private static final int IFA_ADDRESS = 1;
   private static final int IFA_LOCAL = 2;
+  private static final int IFA_TARGET_NETNSID = 10;
+  private static final int RT_SCOPE_HOST = 254;
   private static final int RTA_GATEWAY = 5;
 
   static final int AF_INET = 2;
@@ -58,6 +60,20 @@ public final class InterfaceAddresses {
         InterfaceAddresses::parse);
   }
 
+  /**
+   * Returns a query for all IPv4 addresses in another namespace. It needs a {@linkplain
+   * NetlinkSocket#enableStrictChecks strict} socket.
+   *
+   * @param namespace the namespace ID; see {@link Link.Peer}
+   */
+  public static NetlinkQuery<InterfaceAddress> list(int namespace) {
+    return NetlinkQuery.of(
+        "list the IP addresses of a container",
+        RTM_GETADDR,
+        new NetlinkBody().int8(AF_INET).int8(0).int16(0).int32(0).attribute(IFA_TARGET_NETNSID, namespace),
+        InterfaceAddresses::parse);
+  }
+
   private static Optional<InterfaceAddress> parse(ByteBuffer body) {
     Attributes attributes = new Attributes(body, ADDRESS_HEADER_BYTES);
     return attributes
@@ -83,8 +99,13 @@ public final class InterfaceAddresses {
    * the address.
    */
   public static NetlinkRequest add(InterfaceAddress address) {
-    return NetlinkRequest.create("add address " + address, RTM_NEWADDR, body(address))
+    return NetlinkRequest.create("add address " + address, RTM_NEWADDR, body(address, RT_SCOPE_UNIVERSE))
         .ignoreExisting();
+  }
+
+  /** Like {@link #add}, but the kernel never selects the address as the source of a connection. */
+  public static NetlinkRequest addWithHostScope(InterfaceAddress address) {
+    return NetlinkRequest.create("add address " + address, RTM_NEWADDR, body(address, RT_SCOPE_HOST)).ignoreExisting();
   }
 
   /**
@@ -92,14 +113,13 @@ public final class InterfaceAddresses {
    * not exist.
    */
   public static NetlinkRequest remove(InterfaceAddress address) {
-    return NetlinkRequest.delete("remove address " + address, RTM_DELADDR, body(address));
+    return NetlinkRequest.delete("remove address " + address, RTM_DELADDR, body(address, RT_SCOPE_UNIVERSE));
   }
 
-  private static NetlinkBody body(InterfaceAddress address) {
+  private static NetlinkBody body(InterfaceAddress address, int scope) {
     return new NetlinkBody()
         .int8(AF_INET)
-        .int8(address.prefix())
-        .int16(0)
+        .int8(address.prefix()).int8(0).int8(scope)
         .int32(address.link())
         .attribute(IFA_LOCAL, bytes(address.address()))
         .attribute(IFA_ADDRESS, bytes(address.address()));

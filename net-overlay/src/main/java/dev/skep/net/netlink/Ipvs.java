@@ -1,5 +1,7 @@
 package dev.skep.net.netlink;
 
+import static dev.skep.net.netlink.GenericNetlink.HEADER_BYTES;
+import static dev.skep.net.netlink.GenericNetlink.header;
 import dev.skep.api.value.Ipv4;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -17,10 +19,6 @@ import java.util.function.Consumer;
  *     module
  */
 public record Ipvs(int family) {
-  private static final int CONTROL = 16;
-  private static final int CTRL_CMD_GETFAMILY = 3;
-  private static final int CTRL_ATTR_FAMILY_ID = 1;
-  private static final int CTRL_ATTR_FAMILY_NAME = 2;
 
   private static final int NEW_SERVICE = 1;
   private static final int SET_SERVICE = 2;
@@ -65,12 +63,7 @@ public record Ipvs(int family) {
    */
   private static final int ADDRESS_LENGTH = 16;
 
-  /**
-   * Size of struct genlmsghdr (linux/genetlink.h), and the protocol version used for all requests.
-   */
-  private static final int HEADER_BYTES = 4;
 
-  private static final int VERSION = 1;
 
   /**
    * An IPVS virtual service.
@@ -109,19 +102,7 @@ public record Ipvs(int family) {
    * @throws KernelException with {@link Errno#ENOENT} if the kernel does not support IPVS
    */
   public static Ipvs of(NetlinkSocket socket) {
-    NetlinkBody body = header(CTRL_CMD_GETFAMILY).attribute(CTRL_ATTR_FAMILY_NAME, "IPVS");
-    NetlinkQuery<Integer> familyQuery =
-        NetlinkQuery.single(
-            "look up the IPVS netlink family",
-            CONTROL,
-            body,
-            response ->
-                Optional.of(new Attributes(response, HEADER_BYTES).integer(CTRL_ATTR_FAMILY_ID)));
-    return new Ipvs(socket.query(familyQuery).getFirst());
-  }
-
-  private static NetlinkBody header(int command) {
-    return new NetlinkBody().int8(command).int8(VERSION).int16(0);
+    return new Ipvs(GenericNetlink.lookUp(socket, "IPVS"));
   }
 
   /** Returns a query for all IPv4 services that match on a firewall mark. */

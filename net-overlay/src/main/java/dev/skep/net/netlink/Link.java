@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param up whether the device is administratively up
  * @param macAddress the MAC address, or null if the device has no six-byte hardware address
  * @param tunnel the VXLAN settings, or null for other device types
+ * @param peer the location of a veth device's other end or of a tunnel's socket, or null if that is
+ *     in the device's own namespace
  */
 public record Link(
     int index,
@@ -24,7 +26,16 @@ public record Link(
     int mtu,
     boolean up,
     @Nullable MacAddress macAddress,
-    @Nullable Tunnel tunnel) {
+    @Nullable Tunnel tunnel,
+    @Nullable Peer peer) {
+  /**
+   * A place in another network namespace.
+   *
+   * @param namespace the ID by which the device's namespace refers to the other namespace
+   * @param index the interface index of a veth device's other end
+   */
+  public record Peer(int namespace, int index) {}
+
   /** The kernel's link type name for VXLAN devices. */
   public static final String VXLAN = "vxlan";
 

@@ -16,9 +16,11 @@ public final class Links {
   private static final int IFLA_ADDRESS = 1;
   private static final int IFLA_IFNAME = 3;
   private static final int IFLA_MTU = 4;
+  private static final int IFLA_LINK = 5;
   private static final int IFLA_MASTER = 10;
   private static final int IFLA_LINKINFO = 18;
   private static final int IFLA_NET_NS_FD = 28;
+  private static final int IFLA_LINK_NETNSID = 37;
   private static final int IFLA_INFO_KIND = 1;
   private static final int IFLA_INFO_DATA = 2;
   private static final int VETH_INFO_PEER = 1;
@@ -44,7 +46,7 @@ public final class Links {
     return NetlinkQuery.of("list network devices", RTM_GETLINK, header(0, 0), Links::parse);
   }
 
-  private static Optional<Link> parse(ByteBuffer body) {
+  static Optional<Link> parse(ByteBuffer body) {
     Attributes attributes = new Attributes(body, HEADER_BYTES);
     Attributes info = attributes.nested(IFLA_LINKINFO);
     String kind = info.string(IFLA_INFO_KIND);
@@ -61,7 +63,10 @@ public final class Links {
                 .filter(bytes -> bytes.length == MacAddress.LENGTH)
                 .map(MacAddress::of)
                 .orElse(null),
-            kind.equals(Link.VXLAN) ? tunnel(info.nested(IFLA_INFO_DATA)) : null));
+            kind.equals(Link.VXLAN) ? tunnel(info.nested(IFLA_INFO_DATA)) : null,
+            attributes.bytes(IFLA_LINK_NETNSID).isEmpty()
+                ? null
+                : new Link.Peer(attributes.integer(IFLA_LINK_NETNSID), attributes.integer(IFLA_LINK))));
   }
 
   private static Link.Tunnel tunnel(Attributes data) {
@@ -82,11 +87,37 @@ public final class Links {
     }
   }
 
-  /** Returns a request that creates a bridge and brings it up. */
-  public static NetlinkRequest createBridge(String name, int mtuBytes) {
-    NetlinkBody body = header(0, IFF_UP).attribute(IFLA_IFNAME, name).attribute(IFLA_MTU, mtuBytes);
+  /**
+   * Returns a request that creates a bridge and brings it up. Without a fixed MAC address, the
+   * bridge would change its address when ports are added and removed.
+   */
+  public static NetlinkRequest createBridge(String name, int mtuBytes, MacAddress macAddress) {
+    NetlinkBody body =
+        header(0, IFF_UP)
+            .attribute(IFLA_IFNAME, name)
+            .attribute(IFLA_MTU, mtuBytes)
+            .attribute(IFLA_ADDRESS, macAddress.toBytes());
     body.nested(IFLA_LINKINFO, info -> info.attribute(IFLA_INFO_KIND, "bridge"));
-    return NetlinkRequest.create("create bridge " + name, RTM_NEWLINK, body);
+    return NetlinkRequest.create("create bridge " + name, RTM_NEWLINK, body).ignoreExisting();
+  }
+
+  /**
+   * Returns a request that creates a WireGuard device in another namespace. Its UDP socket stays in
+   * the namespace in which the request is sent.
+   */
+  public static NetlinkRequest createWireGuard(String name, int mtuBytes, NetworkNamespace.Handle target) {
+    NetlinkBody body =
+        header(0, 0).attribute(IFLA_IFNAME, name).attribute(IFLA_MTU, mtuBytes).attribute(IFLA_NET_NS_FD, target.fd());
+    body.nested(IFLA_LINKINFO, info -> info.attribute(IFLA_INFO_KIND, "wireguard"));
+    return NetlinkRequest.create("create WireGuard device " + name, RTM_NEWLINK, body);
+  }
+
+  /** Returns a request that moves a device to another namespace, which also brings it down. */
+  public static NetlinkRequest move(Link link, NetworkNamespace.Handle target) {
+    return NetlinkRequest.change(
+        "move " + link.name() + " to its namespace",
+        RTM_NEWLINK,
+        header(link.index(), 0).attribute(IFLA_NET_NS_FD, target.fd()));
   }
 
   /**
@@ -99,11 +130,20 @@ public final class Links {
    */
   public static NetlinkRequest createVxlan(
       String name, Link.Tunnel tunnel, int mtuBytes, int bridgeIndex) {
-    NetlinkBody body =
-        header(0, IFF_UP)
-            .attribute(IFLA_IFNAME, name)
-            .attribute(IFLA_MTU, mtuBytes)
-            .attribute(IFLA_MASTER, bridgeIndex);
+    return createVxlan(name, tunnel, mtuBytes, header(0, IFF_UP).attribute(IFLA_MASTER, bridgeIndex));
+  }
+
+  /**
+   * Returns a request that creates a VXLAN device in another namespace and brings it up. Its UDP
+   * socket stays in the namespace in which the request is sent.
+   */
+  public static NetlinkRequest createVxlan(
+      String name, Link.Tunnel tunnel, int mtuBytes, NetworkNamespace.Handle target) {
+    return createVxlan(name, tunnel, mtuBytes, header(0, IFF_UP).attribute(IFLA_NET_NS_FD, target.fd()));
+  }
+
+  private static NetlinkRequest createVxlan(String name, Link.Tunnel tunnel, int mtuBytes, NetlinkBody body) {
+    body.attribute(IFLA_IFNAME, name).attribute(IFLA_MTU, mtuBytes);
     body.nested(
         IFLA_LINKINFO,
         info ->

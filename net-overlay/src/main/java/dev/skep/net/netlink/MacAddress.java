@@ -41,4 +41,9 @@ public record MacAddress(long bits) {
   public String toString() {
     return HexFormat.ofDelimiter(":").formatHex(toBytes());
   }
+
+  /** Returns an address for a bridge that is derived from an IP address but no container has. */
+  public static MacAddress forBridge(Ipv4 address) {
+    return new MacAddress(of(address).bits + (1L << Integer.SIZE));
+  }
 }

@@ -1,5 +1,7 @@
 package dev.skep.net.netlink;
 
+import java.util.Arrays;
+import java.nio.ByteBuffer;
 import dev.skep.api.value.Ipv4;
 import java.net.InetAddress;
 import java.util.Optional;
@@ -91,6 +93,29 @@ public final class Neighbors {
                           MacAddress.of(attributes.bytes(NDA_LLADDR).orElseThrow()),
                           Links.address(host)));
         });
+  }
+
+  /**
+   * Parses a notification. The result is empty for other messages, for entries that the kernel
+   * maintains, and for new neighbor entries.
+   */
+  static Optional<KernelEvent> parseEvent(NetlinkMessage message) {
+    if (message.type() != RTM_NEWNEIGH && message.type() != RTM_DELNEIGH) {
+      return Optional.empty();
+    }
+    ByteBuffer body = message.body();
+    Attributes attributes = new Attributes(body, HEADER_BYTES);
+    boolean removed = message.type() == RTM_DELNEIGH || (body.getShort(STATE_OFFSET) & PERMANENT) == 0;
+    Optional<byte[]> destination = attributes.bytes(NDA_DST);
+    if (body.get(0) == AF_BRIDGE && destination.isPresent()) {
+      return attributes
+          .bytes(NDA_LLADDR)
+          .map(mac -> InterfaceAddresses.ipv4(Arrays.copyOfRange(mac, 2, MacAddress.LENGTH)))
+          .map(address -> new KernelEvent.EntryChanged(address, removed ? null : Links.address(destination.get())));
+    }
+    return destination
+        .filter(_ -> body.get(0) == InterfaceAddresses.AF_INET && removed && message.sender() != 0)
+        .map(address -> new KernelEvent.EntryChanged(InterfaceAddresses.ipv4(address), null));
   }
 
   /** Returns a request that adds or replaces the neighbor entry for an IP address. */

@@ -11,9 +11,10 @@ import java.util.List;
  * @param type the message type
  * @param flags the message flags
  * @param sequence the sequence number of the corresponding request
+ * @param sender the address of the socket whose request caused the message, or 0
  * @param body the payload, which is valid only until the next message is received
  */
-record NetlinkMessage(int type, int flags, int sequence, ByteBuffer body) {
+record NetlinkMessage(int type, int flags, int sequence, int sender, ByteBuffer body) {
   private static final int HEADER_BYTES = 16;
   private static final int NLMSG_ERROR = 2;
   private static final int NLMSG_DONE = 3;
@@ -46,6 +47,7 @@ record NetlinkMessage(int type, int flags, int sequence, ByteBuffer body) {
               Short.toUnsignedInt(bytes.getShort(offset + 4)),
               Short.toUnsignedInt(bytes.getShort(offset + 6)),
               bytes.getInt(offset + 8),
+bytes.getInt(offset + 12),
               bytes
                   .slice(offset + HEADER_BYTES, length - HEADER_BYTES)
                   .order(ByteOrder.nativeOrder())));

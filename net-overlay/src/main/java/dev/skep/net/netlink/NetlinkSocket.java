@@ -58,6 +58,9 @@ public final class NetlinkSocket implements AutoCloseable {
   private static final int SO_RCVTIMEO = 20;
   private static final int SO_RCVBUFFORCE = 33;
   private static final int SOL_NETLINK = 270;
+  private static final int NETLINK_ADD_MEMBERSHIP = 1;
+  private static final int NETLINK_LISTEN_ALL_NSID = 8;
+  private static final int NETLINK_GET_STRICT_CHK = 12;
   private static final int NETLINK_CAP_ACK = 10;
   private static final int NETLINK_EXT_ACK = 11;
 
@@ -103,6 +106,28 @@ public final class NetlinkSocket implements AutoCloseable {
    */
   public static NetlinkSocket open(Family family) {
     return new NetlinkSocket(family);
+  }
+
+  /** Makes the kernel apply the filters in dump requests. Requires Linux 4.20. */
+  public void enableStrictChecks() {
+    setOption(NETLINK_GET_STRICT_CHK, 1);
+  }
+
+  /**
+   * Joins multicast groups in this namespace and in all namespaces that its devices lead to. The
+   * socket must have sent a request, because the kernel assigns its address only then.
+   */
+  void subscribe(int... groups) {
+    setOption(NETLINK_LISTEN_ALL_NSID, 1);
+    for (int group : groups) {
+      setOption(NETLINK_ADD_MEMBERSHIP, group);
+    }
+  }
+
+  private void setOption(int option, int value) {
+    try (Arena arena = Arena.ofConfined()) {
+      Libc.setOption(socket, SOL_NETLINK, option, arena.allocateFrom(JAVA_INT, value));
+    }
   }
 
   /** Executes the requests in order. */
@@ -222,7 +247,7 @@ public final class NetlinkSocket implements AutoCloseable {
     }
   }
 
-  private List<NetlinkMessage> receive(String operation, MemorySegment buffer) {
+  List<NetlinkMessage> receive(String operation, MemorySegment buffer) {
     int length = Libc.receive(operation, socket, buffer);
     return NetlinkMessage.parse(
         buffer.asSlice(0, length).asByteBuffer().order(ByteOrder.nativeOrder()));

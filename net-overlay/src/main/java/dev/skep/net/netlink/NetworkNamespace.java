@@ -15,6 +15,12 @@ public record NetworkNamespace(Path path) {
   /** The namespace in which this process was started. */
   public static final NetworkNamespace CURRENT = new NetworkNamespace(Path.of("/proc/self/ns/net"));
 
+  /** The namespace of the thread that opens it. */
+  public static final NetworkNamespace OF_THREAD = new NetworkNamespace(Path.of("/proc/thread-self/ns/net"));
+
+  /** The name of the threads that run in a namespace, which the kernel includes in its events. */
+  static final String THREAD_NAME = "skep-namespace";
+
   /**
    * An action to run inside a namespace.
    *
@@ -78,7 +84,7 @@ public record NetworkNamespace(Path path) {
   @SuppressWarnings("unchecked") // The Callable only throws E or an unchecked exception.
   static <T, E extends Exception> T callOnNewThread(Callable<T> action) throws E {
     FutureTask<T> task = new FutureTask<>(action);
-    Thread.ofPlatform().name("skep-namespace").daemon().start(task);
+    Thread.ofPlatform().name(THREAD_NAME).daemon().start(task);
     boolean interrupted = false;
     try {
       while (true) {

@@ -1,5 +1,6 @@
 package dev.skep.net.netlink;
 
+import java.util.Optional;
 import java.nio.ByteBuffer;
 import java.util.Map;
 
@@ -8,7 +9,9 @@ import java.util.Map;
  */
 public final class NftablesNetlink {
   private static final int GET_GENERATION = 10 << Byte.SIZE | 16;
+  private static final int NEW_GENERATION = 10 << Byte.SIZE | 15;
   private static final int NFTA_GEN_ID = 1;
+  private static final int NFTA_GEN_PROC_NAME = 3;
 
   private static final int GET_OBJECT = 10 << Byte.SIZE | 19;
   private static final int NFTA_OBJ_TABLE = 1;
@@ -39,6 +42,14 @@ public final class NftablesNetlink {
             new Attributes(body, HEADER_BYTES)
                 .bytes(NFTA_GEN_ID)
                 .map(number -> ByteBuffer.wrap(number).getInt()));
+  }
+
+  /** Parses a notification. The result is present only for the commit of another program. */
+  static Optional<KernelEvent> parseEvent(NetlinkMessage message) {
+    boolean external =
+        message.type() == NEW_GENERATION
+            && !new Attributes(message.body(), HEADER_BYTES).string(NFTA_GEN_PROC_NAME).equals(NetworkNamespace.THREAD_NAME);
+    return external ? Optional.of(new KernelEvent.ConfigChanged()) : Optional.empty();
   }
 
   /** Returns a query for the named counters of an IPv4 table and their packet counts. */

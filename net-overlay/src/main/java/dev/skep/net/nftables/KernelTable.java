@@ -26,7 +26,7 @@ public record KernelTable(
     Map<String, String> kinds,
     Map<String, List<Rule>> chains,
     Map<String, String> hooks) {
-  private static final Pattern TABLE = Pattern.compile("table ip (\\S+) \\{.*");
+  private static final Pattern TABLE = Pattern.compile("table (?:ip )?(\\S+(?: \\S+)?) \\{.*");
   private static final Pattern BLOCK = Pattern.compile("\t(counter|set|map|chain) (\\S+) \\{.*");
   private static final Pattern COMMENT = Pattern.compile("comment \"([^\"]*)\"");
   private static final Pattern HANDLE = Pattern.compile("# handle (\\d+)$");
@@ -40,8 +40,9 @@ public record KernelTable(
    *
    * @param comment the comment that identifies the rule, or an empty string if it has none
    * @param handle the rule handle, which is needed to delete the rule
+   * @param text the rule as nft prints it, without the comment and the handle
    */
-  public record Rule(String comment, long handle) {}
+  public record Rule(String comment, long handle, String text) {}
 
   private KernelTable() {
     this(new TreeSet<>(), new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
@@ -66,7 +67,7 @@ public record KernelTable(
         .chains()
         .forEach((name, chain) -> {
           listing.chains.put(
-              name, chain.ruleComments().stream().map(comment -> new Rule(comment, 0)).toList());
+              name, chain.ruleComments().stream().map(comment -> new Rule(comment, 0, "")).toList());
           listing.hooks.put(name, chain.hook());
         });
     return listing;
@@ -80,8 +81,13 @@ public record KernelTable(
     return chains.getOrDefault(chain, List.of()).stream().map(Rule::comment).toList();
   }
 
+  /** Returns whether a chain has exactly the desired rules. */
+  public boolean hasRules(String chain, Table.Chain desired) {
+    return ruleComments(chain).equals(desired.ruleComments());
+  }
+
   /** Returns the hook declaration of a base chain, or an empty string for a regular chain. */
-  String hook(String chain) {
+  public String hook(String chain) {
     return hooks.getOrDefault(chain, "");
   }
 
@@ -90,10 +96,10 @@ public record KernelTable(
     return collections.getOrDefault(collection, Set.of());
   }
 
-  /** Parses the output of {@code nft list} and returns the IPv4 tables by name. */
+  /** Parses the output of {@code nft list} and returns the tables by {@link Table#name}. */
   public static Map<String, KernelTable> parse(String output) {
     Map<String, KernelTable> tables = new TreeMap<>();
-    // This initial table absorbs content that precedes the first IPv4 table, and is discarded.
+    // This initial table absorbs content that precedes the first table, and is discarded.
     KernelTable table = new KernelTable();
     List<String> block = new ArrayList<>();
     for (String line : output.split("\n")) {
@@ -145,7 +151,8 @@ public record KernelTable(
     Matcher handle = HANDLE.matcher(line);
     return new Rule(
         comment.find() ? comment.group(1) : "",
-        handle.find() ? Long.parseLong(handle.group(1)) : 0);
+        handle.find() ? Long.parseLong(handle.group(1)) : 0,
+COMMENT.matcher(handle.replaceAll("")).replaceAll("").strip());
   }
 
   private static Set<String> parseElements(String content) {

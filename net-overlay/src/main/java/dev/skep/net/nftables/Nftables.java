@@ -81,11 +81,11 @@ public final class Nftables {
     return library;
   }
 
-  /** Returns the IPv4 table with the given name, or empty if it does not exist. */
+  /** Returns the table with the given {@link Table#name}, or empty if it does not exist. */
   public Optional<KernelTable> table(String name) {
-    boolean exists = run("list tables ip").lines().anyMatch(("table ip " + name)::equals);
-    return exists
-        ? Optional.ofNullable(KernelTable.parse(run("list table ip " + name)).get(name))
+    String table = "table " + Table.qualify(name);
+    return run("list tables").lines().anyMatch(table::equals)
+        ? Optional.ofNullable(KernelTable.parse(run("list " + table)).get(name))
         : Optional.empty();
   }
 

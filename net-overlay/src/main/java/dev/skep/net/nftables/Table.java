@@ -9,10 +9,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The desired state of an nftables IPv4 table. Names must start with a letter, followed by letters,
+ * The desired state of an nftables table. Names must start with a letter, followed by letters,
  * digits, dots and hyphens (nft(8)).
  *
- * @param name the table name
+ * @param name the table name, preceded by the family and a space unless the family is {@code ip}
  * @param counters the named counters that rules and maps refer to. A counter keeps its value while
  *     it is in the table, even if those rules and maps change.
  * @param collections the named sets and maps, keyed by name
@@ -78,6 +78,11 @@ public record Table(
     static String commentFor(String rule) {
       return "skep-" + Integer.toHexString(rule.hashCode());
     }
+  }
+
+  /** Returns the family and name of a table, as they appear in commands. */
+  public static String qualify(String name) {
+    return name.contains(" ") ? name : "ip " + name;
   }
 
   /** Creates an empty table. */

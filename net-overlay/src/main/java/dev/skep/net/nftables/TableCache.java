@@ -35,7 +35,11 @@ public final class TableCache {
     return cached;
   }
 
-  private static long currentGeneration() {
+  /**
+   * Returns a number that changes with every change to the ruleset of the calling thread's
+   * namespace, or a negative number if the kernel does not report one.
+   */
+  public static long currentGeneration() {
     try (NetlinkSocket kernel = NetlinkSocket.open(Family.NETFILTER)) {
       return kernel.query(NftablesNetlink.generation()).stream()
           .mapToLong(Integer::toUnsignedLong)

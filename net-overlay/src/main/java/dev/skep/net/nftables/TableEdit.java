@@ -1,5 +1,6 @@
 package dev.skep.net.nftables;
 
+import java.util.Collection;
 import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.Table.NamedSet;
 import java.util.List;
@@ -28,9 +29,9 @@ public record TableEdit(String commands, int differences) {
     if (hookMismatches > 0) {
       return new TableEdit(replaceCommands(desired), hookMismatches);
     }
-    ScriptBuilder writer = new ScriptBuilder(desired.name());
+    ScriptBuilder writer = new ScriptBuilder(Table.qualify(desired.name()));
     if (actual.isEmpty()) {
-      writer.append("add table ip " + desired.name());
+      writer.append("add table " + Table.qualify(desired.name()));
     }
     return writer.edit(
         actual.orElseGet(() -> KernelTable.of(Table.empty(desired.name()))), desired);
@@ -57,7 +58,7 @@ public record TableEdit(String commands, int differences) {
 
   /** Returns commands that remove a table. They also succeed if the table does not exist. */
   public static String removeCommands(String table) {
-    return "add table ip " + table + "\ndelete table ip " + table + "\n";
+    return "add table %1$s\ndelete table %1$s\n".formatted(Table.qualify(table));
   }
 
   /**
@@ -79,7 +80,7 @@ public record TableEdit(String commands, int differences) {
 
     /** Appends a command for an object in the table, such as {@code add chain ip TABLE NAME}. */
     void append(String verb, String kind, String name, String suffix) {
-      append(verb + " " + kind + " ip " + table + " " + name + suffix);
+      append(verb + " " + kind + " " + table + " " + name + suffix);
       changedNames.add(name);
     }
 
@@ -129,9 +130,19 @@ public record TableEdit(String commands, int differences) {
       if (desired.elements().equals(actual)) {
         return;
       }
-      append("flush", desired.kind(), name, "");
-      if (!desired.elements().isEmpty()) {
-        append("add", "element", name, " { " + String.join(", ", desired.elements()) + " }");
+      if (desired.map()) {
+        // The value of an existing key cannot be changed.
+        append("flush", desired.kind(), name, "");
+        appendElements("add", name, desired.elements());
+      } else {
+        appendElements("delete", name, difference(actual, desired.elements()));
+        appendElements("add", name, difference(desired.elements(), actual));
+      }
+    }
+
+    private void appendElements(String verb, String name, Collection<String> elements) {
+      if (!elements.isEmpty()) {
+        append(verb, "element", name, " { " + String.join(", ", elements) + " }");
       }
     }
 

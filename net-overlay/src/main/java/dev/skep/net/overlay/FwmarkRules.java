@@ -75,7 +75,8 @@ final class FwmarkRules {
                 LoadBalancerRules.BACKENDS,
                 LoadBalancerRules.backendSet(LoadBalancerRules.backends(overlay)))
             .with("mark-packets", markChain())
-            .with("forward", LoadBalancerRules.forwardChain())
+            .with("input", LoadBalancerRules.inputChain())
+.with("forward", LoadBalancerRules.forwardChain())
             .with("postrouting", LoadBalancerRules.postroutingChain("meta mark != 0", overlay));
     return new LoadBalancerConfig(rules, services);
   }

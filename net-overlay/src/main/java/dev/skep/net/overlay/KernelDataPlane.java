@@ -1,5 +1,22 @@
 package dev.skep.net.overlay;
 
+import dev.skep.net.DataPlane.Drift;
+import java.time.Duration;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import java.util.concurrent.TimeUnit;
+import dev.skep.net.netlink.KernelMonitor;
+import dev.skep.net.netlink.KernelException;
+import org.slf4j.LoggerFactory;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.model.NodeNetworkStatus;
+import java.util.concurrent.ScheduledExecutorService;
+import dev.skep.net.netlink.KernelEvent;
+import org.slf4j.Logger;
+import dev.skep.net.DeviceNames;
+import dev.skep.net.Bridges;
+import java.util.function.Supplier;
+import java.util.concurrent.CompletionException;
+import dev.skep.net.overlay.Reconciler.Scope;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DataPlane;
 import dev.skep.net.ServiceConnectionCount;
@@ -21,15 +38,33 @@ import org.jspecify.annotations.Nullable;
  * that arrive during a reconciliation are coalesced: only the latest state is applied, and all of
  * those calls complete with its result.
  *
- * <p>Requires root and the host's libnftables. This class does not create bridges. A network is
- * configured only after its bridge exists (see {@link dev.skep.net.DeviceNames#bridge}).
+ * <p>Requires root and the host's libnftables.
  */
-public final class KernelDataPlane implements DataPlane {
-  private final Reconciler reconciler;
-  private final ExecutorService executor =
-      Executors.newSingleThreadExecutor(
-          Thread.ofPlatform().name("skep-data-plane").daemon().factory());
+public final class KernelDataPlane implements DataPlane, Bridges {
+  /** Delay between a kernel event and the repair, so that related events are handled together. */
+  private static final Duration MIN_REPAIR_DELAY = Duration.ofMillis(20);
 
+  /** After a slow repair, the next one waits longer, so that constant events cannot occupy a CPU. */
+  private static final Duration MAX_REPAIR_DELAY = Duration.ofMillis(500);
+
+  private static final Logger LOG = LoggerFactory.getLogger(KernelDataPlane.class);
+
+  private final NetworkNamespace node;
+  private final Reconciler reconciler;
+  private final ScheduledExecutorService executor =
+      Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().name("skep-data-plane").daemon().factory());
+  private @Nullable KernelMonitor monitor;
+  private volatile Runnable statusListener = () -> {};
+
+  /** The scope of the scheduled repair, or null if none is scheduled. */
+  private @Nullable Scope pendingRepair;
+
+  private volatile long repairDelayNanos = MIN_REPAIR_DELAY.toNanos();
+
+  /** The drift that was repaired after kernel events, which the next reconciliation reports. */
+  private Drift unreported = new Drift(0, 0, 0);
+
+  private boolean portChecked;
   private final NamespaceDirectory loadBalancerNamespaces;
   private @Nullable Request pending;
 
@@ -53,17 +88,102 @@ public final class KernelDataPlane implements DataPlane {
    */
   public KernelDataPlane(
       NetworkNamespace node, Path namespaces, InetAddress local, LoadBalancerMode mode) {
+    this(node, namespaces, local, mode, new HostNameServers());
+  }
+
+  KernelDataPlane(NetworkNamespace node, Path namespaces, InetAddress local, LoadBalancerMode mode, Supplier<List<Ipv4>> nameServers) {
+    this.node = node;
     this.loadBalancerNamespaces = new NamespaceDirectory(namespaces);
-    this.reconciler = new Reconciler(node, loadBalancerNamespaces, local, mode);
+    this.reconciler = new Reconciler(node, loadBalancerNamespaces, local, mode, nameServers);
   }
 
   /**
-   * Returns the MTU of a network in bytes. This is the configured value, or else the largest size
-   * that the underlay can carry. The network's bridge must use the same MTU ({@code
-   * com.docker.network.driver.mtu}), or large packets are dropped.
+   * Starts repairing external changes as soon as the kernel reports them. Call this method at most
+   * once.
+   *
+   * @param onStatusChanged called when the {@link #status} or the MTU of the networks has changed;
+   *     must not block
    */
-  public int mtu(NodeNetworks.Overlay overlay) {
-    return reconciler.mtu(overlay);
+  public synchronized void watch(Runnable onStatusChanged) {
+    statusListener = onStatusChanged;
+    try {
+      monitor = new KernelMonitor(node, this::onEvent);
+    } catch (KernelException e) {
+      LOG.warn("external changes to the networks are repaired only periodically: {}", e.getMessage());
+    }
+  }
+
+  private void onEvent(KernelEvent event) {
+    switch (event) {
+      case KernelEvent.EntryChanged entry -> {
+        if (reconciler.isDrift(entry)) {
+          scheduleRepair(Scope.EVERYTHING);
+        }
+      }
+      // A tunnel loses its neighbor entries when it goes down.
+      case KernelEvent.LinkChanged link -> scheduleRepair(DeviceNames.parseVni(link.name()).isPresent() ? Scope.EVERYTHING : Scope.CONFIGURATION);
+      case KernelEvent.ConfigChanged _ -> scheduleRepair(Scope.CONFIGURATION);
+      case KernelEvent.Overflow _ -> scheduleRepair(Scope.EVERYTHING);
+    }
+  }
+
+  private synchronized void scheduleRepair(Scope scope) {
+    if (pendingRepair == null && !executor.isShutdown()) {
+      executor.schedule(this::repair, repairDelayNanos, TimeUnit.NANOSECONDS);
+    }
+    pendingRepair = pendingRepair == Scope.EVERYTHING ? Scope.EVERYTHING : scope;
+  }
+
+  private synchronized Scope takePendingRepair() {
+    Scope scope = Objects.requireNonNull(pendingRepair);
+    pendingRepair = null;
+    return scope;
+  }
+
+  private void repair() {
+    Scope scope = takePendingRepair();
+    if (lastDesired.revision() == 0 || executor.isShutdown()) {
+      return;
+    }
+    long start = System.nanoTime();
+    try {
+      unreported = unreported.plus(apply(scope));
+    } catch (RuntimeException e) {
+      // The failure is part of the status, and the agent's next reconciliation retries it.
+      LOG.debug("cannot repair the networks after a kernel event", e);
+    }
+    repairDelayNanos = Math.clamp(System.nanoTime() - start, MIN_REPAIR_DELAY.toNanos(), MAX_REPAIR_DELAY.toNanos());
+  }
+
+  private Drift apply(Scope scope) {
+    NodeNetworkStatus status = reconciler.status();
+    Underlay underlay = reconciler.underlay();
+    try {
+      return reconciler.reconcile(lastDesired, scope);
+    } finally {
+      if (!status.equals(reconciler.status()) || !underlay.equals(reconciler.underlay())) {
+        statusListener.run();
+      }
+    }
+  }
+
+  /** Returns the state of the host's networking, without attachments. This method is thread-safe. */
+  public NodeNetworkStatus status() {
+    return reconciler.status();
+  }
+
+  @Override
+  public int mtu(Overlay overlay) {
+    return reconciler.underlay().mtu(overlay);
+  }
+
+  @Override
+  public void create(Overlay overlay) {
+    try {
+      CompletableFuture.runAsync(() -> reconciler.prepareBridge(overlay), executor).join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
   }
 
   /**
@@ -76,7 +196,7 @@ public final class KernelDataPlane implements DataPlane {
 
   /** Returns the paths to other nodes that are in use. This method is thread-safe. */
   public List<TunnelPath> tunnelPaths() {
-    return List.of();
+    return reconciler.paths();
   }
 
   @Override
@@ -102,16 +222,38 @@ public final class KernelDataPlane implements DataPlane {
 
   private void reconcilePending() {
     Request next = takePending();
+    // A request without a change is the agent's periodic check.
+    boolean changed = !next.desired().overlays().equals(lastDesired.overlays());
     lastDesired = next.desired();
     try {
-      next.result().complete(reconciler.reconcile(next.desired()));
+      checkPort();
+      reconciler.releaseBridges();
+      Drift drift = apply(changed ? Scope.DESIRED_STATE : Scope.EVERYTHING).plus(unreported);
+      unreported = new Drift(0, 0, 0);
+      next.result().complete(drift);
     } catch (RuntimeException | Error e) {
       next.result().completeExceptionally(e);
     }
   }
 
+  /** Checks the VXLAN port before skep uses it for the first time since the host started. */
+  private void checkPort() {
+    if (!portChecked && !(lastDesired.overlays().isEmpty() && lastDesired.peers().isEmpty())) {
+      portChecked = true;
+      if (loadBalancerNamespaces.names().isEmpty()) {
+        NetworkSupport.checkPortConflict(node, lastDesired.port()).ifPresent(LOG::warn);
+      }
+    }
+  }
+
   @Override
   public void close() {
+    synchronized (this) {
+      if (monitor != null) {
+        monitor.close();
+      }
+      executor.shutdown();
+    }
     executor.close();
   }
 }

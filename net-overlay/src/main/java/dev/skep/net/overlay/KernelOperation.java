@@ -1,5 +1,8 @@
 package dev.skep.net.overlay;
 
+import dev.skep.net.netlink.Link;
+import dev.skep.net.netlink.Conntrack;
+import java.util.function.Predicate;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.netlink.NetlinkRequest;
@@ -16,13 +19,14 @@ sealed interface KernelOperation {
     return switch (this) {
       case UpdateDevices devices -> new Drift(devices.requests().size(), 0, 0);
       case UpdateNeighbors entries -> new Drift(0, entries.requests().size(), 0);
-      case CreateLoadBalancer _, RemoveLoadBalancer _, CreateIngress _ -> new Drift(1, 0, 0);
+      case CreateLoadBalancer _, RemoveLoadBalancer _, CreateIngress _, CreateEncryptedTunnel _ -> new Drift(1, 0, 0);
       case SetSysctls settings -> new Drift(settings.values().size(), 0, 0);
-      case UpdateRules rules -> new Drift(0, 0, rules.edit().differences());
+      // The bridge table changes whenever a container starts or stops, which is not drift.
+      case UpdateRules rules -> new Drift(0, 0, rules.desired().name().equals(BridgeRules.TABLE) ? 0 : rules.edit().differences());
       case RemoveRules _ -> new Drift(0, 0, 1);
-      case UpdateEngineFirewall firewall -> new Drift(0, 0, firewall.edit().differences());
+      case UpdateHostFirewall firewall -> new Drift(0, 0, firewall.commands().size());
       case UpdateIpvs virtualServices -> new Drift(0, 0, virtualServices.requests().size());
-      case FlushConntrack _ -> new Drift(0, 0, 0);
+      case FlushConntrack _, UpdateContainerPort _ -> new Drift(0, 0, 0);
     };
   }
 
@@ -32,6 +36,12 @@ sealed interface KernelOperation {
       return new UpdateDevices(List.of(requests));
     }
   }
+
+  /** Changes the host end of a container's veth pair, which the engine may delete at any time. */
+  record UpdateContainerPort(List<NetlinkRequest> requests) implements KernelOperation {}
+
+  /** Creates a VXLAN device on the host whose socket is in the WireGuard namespace. */
+  record CreateEncryptedTunnel(String name, Link.Tunnel tunnel, int mtu) implements KernelOperation {}
 
   /** Changes FDB and neighbor entries, in an order that avoids packet loss. */
   record UpdateNeighbors(List<NetlinkRequest> requests) implements KernelOperation {}
@@ -54,21 +64,21 @@ sealed interface KernelOperation {
   /** Writes sysctl values to files under {@code /proc/sys}. */
   record SetSysctls(Map<String, String> values) implements KernelOperation {}
 
-  /** Updates skep's nftables table to the desired state. */
+  /** Updates one of skep's nftables tables to the desired state. */
   record UpdateRules(TableEdit edit, Table desired) implements KernelOperation {}
 
-  /** Removes skep's nftables table. */
-  record RemoveRules() implements KernelOperation {}
+  /** Removes one of skep's nftables tables. */
+  record RemoveRules(String table) implements KernelOperation {}
 
-  /** Updates the accept rules in the Docker Engine's DOCKER-USER chain. */
-  record UpdateEngineFirewall(TableEdit edit) implements KernelOperation {}
+  /** Updates skep's rules in the chains of other programs, in one transaction. */
+  record UpdateHostFirewall(List<String> commands) implements KernelOperation {}
 
   /** Updates the IPVS services of a load balancer. */
   record UpdateIpvs(List<NetlinkRequest> requests) implements KernelOperation {}
 
   /**
-   * Deletes the conntrack entries of removed backends, so that their clients see the connection
-   * fail instead of hanging.
+   * Deletes stale conntrack entries. A TCP client then sees its connection fail instead of hanging,
+   * and the next datagram of a UDP client reaches a current backend.
    */
-  record FlushConntrack(Set<Ipv4> backends) implements KernelOperation {}
+  record FlushConntrack(Predicate<Conntrack.Flow> isStale) implements KernelOperation {}
 }

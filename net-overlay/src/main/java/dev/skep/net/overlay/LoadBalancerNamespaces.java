@@ -16,16 +16,14 @@ final class LoadBalancerNamespaces {
   private static final Pattern VNI = Pattern.compile("\\d{1,8}");
 
   private final NamespaceDirectory directory;
-  private final Nftables nftables;
-  private final Map<Integer, TableCache> rules = new HashMap<>();
+  private final Map<Integer, Map<String, TableCache>> rules = new HashMap<>();
 
-  LoadBalancerNamespaces(NamespaceDirectory directory, Nftables nftables) {
+  LoadBalancerNamespaces(NamespaceDirectory directory) {
     this.directory = directory;
-    this.nftables = nftables;
   }
 
   /** A network's load balancer namespace and its nftables table. */
-  record LoadBalancer(NetworkNamespace namespace, TableCache rules) {}
+  record LoadBalancer(NetworkNamespace namespace, Map<String, TableCache> tables) {}
 
   Set<Integer> listVnis() {
     return directory.names().stream()
@@ -41,7 +39,12 @@ final class LoadBalancerNamespaces {
             new LoadBalancer(
                 namespace,
                 rules.computeIfAbsent(
-                    vni, key -> new TableCache(nftables, LoadBalancerRules.TABLE))));
+                    vni, _ -> new HashMap<>())));
+  }
+
+  /** Returns the namespace of the WireGuard device, which cannot be entered if it does not exist. */
+  NetworkNamespace wireGuardNamespace() {
+    return new NetworkNamespace(directory.path().resolve(EncryptedNetwork.NAMESPACE));
   }
 
   NetworkNamespace create(int vni) {

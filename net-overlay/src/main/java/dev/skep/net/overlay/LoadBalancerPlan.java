@@ -1,5 +1,9 @@
 package dev.skep.net.overlay;
 
+import java.util.stream.Stream;
+import dev.skep.net.nftables.Table.Chain;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.value.Protocol;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.netlink.InterfaceAddresses;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
@@ -151,11 +155,28 @@ final class LoadBalancerPlan {
     addRules(operations, TableEdit.between(actualState.rules(), interimRules), interimRules);
     ipvsPlan.map(IpvsPlan::removals).ifPresent(requests -> addIpvsRequests(operations, requests));
     if (!removedBackends.isEmpty()) {
-      operations.add(
-          new KernelOperation.FlushConntrack(
-              removedBackends.stream().map(LoadBalancerRules::task).collect(Collectors.toSet())));
+      Set<Ipv4> tasks = removedBackends.stream().map(LoadBalancerRules::task).collect(Collectors.toSet());
+      operations.add(new KernelOperation.FlushConntrack(flow -> tasks.contains(flow.backend())));
       addRules(operations, TableEdit.between(interimRules, rules), rules);
     }
+    desired.ports().filter(this::hasNewUdpTarget).forEach(port -> operations.add(flushOldTarget(port)));
+  }
+
+  /** IPVS mode has no chain per port. It expires the flows to the old target port itself. */
+  private boolean hasNewUdpTarget(IngressPort port) {
+    String name = LoadBalancerRules.chainName(port);
+    Chain chain = desired.rules().chains().get(name);
+    return port.protocol() == Protocol.UDP
+        && chain != null
+        && actualState.rules().filter(actual -> actual.chains().containsKey(name) && !actual.hasRules(name, chain)).isPresent();
+  }
+
+  private static KernelOperation flushOldTarget(IngressPort port) {
+    return new KernelOperation.FlushConntrack(flow ->
+        flow.protocol() == LoadBalancerRules.protocolNumber(Protocol.UDP)
+            && flow.destination().equals(LOAD_BALANCER_ADDRESS)
+            && flow.port() == port.published()
+            && flow.backendPort() != port.target());
   }
 
   private static void addIpvsRequests(
@@ -177,14 +198,14 @@ final class LoadBalancerPlan {
         .filter(link -> !link.up() && REQUIRED_DEVICES.contains(link.name()))
         .map(Links::setUp)
         .forEach(requests::add);
-    if (device.mtu() != desired.mtu()) {
-      requests.add(Links.setMtu(device, desired.mtu()));
-    }
+    Stream.concat(Stream.of(device), actualState.link(INGRESS_DEVICE).stream())
+        .filter(link -> link.mtu() != desired.mtu())
+        .forEach(link -> requests.add(Links.setMtu(link, desired.mtu())));
   }
 
   private void addAddresses(List<NetlinkRequest> requests, Link device) {
     Set<InterfaceAddress> addresses = desired.loadBalancerAddresses(device);
-    List<InterfaceAddress> actual = actualState.addresses(device);
+    Set<InterfaceAddress> actual = new LinkedHashSet<>(actualState.addresses(device));
     actual.stream()
         .filter(address -> !addresses.contains(address))
         .map(InterfaceAddresses::remove)

@@ -75,7 +75,7 @@ final class LoadBalancerRules {
       }
       for (IngressPort port : service.ports()) {
         String protocol = port.protocol().wireName();
-        String chain = protocol + "-" + port.published();
+        String chain = chainName(port);
         table.with(
             chain,
             Chain.of(
@@ -88,8 +88,13 @@ final class LoadBalancerRules {
         .with(PUBLISHED, NamedSet.map("type inet_proto . inet_service : verdict", published))
         .with(BACKENDS, backendSet(backends(overlay)))
         .with("prerouting", preroutingChain())
-        .with("forward", forwardChain())
+        .with("input", inputChain())
+.with("forward", forwardChain())
         .with("postrouting", postroutingChain("ct status dnat", overlay));
+  }
+
+  static String chainName(IngressPort port) {
+    return port.protocol().wireName() + "-" + port.published();
   }
 
   private static String name(Service service) {
@@ -170,6 +175,14 @@ final class LoadBalancerRules {
                 + "\" meta l4proto . th dport vmap @"
                 + PUBLISHED,
             "meta l4proto { tcp, udp, sctp } ip daddr vmap @" + VIRTUAL));
+  }
+
+  /**
+   * Builds the input chain, which rejects a datagram that has no backend before the kernel records
+   * its flow. A recorded flow would stay without a backend for as long as its client keeps sending.
+   */
+  static Chain inputChain() {
+    return new Chain("type filter hook input priority 0", List.of("meta l4proto udp meta mark 0 reject"));
   }
 
   /**

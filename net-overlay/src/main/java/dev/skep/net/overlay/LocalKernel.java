@@ -1,5 +1,15 @@
 package dev.skep.net.overlay;
 
+import java.util.Set;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
+import dev.skep.net.netlink.Link;
+import dev.skep.net.netlink.KernelException;
+import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
+import dev.skep.api.value.Ipv4;
+import dev.skep.net.netlink.Routes;
+import org.jspecify.annotations.Nullable;
+import java.util.HashSet;
+import dev.skep.net.netlink.Errno;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.Conntrack;
 import dev.skep.net.netlink.InterfaceAddresses;
@@ -40,18 +50,19 @@ final class LocalKernel implements AutoCloseable {
 
   private final LoadBalancerNamespaces loadBalancers;
   private final Nftables nftables;
-  private final TableCache rules;
+  private final Map<String, TableCache> tables;
   private final NetlinkSocket routeSocket = NetlinkSocket.open(Family.ROUTE);
 
   /**
    * Creates an instance for the calling thread's namespace.
    *
-   * @param rules the cache of skep's nftables table in that namespace
+   * @param tables the caches of skep's nftables tables in that namespace, by table name; missing
+   *     caches are added
    */
-  LocalKernel(LoadBalancerNamespaces loadBalancers, Nftables nftables, TableCache rules) {
+  LocalKernel(LoadBalancerNamespaces loadBalancers, Nftables nftables, Map<String, TableCache> tables) {
     this.loadBalancers = loadBalancers;
     this.nftables = nftables;
-    this.rules = rules;
+    this.tables = tables;
   }
 
   /**
@@ -79,17 +90,80 @@ final class LocalKernel implements AutoCloseable {
     }
   }
 
-  NamespaceState readState(Collection<String> sysctls) {
+  /**
+   * Reads the state of the namespace.
+   *
+   * @param entries whether to read the FDB and neighbor entries, which is slow for large networks
+   * @param rules the load balancer's table, if the caller needs it
+   */
+  NamespaceState readState(Collection<String> sysctls, boolean entries, Optional<KernelTable> rules) {
     return new NamespaceState(
         routeSocket.query(Links.list()),
         routeSocket.query(InterfaceAddresses.list()),
         routeSocket.query(InterfaceAddresses.defaultGateways()),
-        routeSocket.query(Neighbors.listFdbEntries()).stream()
-            .collect(Collectors.groupingBy(FdbEntry::link, Collectors.toSet())),
-        routeSocket.query(Neighbors.listPermanent()).stream()
-            .collect(Collectors.groupingBy(Neighbor::link, Collectors.toSet())),
+        entries
+            ? routeSocket.query(Neighbors.listFdbEntries()).stream().collect(Collectors.groupingBy(FdbEntry::link, Collectors.toSet()))
+            : Map.of(),
+        entries
+            ? routeSocket.query(Neighbors.listPermanent()).stream().collect(Collectors.groupingBy(Neighbor::link, Collectors.toSet()))
+            : Map.of(),
         readSysctls(sysctls),
-        rules.read());
+        rules);
+  }
+
+  /** Returns one of skep's nftables tables, or empty if it does not exist. */
+  Optional<KernelTable> readTable(String name) {
+    return table(name).read();
+  }
+
+  private TableCache table(String name) {
+    return tables.computeIfAbsent(name, _ -> new TableCache(nftables, name));
+  }
+
+  List<Routes.Route> readRoutes() {
+    return routeSocket.query(Routes.list());
+  }
+
+  /** Returns the indexes of the devices through which the given nodes are reached. */
+  Set<Integer> readPeerDevices(List<Member> peers) {
+    Set<Integer> devices = new HashSet<>();
+    for (Member peer : peers) {
+      try {
+        Underlay.parse(peer.host()).ifPresent(host -> devices.addAll(routeSocket.query(Routes.deviceFor(host))));
+      } catch (KernelException e) {
+        // There is no route to this node, which the probes report.
+      }
+    }
+    return devices;
+  }
+
+  /** Returns the container ports that are attached to one of skep's bridges or to no bridge. */
+  static List<ContainerPort> readContainerPorts(List<Link> links) {
+    Set<Integer> masters = new HashSet<>(Set.of(0));
+    links.stream().filter(link -> DeviceNames.parseBridgeVni(link.name()).isPresent()).forEach(link -> masters.add(link.index()));
+    try (NetlinkSocket socket = NetlinkSocket.open(Family.ROUTE)) {
+      return links.stream()
+          .filter(link -> link.kind().equals("veth") && !link.name().startsWith(DeviceNames.PREFIX))
+          .filter(link -> masters.contains(link.master()))
+          .map(link -> new ContainerPort(link, readPeerAddresses(socket, link.peer())))
+          .toList();
+    }
+  }
+
+  private static List<Ipv4> readPeerAddresses(NetlinkSocket socket, Link.@Nullable Peer peer) {
+    if (peer == null) {
+      return List.of();
+    }
+    try {
+      socket.enableStrictChecks();
+      return socket.query(InterfaceAddresses.list(peer.namespace())).stream()
+          .filter(address -> address.link() == peer.index())
+          .map(InterfaceAddress::address)
+          .toList();
+    } catch (KernelException e) {
+      // The container has just been removed, or the kernel is older than 4.20.
+      return List.of();
+    }
   }
 
   private static Map<String, String> readSysctls(Collection<String> sysctls) {
@@ -107,18 +181,6 @@ final class LocalKernel implements AutoCloseable {
     return values;
   }
 
-  /** Returns the rules in the DOCKER-USER chain, or empty if that chain does not exist. */
-  Optional<List<KernelTable.Rule>> readDockerUserRules() {
-    String tableAndChain = EngineFirewall.TABLE + " " + EngineFirewall.CHAIN;
-    return parseDockerUserRules(nftables.run("list chains ip"))
-        .flatMap(exists -> parseDockerUserRules(nftables.run("list chain ip " + tableAndChain)));
-  }
-
-  private static Optional<List<KernelTable.Rule>> parseDockerUserRules(String output) {
-    return Optional.ofNullable(KernelTable.parse(output).get(EngineFirewall.TABLE))
-        .flatMap(filter -> Optional.ofNullable(filter.chains().get(EngineFirewall.CHAIN)));
-  }
-
   void run(KernelOperation operation) {
     switch (operation) {
       case KernelOperation.UpdateDevices devices -> routeSocket.run(devices.requests());
@@ -127,11 +189,30 @@ final class LocalKernel implements AutoCloseable {
       case KernelOperation.RemoveLoadBalancer remove -> loadBalancers.remove(remove.vni());
       case KernelOperation.CreateIngress create -> create(create);
       case KernelOperation.SetSysctls sysctls -> sysctls.values().forEach(LocalKernel::writeSysctl);
-      case KernelOperation.UpdateRules update -> rules.apply(update.edit(), update.desired());
-      case KernelOperation.RemoveRules none -> rules.remove();
-      case KernelOperation.UpdateEngineFirewall allow -> nftables.run(allow.edit().commands());
+      case KernelOperation.UpdateContainerPort port -> update(port);
+      case KernelOperation.CreateEncryptedTunnel create -> create(create);
+      case KernelOperation.UpdateRules update -> table(update.desired().name()).apply(update.edit(), update.desired());
+      case KernelOperation.RemoveRules remove -> table(remove.table()).remove();
+      case KernelOperation.UpdateHostFirewall update -> nftables.run(String.join("\n", update.commands()));
       case KernelOperation.UpdateIpvs services -> update(services);
       case KernelOperation.FlushConntrack flushConntrack -> flushConntrack(flushConntrack);
+    }
+  }
+
+  private void update(KernelOperation.UpdateContainerPort port) {
+    try {
+      routeSocket.run(port.requests());
+    } catch (KernelException e) {
+      if (e.errno() != Errno.ENODEV) {
+        throw e;
+      }
+    }
+  }
+
+  private void create(KernelOperation.CreateEncryptedTunnel operation) {
+    try (NetworkNamespace.Handle host = NetworkNamespace.OF_THREAD.open();
+        NetlinkSocket socket = NetlinkSocket.open(loadBalancers.wireGuardNamespace(), Family.ROUTE)) {
+      socket.run(Links.createVxlan(operation.name(), operation.tunnel(), operation.mtu(), host));
     }
   }
 
@@ -183,7 +264,7 @@ final class LocalKernel implements AutoCloseable {
 
   private static void flushConntrack(KernelOperation.FlushConntrack flushConntrack) {
     try (NetlinkSocket socket = NetlinkSocket.open(Family.NETFILTER)) {
-      int ignored = Conntrack.deleteByBackend(socket, flushConntrack.backends());
+      Conntrack.deleteIf(socket, flushConntrack.isStale());
     }
   }
 

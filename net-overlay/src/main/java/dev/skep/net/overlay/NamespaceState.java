@@ -1,5 +1,9 @@
 package dev.skep.net.overlay;
 
+import dev.skep.api.value.Cidr;
+import java.util.function.Predicate;
+import dev.skep.net.netlink.Routes;
+import java.util.stream.Collectors;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
@@ -21,7 +25,7 @@ import java.util.Set;
  * @param neighbors the permanent neighbor entries of each device, keyed by device index
  * @param sysctls the values of the requested sysctls that exist, keyed by path relative to {@code
  *     /proc/sys}
- * @param rules skep's nftables table, or empty if it does not exist
+ * @param rules the load balancer's nftables table, or empty if the namespace has none
  */
 record NamespaceState(
     List<Link> links,
@@ -45,5 +49,21 @@ record NamespaceState(
 
   List<InterfaceAddress> addresses(Link link) {
     return addresses.stream().filter(address -> address.link() == link.index()).toList();
+  }
+
+  /**
+   * Returns the operations that restore deleted routes to the subnets of some devices. The kernel adds
+   * such a route only when the address is added or the device comes up.
+   */
+  List<KernelOperation> routeRepairs(List<Routes.Route> routes, Predicate<String> deviceNames) {
+    Set<Cidr> routed = routes.stream().map(Routes.Route::destination).collect(Collectors.toSet());
+    return links.stream()
+        .filter(link -> link.up() && deviceNames.test(link.name()))
+        .flatMap(link -> addresses(link).stream())
+        .filter(address -> address.prefix() < Integer.SIZE)
+        .map(address -> new Routes.Route(Cidr.containing(address.address(), address.prefix()), address.link()))
+        .filter(route -> !routed.contains(route.destination()))
+        .<KernelOperation>map(route -> KernelOperation.UpdateDevices.of(Routes.add(route)))
+        .toList();
   }
 }

@@ -1,5 +1,7 @@
 package dev.skep.net.overlay;
 
+import java.net.InetAddress;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Network;
@@ -115,7 +117,7 @@ public final class NetworkSupport {
 
   private static Optional<String> checkVxlan() {
     try (NetlinkSocket kernel = NetlinkSocket.open(Family.ROUTE)) {
-      kernel.run(Links.createBridge(DeviceNames.bridge(PROBE_VNI), MTU));
+      kernel.run(NodePlan.createBridge(sampleOverlay(), MTU));
       kernel.run(createProbeVxlan(kernel, Cluster.Spec.DEFAULT_DATA_PATH_PORT));
       return Optional.empty();
     } catch (KernelException e) {
@@ -139,21 +141,22 @@ public final class NetworkSupport {
 
   /** Tries to install the same nftables rules that the load balancer and the host use. */
   private static Optional<String> checkNftables(LoadBalancerMode loadBalancerMode) {
-    Segment segment =
-        Segment.of(sampleOverlay(), new Link.Tunnel(PROBE_VNI, null, 0), MTU, loadBalancerMode);
-    Nftables nftables = new Nftables();
+    NodeNetworks networks = new NodeNetworks(0, Cluster.Spec.DEFAULT_DATA_PATH_PORT, List.of(sampleOverlay()));
+    List<Segment> segments =
+        Segment.of(networks, new Underlay(InetAddress.getLoopbackAddress(), false, MTU, MTU), loadBalancerMode, List.of());
     try {
       String ignored =
-          nftables.run(
-              TableEdit.replaceCommands(segment.rules())
-                  + TableEdit.replaceCommands(IngressRules.of(segment, List.of(segment))));
+          new Nftables()
+              .run(
+                  TableEdit.replaceCommands(segments.getFirst().rules())
+                      + TableEdit.replaceCommands(new NatRules(segments, List.of(), List.of()).toTable()));
       return Optional.empty();
     } catch (NftablesException | KernelException e) {
       return Optional.of(
           "Service virtual IPs and published ports are unavailable on this node: "
               + String.valueOf(e.getMessage()).lines().findFirst().orElse("")
               + ". If the kernel rejected the rules, check that the modules nf_tables,"
-              + " nft_chain_nat, nft_numgen, nft_fib_ipv4, nft_masq and nf_conntrack are"
+              + " nft_chain_nat, nft_numgen, nft_fib_ipv4, nft_reject_ipv4, nft_masq and nf_conntrack are"
               + " available.");
     }
   }
@@ -252,13 +255,13 @@ public final class NetworkSupport {
     try {
       boolean usesLegacyIptables =
           Files.exists(LEGACY_IPTABLES_NAMES)
-              && Files.readAllLines(LEGACY_IPTABLES_NAMES).contains(EngineFirewall.TABLE);
+              && Files.readAllLines(LEGACY_IPTABLES_NAMES).contains(HostFirewall.IPTABLES);
       return usesLegacyIptables
           ? Optional.of(
               "Published ports may be reachable only from the node itself because this host uses"
                   + " iptables-legacy, to which skep cannot add rules. Switch to iptables-nft"
                   + " (update-alternatives --set iptables /usr/sbin/iptables-nft) and reboot, or"
-                  + " allow the traffic manually: run 'iptables-legacy -I FORWARD -i skep-in+ -j"
+                  + " allow the traffic manually: run 'iptables-legacy -I FORWARD -i skep+ -j"
                   + " ACCEPT', then repeat the command with -o instead of -i.")
           : Optional.empty();
     } catch (IOException e) {

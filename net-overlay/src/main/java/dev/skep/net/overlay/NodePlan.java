@@ -1,5 +1,8 @@
 package dev.skep.net.overlay;
 
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.model.Network;
+import java.util.stream.IntStream;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.InterfaceAddresses;
@@ -26,15 +29,28 @@ import java.util.stream.Stream;
  * exist yet are planned in the next pass.
  *
  * @param loadBalancerVnis the VNIs of the networks that have a load balancer namespace
+ * @param containers the container ports that are attached to skep's bridges or to no bridge
+ * @param appliedEntries the tunnel entries that the kernel is known to have, by VNI. The entries of
+ *     other networks are taken from {@code node}.
  */
-record NodePlan(NamespaceState node, Set<Integer> loadBalancerVnis) {
-  /** Returns the operations for one network, or an empty list if its bridge does not exist yet. */
+record NodePlan(
+    NamespaceState node,
+    Set<Integer> loadBalancerVnis,
+    List<ContainerPort> containers,
+    Map<Integer, Map<Ipv4, InetAddress>> appliedEntries) {
+  /** Returns the operations for one network. */
   List<KernelOperation> operations(Segment desired) {
     List<KernelOperation> operations = new ArrayList<>();
-    Optional<Link> bridge = node.link(DeviceNames.bridge(desired.vni()));
+    // This comes first, so that no failure leaves an encrypted network with an unencrypted tunnel.
+    node.link(DeviceNames.tunnel(desired.vni()))
+        .filter(_ -> currentTunnel(desired).isEmpty())
+        .ifPresent(link -> operations.add(KernelOperation.UpdateDevices.of(Links.delete(link))));
+    Optional<Link> bridge = node.link(desired.bridge());
     if (bridge.isEmpty()) {
+      operations.add(KernelOperation.UpdateDevices.of(createBridge(desired.overlay(), desired.mtu())));
       return operations;
     }
+    addBridgeRepairs(operations, desired, bridge.get());
     Optional<Link> loadBalancerPort =
         node.link(DeviceNames.loadBalancer(desired.vni()))
             .filter(port -> loadBalancerVnis.contains(desired.vni()));
@@ -48,31 +64,75 @@ record NodePlan(NamespaceState node, Set<Integer> loadBalancerVnis) {
     return operations;
   }
 
+  static NetlinkRequest createBridge(Overlay overlay, int mtu) {
+    return Links.createBridge(DeviceNames.bridge(overlay.vni()), mtu, MacAddress.forBridge(overlay.loadBalancer()));
+  }
+
+  /** Repairs the bridge, and attaches the containers that have lost their connection to it. */
+  private void addBridgeRepairs(List<KernelOperation> operations, Segment desired, Link bridge) {
+    addLinkRepairs(operations, bridge, desired.mtu(), 0);
+    Network.Subnet subnet = desired.subnet();
+    if (node.addresses(bridge).stream().noneMatch(found -> found.address().equals(subnet.gateway()))) {
+      InterfaceAddress gateway = new InterfaceAddress(bridge.index(), subnet.gateway(), subnet.range().prefix());
+      operations.add(KernelOperation.UpdateDevices.of(InterfaceAddresses.add(gateway)));
+    }
+    for (ContainerPort port : containers) {
+      // The engine has finished attaching a container only when the container has an address.
+      boolean belongs =
+          port.link().master() == bridge.index()
+              ? !port.addresses().isEmpty()
+              : port.link().master() == 0
+                  && port.addresses().stream().anyMatch(subnet.range()::contains)
+                  && desired.localAddresses().anyMatch(port.addresses()::contains);
+      if (belongs) {
+        List<NetlinkRequest> repairs = linkRepairs(port.link(), desired.mtu(), bridge.index());
+        if (!repairs.isEmpty()) {
+          operations.add(new KernelOperation.UpdateContainerPort(repairs));
+        }
+      }
+    }
+  }
+
   /**
-   * Adds the operations for the VXLAN device. This step comes last so that local services still
-   * work if it fails. A network without remote endpoints needs no VXLAN device, so a single-node
-   * cluster works without VXLAN support.
+   * Returns the network's VXLAN device if it can be kept. A network without remote endpoints needs
+   * none, so a single-node cluster works without VXLAN support. The socket of an encrypted tunnel is
+   * in the WireGuard namespace.
    */
+  private Optional<Link> currentTunnel(Segment desired) {
+    return node.link(DeviceNames.tunnel(desired.vni()))
+        .filter(link -> !desired.remoteHosts().isEmpty() && desired.tunnel().equals(link.tunnel()))
+        .filter(link -> desired.overlay().encrypted() == (link.peer() != null));
+  }
+
+  /** Adds the operations for the VXLAN device last, so that local services work if they fail. */
   private void addTunnel(List<KernelOperation> operations, Segment desired, Link bridge) {
-    String name = DeviceNames.tunnel(desired.vni());
-    Optional<Link> existing = node.link(name).filter(link -> link.tunnel() != null);
-    boolean needed = !desired.overlay().endpoints().isEmpty();
-    if (needed && existing.isPresent() && desired.tunnel().equals(existing.get().tunnel())) {
+    Optional<Link> existing = currentTunnel(desired);
+    if (existing.isPresent()) {
       addLinkRepairs(operations, existing.get(), desired.mtu(), bridge.index());
-      addEntries(operations, existing.get(), desired.remoteHosts());
-      return;
+      operations.addAll(entries(existing.get(), desired).additions());
+    } else if (!desired.remoteHosts().isEmpty()) {
+      String name = DeviceNames.tunnel(desired.vni());
+      operations.add(
+          desired.overlay().encrypted()
+              ? new KernelOperation.CreateEncryptedTunnel(name, desired.tunnel(), desired.mtu())
+              : KernelOperation.UpdateDevices.of(Links.createVxlan(name, desired.tunnel(), desired.mtu(), bridge.index())));
     }
-    List<NetlinkRequest> requests = new ArrayList<>();
-    existing.map(Links::delete).ifPresent(requests::add);
-    if (needed) {
-      requests.add(Links.createVxlan(name, desired.tunnel(), desired.mtu(), bridge.index()));
-    }
-    LoadBalancerPlan.addRequests(operations, requests);
+  }
+
+  private TunnelEntries entries(Link tunnel, Segment desired) {
+    Map<Ipv4, InetAddress> applied = appliedEntries.get(desired.vni());
+    return applied == null
+        ? TunnelEntries.of(tunnel, node, desired.remoteHosts())
+        : TunnelEntries.between(tunnel, applied, desired.remoteHosts());
   }
 
   /** Repairs a device so that it is up, attached to its bridge and has the correct MTU. */
   private static void addLinkRepairs(
       List<KernelOperation> operations, Link link, int mtu, int bridge) {
+    LoadBalancerPlan.addRequests(operations, linkRepairs(link, mtu, bridge));
+  }
+
+  static List<NetlinkRequest> linkRepairs(Link link, int mtu, int bridge) {
     List<NetlinkRequest> requests = new ArrayList<>();
     if (link.mtu() != mtu) {
       requests.add(Links.setMtu(link, mtu));
@@ -83,24 +143,7 @@ record NodePlan(NamespaceState node, Set<Integer> loadBalancerVnis) {
     if (!link.up()) {
       requests.add(Links.setUp(link));
     }
-    LoadBalancerPlan.addRequests(operations, requests);
-  }
-
-  /**
-   * Adds the missing FDB and neighbor entries. The VXLAN device answers ARP requests for every
-   * neighbor entry but drops frames that have no FDB entry, so neighbor entries are added last and
-   * removed first.
-   */
-  private void addEntries(
-      List<KernelOperation> operations, Link tunnel, Map<Ipv4, InetAddress> remotes) {
-    List<NetlinkRequest> requests = new ArrayList<>();
-    difference(desiredFdbEntries(tunnel, remotes), node.fdbEntries(tunnel))
-        .forEach(entry -> requests.add(Neighbors.add(entry)));
-    difference(desiredNeighbors(tunnel, remotes), node.neighbors(tunnel))
-        .forEach(entry -> requests.add(Neighbors.add(entry)));
-    if (!requests.isEmpty()) {
-      operations.add(new KernelOperation.UpdateNeighbors(requests));
-    }
+    return requests;
   }
 
   /**
@@ -109,44 +152,7 @@ record NodePlan(NamespaceState node, Set<Integer> loadBalancerVnis) {
    * by one second.
    */
   List<KernelOperation> staleEntryRemovals(Segment desired) {
-    Optional<Link> tunnel = node.link(DeviceNames.tunnel(desired.vni()));
-    Map<Ipv4, InetAddress> remotes = desired.remoteHosts();
-    if (tunnel.isEmpty() || remotes.isEmpty()) {
-      // Without remote endpoints, the VXLAN device is deleted along with its entries.
-      return List.of();
-    }
-    Set<MacAddress> remainingMacs =
-        remotes.keySet().stream().map(MacAddress::of).collect(Collectors.toSet());
-    List<NetlinkRequest> requests = new ArrayList<>();
-    node.neighbors(tunnel.get()).stream()
-        .filter(entry -> !remotes.containsKey(entry.address()))
-        .forEach(entry -> requests.add(Neighbors.remove(entry)));
-    difference(node.fdbEntries(tunnel.get()), desiredFdbEntries(tunnel.get(), remotes))
-        .forEach(entry -> {
-          requests.add(Neighbors.remove(entry));
-          if (!remainingMacs.contains(entry.macAddress())) {
-            // The address may be reused by a container on this node.
-            requests.add(Neighbors.removeFromBridge(entry));
-          }
-        });
-    return requests.isEmpty() ? List.of() : List.of(new KernelOperation.UpdateNeighbors(requests));
-  }
-
-  private static Set<FdbEntry> desiredFdbEntries(Link tunnel, Map<Ipv4, InetAddress> remotes) {
-    return remotes.entrySet().stream()
-        .map(remote ->
-            new FdbEntry(tunnel.index(), MacAddress.of(remote.getKey()), remote.getValue()))
-        .collect(Collectors.toSet());
-  }
-
-  private static Set<Neighbor> desiredNeighbors(Link tunnel, Map<Ipv4, InetAddress> remotes) {
-    return remotes.keySet().stream()
-        .map(address -> new Neighbor(tunnel.index(), address, MacAddress.of(address)))
-        .collect(Collectors.toSet());
-  }
-
-  private static <T> List<T> difference(Set<T> elements, Set<T> others) {
-    return elements.stream().filter(element -> !others.contains(element)).toList();
+    return currentTunnel(desired).map(tunnel -> entries(tunnel, desired).removals(true)).orElse(List.of());
   }
 
   /** Creates the load balancer, after removing any parts of an incomplete one. */
@@ -190,12 +196,18 @@ record NodePlan(NamespaceState node, Set<Integer> loadBalancerVnis) {
 
   /**
    * Returns the operations that remove the devices and namespaces of networks that are no longer
-   * assigned to this node.
+   * assigned to this node. A bridge remains as long as a container is attached to it.
+   *
+   * @param prepared the VNIs of the bridges that were created for networks that are about to be added
    */
-  List<KernelOperation> orphanRemovals(Collection<Segment> desired) {
+  List<KernelOperation> orphanRemovals(Collection<Segment> desired, Set<Integer> prepared) {
     List<KernelOperation> operations = new ArrayList<>();
     for (Link link : node.links()) {
-      DeviceNames.parseVni(link.name()).stream()
+      IntStream.concat(
+              DeviceNames.parseVni(link.name()).stream(),
+              DeviceNames.parseBridgeVni(link.name()).stream()
+                  .filter(vni -> !prepared.contains(vni))
+                  .filter(_ -> containers.stream().noneMatch(port -> port.link().master() == link.index())))
           .filter(vni -> Segment.isOrphaned(vni, desired))
           .forEach(vni -> operations.add(KernelOperation.UpdateDevices.of(Links.delete(link))));
     }

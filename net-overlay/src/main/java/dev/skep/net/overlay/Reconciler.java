@@ -1,67 +1,141 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.wire.agent.NodeNetworks;
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import dev.skep.net.DataPlane.Drift;
-import dev.skep.net.PartialSyncException;
-import dev.skep.net.netlink.InterfaceAddresses;
-import dev.skep.net.netlink.Links;
-import dev.skep.net.netlink.NamespaceDirectory;
-import dev.skep.net.netlink.NetlinkSocket;
-import dev.skep.net.netlink.NetlinkSocket.Family;
-import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.nftables.Nftables;
-import dev.skep.net.nftables.TableCache;
-import java.net.InetAddress;
-import java.util.List;
+import dev.skep.net.DeviceNames;
 import java.util.Optional;
+import dev.skep.net.nftables.TableCache;
 import java.util.Set;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
+import java.util.HashMap;
+import dev.skep.net.netlink.NetlinkSocket;
+import dev.skep.net.DataPlane.Drift;
+import dev.skep.net.nftables.Nftables;
+import java.util.stream.Stream;
+import java.util.List;
 import java.util.stream.Collectors;
-
+import dev.skep.net.TunnelPath;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.netlink.NamespaceDirectory;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.model.NodeNetworkStatus;
+import java.net.InetAddress;
+import dev.skep.net.netlink.KernelEvent;
+import dev.skep.net.netlink.Routes;
+import java.util.HashSet;
+import java.util.Map;
+import dev.skep.net.netlink.NetlinkSocket.Family;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
+import java.util.function.Supplier;
+import java.util.ArrayList;
+import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.api.wire.agent.NodeNetworks;
 /**
  * Reads the kernel state, plans changes and applies them until the kernel matches the desired
- * state. Not thread-safe.
+ * state. Not thread-safe, except for the methods that return results.
  */
 final class Reconciler {
   /**
-   * Maximum number of passes per reconciliation. A new network needs three: one to create its
-   * devices, one to configure them, and one to verify the result. Reaching the limit means that
-   * another process keeps changing the configuration. Any remaining work is left to the next
-   * reconciliation.
+   * Maximum number of passes per reconciliation. A new network needs four: one to create its bridge,
+   * one to create its other devices, one to configure them, and one to verify the result. Reaching
+   * the limit means that another process keeps changing the configuration. Any remaining work is left
+   * to the next reconciliation.
    */
-  private static final int MAX_PASSES = 6;
+  private static final int MAX_PASSES = 7;
+
+  /** The parts of the kernel state that may have changed since the last reconciliation. */
+  enum Scope {
+    /** Only the desired state has changed. */
+    DESIRED_STATE,
+    /** Anything except the FDB and neighbor entries of the networks may have changed. */
+    CONFIGURATION,
+    /** Anything may have changed. */
+    EVERYTHING
+  }
 
   private final NetworkNamespace node;
   private final InetAddress local;
   private final LoadBalancerMode mode;
+  private final Supplier<List<Ipv4>> nameServers;
   private final Nftables nftables = new Nftables();
-  private final TableCache rules = new TableCache(nftables, LoadBalancerRules.TABLE);
+  private final Map<String, TableCache> tables = new HashMap<>();
   private final LoadBalancerNamespaces loadBalancers;
+  private final ProbeNetwork probes;
+  private final EncryptedNetwork encryption;
 
-  /**
-   * The desired network configurations from the previous pass, cached so that unchanged parts can
-   * be reused. See {@link Segment#of}.
-   */
-  private List<Segment> previousSegments = List.of();
+  /** The VNIs of the bridges that were created for networks that are not desired yet. */
+  private final Set<Integer> preparedBridges = new HashSet<>();
+
+  /** The networks of the last pass. Their unchanged parts are reused; see {@link Segment#of}. */
+  private volatile List<Segment> segments = List.of();
+
+  /** Whether the last pass applied {@link #segments} completely. */
+  private boolean inSync;
+
+  private List<Member> members = List.of();
+  private List<Routes.Route> routes = List.of();
+  private Set<Integer> peerDevices = Set.of();
+  private HostFirewall firewall = new HostFirewall(List.of(), Set.of(), false);
+  private long firewallGeneration = -1;
+  private boolean hadEngineRules;
+  private volatile Underlay underlay;
+  private volatile List<TunnelPath> paths = List.of();
+  private volatile NodeNetworkStatus status;
 
   Reconciler(
       NetworkNamespace node,
-      NamespaceDirectory loadBalancers,
+      NamespaceDirectory namespaces,
       InetAddress local,
-      LoadBalancerMode mode) {
+      LoadBalancerMode mode,
+      Supplier<List<Ipv4>> nameServers) {
     this.node = node;
-    this.loadBalancers = new LoadBalancerNamespaces(loadBalancers, nftables);
+    this.loadBalancers = new LoadBalancerNamespaces(namespaces);
     this.local = local;
     this.mode = mode;
+    this.nameServers = nameServers;
+    this.probes = new ProbeNetwork(namespaces, () -> open(new HashMap<>()));
+    this.encryption = new EncryptedNetwork(namespaces, () -> open(new HashMap<>()));
+    HostStatus host =
+        node.call(() -> {
+          try (LocalKernel kernel = open(tables)) {
+            return new HostStatus(kernel.readState(List.of(), false, Optional.empty()), kernel.readRoutes(), nameServers.get());
+          }
+        });
+    this.underlay = Underlay.of(local, host.node(), Set.of(), List.of());
+    this.status = status(host, List.of());
   }
 
-  /** Returns the MTU of a network on this node, in bytes. */
-  int mtu(Overlay overlay) {
-    try (NetlinkSocket routes = NetlinkSocket.open(node, Family.ROUTE)) {
-      Underlay underlay =
-          Underlay.of(local, routes.query(Links.list()), routes.query(InterfaceAddresses.list()));
-      return Segment.mtu(overlay, underlay);
+  private LocalKernel open(Map<String, TableCache> caches) {
+    return new LocalKernel(loadBalancers, nftables, caches);
+  }
+
+  Underlay underlay() {
+    return underlay;
+  }
+
+  List<TunnelPath> paths() {
+    return paths;
+  }
+
+  NodeNetworkStatus status() {
+    return status;
+  }
+
+  /** Returns whether a change to a tunnel entry contradicts the desired state. */
+  boolean isDrift(KernelEvent.EntryChanged change) {
+    return segments.stream()
+        .map(segment -> segment.remoteHosts().get(change.address()))
+        .anyMatch(host -> host != null && !host.equals(change.host()));
+  }
+
+  /** Creates a network's bridge, which is kept until the next call to {@link #releaseBridges}. */
+  void prepareBridge(Overlay overlay) {
+    preparedBridges.add(overlay.vni());
+    try (NetlinkSocket kernel = NetlinkSocket.open(node, Family.ROUTE)) {
+      kernel.run(NodePlan.createBridge(overlay, underlay.mtu(overlay)));
     }
+  }
+
+  void releaseBridges() {
+    preparedBridges.clear();
   }
 
   /**
@@ -69,14 +143,17 @@ final class Reconciler {
    *
    * @throws PartialSyncException if some changes failed. All other changes have been applied.
    */
-  Drift reconcile(NodeNetworks desired) {
+  Drift reconcile(NodeNetworks desired, Scope suspected) {
     Drift repaired = new Drift(0, 0, 0);
     for (int pass = 1; ; pass++) {
+      boolean sameNetworks = tunnels(desired.overlays().stream()).equals(tunnels(segments.stream().map(Segment::overlay)));
+      Scope scope = inSync && sameNetworks && desired.members().equals(members) ? suspected : Scope.EVERYTHING;
+      inSync = false;
+      members = desired.members();
       RepairReport report = new RepairReport();
-      DesiredHostState hostPass = node.call(() -> reconcileHost(desired, report));
-      hostPass.segments.forEach(segment -> reconcileLoadBalancer(segment, report));
-      removeStaleEntries(hostPass, report);
+      node.run(() -> runPass(desired, scope, report));
       repaired = repaired.plus(report.repaired());
+      inSync = !report.needsAnotherPass() && !report.hasFailures();
       if (!report.needsAnotherPass() || pass == MAX_PASSES) {
         report.throwIfFailed();
         return repaired;
@@ -84,31 +161,90 @@ final class Reconciler {
     }
   }
 
-  /** The desired network configurations and the host namespace plan for one reconciliation pass. */
-  private record DesiredHostState(List<Segment> segments, NodePlan plan) {}
+  /** Returns whether each network is encrypted, by VNI. */
+  private static Map<Integer, Boolean> tunnels(Stream<Overlay> overlays) {
+    return overlays.collect(Collectors.toMap(Overlay::vni, Overlay::encrypted));
+  }
 
-  private DesiredHostState reconcileHost(NodeNetworks desired, RepairReport report) {
-    try (LocalKernel kernel = new LocalKernel(loadBalancers, nftables, rules)) {
-      NamespaceState actual = kernel.readState(sysctlsToRead(desired));
-      Underlay underlay = Underlay.of(local, actual.links(), actual.addresses());
-      List<Segment> segments = Segment.of(desired, underlay, mode, previousSegments);
-      previousSegments = segments;
-      NodePlan plan = new NodePlan(actual, loadBalancers.listVnis());
-      report.attempt("cleanup of removed networks", kernel, () -> plan.orphanRemovals(segments));
-      for (Segment segment : segments) {
-        report.attempt(segment, kernel, () -> plan.operations(segment));
+  private void runPass(NodeNetworks desired, Scope scope, RepairReport report) {
+    try (LocalKernel kernel = open(tables)) {
+      NamespaceState actual = kernel.readState(sysctlsToRead(desired), scope == Scope.EVERYTHING, Optional.empty());
+      if (scope != Scope.DESIRED_STATE) {
+        routes = kernel.readRoutes();
+        peerDevices = kernel.readPeerDevices(desired.peers());
       }
-      report.attempt(
-          "published ports",
-          kernel,
-          () -> IngressPlan.operations(actual, kernel.readDockerUserRules(), segments));
-      return new DesiredHostState(segments, plan);
+      Map<Integer, Map<Ipv4, InetAddress>> applied =
+          scope == Scope.EVERYTHING ? Map.of() : segments.stream().collect(Collectors.toMap(Segment::vni, Segment::remoteHosts));
+      underlay = Underlay.of(local, actual, peerDevices, desired.peers());
+      segments = Segment.of(desired, underlay, mode, segments);
+      NodePlan plan = new NodePlan(actual, loadBalancers.listVnis(), LocalKernel.readContainerPorts(actual.links()), applied);
+      HostStatus host = new HostStatus(actual, routes, nameServers.get());
+      reconcileHost(kernel, desired, scope, plan, host, report);
+      segments.forEach(segment -> reconcileLoadBalancer(segment, report));
+      // The load balancers no longer send traffic to these addresses.
+      segments.forEach(segment -> report.attempt(segment, kernel, () -> plan.staleEntryRemovals(segment)));
+      if (!report.needsAnotherPass() || report.hasFailures()) {
+        status = status(host, report.conditions());
+      }
     }
   }
 
+  /** Installs the filters first, so that no device exists without them. */
+  private void reconcileHost(LocalKernel kernel, NodeNetworks desired, Scope scope, NodePlan plan, HostStatus host, RepairReport report) {
+    FirewallPlan rules = new FirewallPlan(desired, segments, plan.node(), kernel::readTable);
+    report.attempt(RepairReport.FIREWALL, kernel, rules::filter);
+    report.attempt(RepairReport.FIREWALL, kernel, () -> rules.bridge(plan.containers()));
+    report.attempt("cleanup of removed networks", kernel, () -> plan.orphanRemovals(segments, preparedBridges));
+    if (scope != Scope.DESIRED_STATE) {
+      Set<String> devices =
+          segments.stream().flatMap(segment -> Stream.of(segment.bridge(), DeviceNames.ingress(segment.vni()))).collect(Collectors.toSet());
+      report.attempt("routes", kernel, () -> plan.node().routeRepairs(routes, devices::contains));
+      reconcilePaths(desired, report);
+    }
+    segments.forEach(segment -> report.attempt(segment, kernel, () -> plan.operations(segment)));
+    report.attempt(RepairReport.FIREWALL, kernel, () -> rules.nat(host.nameServers()));
+    report.attempt(RepairReport.FIREWALL, kernel, this::planHostFirewall);
+  }
+
+  private void reconcilePaths(NodeNetworks desired, RepairReport report) {
+    List<TunnelPath> found = new ArrayList<>();
+    // If all networks are encrypted, the VXLAN port does not have to be open.
+    boolean usesVxlanPort = segments.isEmpty() || segments.stream().anyMatch(segment -> !segment.overlay().encrypted());
+    try {
+      probes.reconcile(desired, underlay, report).filter(_ -> usesVxlanPort).ifPresent(found::add);
+    } catch (RuntimeException e) {
+      report.recordFailure("tunnel to other nodes", e);
+    }
+    try {
+      encryption.reconcile(desired, underlay, report).ifPresent(found::add);
+    } catch (RuntimeException e) {
+      segments.stream().filter(segment -> segment.overlay().encrypted()).forEach(segment -> report.recordFailure(segment, e));
+    }
+    paths = List.copyOf(found);
+  }
+
+  private List<KernelOperation> planHostFirewall() {
+    long generation = TableCache.currentGeneration();
+    if (generation < 0 || generation != firewallGeneration) {
+      firewall = HostFirewall.read(nftables::run);
+      firewallGeneration = generation;
+      // 'iptables -F' leaves the engine's chains, which shows that it had rules.
+      hadEngineRules |= firewall.hasEngineRules() || firewall.engineChains().contains("DOCKER");
+    }
+    List<String> commands = firewall.commands(!segments.isEmpty());
+    return commands.isEmpty() ? List.of() : List.of(new KernelOperation.UpdateHostFirewall(commands));
+  }
+
+  private NodeNetworkStatus status(HostStatus host, List<Condition> failures) {
+    List<Condition> conditions = new ArrayList<>(failures);
+    conditions.addAll(host.conditions(segments, hadEngineRules && !firewall.hasEngineRules()));
+    return new NodeNetworkStatus(underlay.hostMtu(), host.usedRanges(), encryption.supportError(), encryption.publicKey(), conditions, List.of());
+  }
+
   private static Set<String> sysctlsToRead(NodeNetworks desired) {
-    return desired.overlays().stream()
-        .map(overlay -> IngressPlan.routeLocalnetSysctl(overlay.vni()))
+    return Stream.concat(
+            Stream.of(HostStatus.IP_FORWARD),
+            desired.overlays().stream().map(overlay -> FirewallPlan.routeLocalnetSysctl(overlay.vni())))
         .collect(Collectors.toSet());
   }
 
@@ -120,8 +256,7 @@ final class Reconciler {
               loadBalancer
                   .namespace()
                   .run(() -> {
-                    try (LocalKernel kernel =
-                        new LocalKernel(loadBalancers, nftables, loadBalancer.rules())) {
+                    try (LocalKernel kernel = open(loadBalancer.tables())) {
                       report.attempt(segment, kernel, () -> planLoadBalancer(kernel, segment));
                     }
                   }));
@@ -134,21 +269,10 @@ final class Reconciler {
 
   private List<KernelOperation> planLoadBalancer(LocalKernel kernel, Segment segment) {
     Optional<IpvsPlan.IpvsState> ipvs = kernel.ipvs(mode);
-    NamespaceState actual = kernel.readState(LoadBalancerPlan.SYSCTLS.keySet());
-    return new LoadBalancerPlan(actual, ipvs, segment).operations();
-  }
-
-  /**
-   * Removes stale FDB and neighbor entries. This runs last, after the load balancers have stopped
-   * sending traffic to those addresses.
-   */
-  private void removeStaleEntries(DesiredHostState hostPass, RepairReport report) {
-    node.run(() -> {
-      try (LocalKernel kernel = new LocalKernel(loadBalancers, nftables, rules)) {
-        for (Segment segment : hostPass.segments) {
-          report.attempt(segment, kernel, () -> hostPass.plan.staleEntryRemovals(segment));
-        }
-      }
-    });
+    NamespaceState actual = kernel.readState(LoadBalancerPlan.SYSCTLS.keySet(), false, kernel.readTable(LoadBalancerRules.TABLE));
+    return Stream.concat(
+            actual.routeRepairs(kernel.readRoutes(), name -> !name.equals("lo")).stream(),
+            new LoadBalancerPlan(actual, ipvs, segment).operations().stream())
+        .toList();
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.net.overlay;
 
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.Id;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.PartialSyncException;
@@ -12,6 +13,9 @@ import java.util.function.Supplier;
 
 /** Collects the repairs and failures of one reconciliation pass. */
 final class RepairReport {
+  /** The component name of all rules in the host namespace. */
+  static final String FIREWALL = "firewall";
+
   private final List<Failure> failures = new ArrayList<>();
   private Drift repaired = new Drift(0, 0, 0);
 
@@ -58,13 +62,42 @@ final class RepairReport {
       LocalKernel kernel,
       Supplier<List<KernelOperation>> plan) {
     try {
-      for (KernelOperation operation : plan.get()) {
-        kernel.run(operation);
-        repaired = repaired.plus(operation.repairedDrift());
-      }
+      run(kernel, plan.get());
     } catch (RuntimeException e) {
       failures.add(new Failure(component, network, e));
     }
+  }
+
+  /** Executes operations in order, and throws the first failure. */
+  void run(LocalKernel kernel, List<KernelOperation> operations) {
+    for (KernelOperation operation : operations) {
+      kernel.run(operation);
+      record(operation.repairedDrift());
+    }
+  }
+
+  void record(Drift drift) {
+    repaired = repaired.plus(drift);
+  }
+
+  /** Records that a component that no network depends on could not be reconciled. */
+  void recordFailure(String component, RuntimeException cause) {
+    failures.add(new Failure(component, Optional.empty(), cause));
+  }
+
+  boolean hasFailures() {
+    return !failures.isEmpty();
+  }
+
+  /** Returns a condition for each failure. */
+  List<Condition> conditions() {
+    return failures.stream()
+        .map(failure ->
+            new Condition(
+                failure.component().equals(FIREWALL) ? Condition.Type.FIREWALL_BROKEN : Condition.Type.NETWORK_FAILED,
+                failure.message().lines().findFirst().orElse("")))
+        .distinct()
+        .toList();
   }
 
   Drift repaired() {

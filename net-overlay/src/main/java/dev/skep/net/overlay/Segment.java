@@ -1,5 +1,12 @@
 package dev.skep.net.overlay;
 
+import dev.skep.api.wire.agent.NodeNetworks.Member;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import java.util.HashMap;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.net.DeviceNames;
+import java.util.Comparator;
+import java.util.function.Function;
 import dev.skep.api.model.Network;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
@@ -24,13 +31,11 @@ import java.util.stream.Stream;
  * @param overlay the network as described by the cluster state
  * @param tunnel the settings of the VXLAN tunnel to other nodes
  * @param mtu the MTU in bytes
+ * @param remoteHosts the tunnel destination of each address that is on another node
  * @param loadBalancerConfig the load balancer configuration, which is derived only from the overlay
  */
 record Segment(
-    Overlay overlay, Link.Tunnel tunnel, int mtu, LoadBalancerConfig loadBalancerConfig) {
-  static Segment of(Overlay overlay, Link.Tunnel tunnel, int mtu, LoadBalancerMode mode) {
-    return new Segment(overlay, tunnel, mtu, mode.buildConfig(overlay, Optional.empty()));
-  }
+    Overlay overlay, Link.Tunnel tunnel, int mtu, Map<Ipv4, InetAddress> remoteHosts, LoadBalancerConfig loadBalancerConfig) {
 
   /**
    * Builds the desired configuration for all of a node's networks.
@@ -38,18 +43,51 @@ record Segment(
    * @param previous the previous result, from which unchanged load balancer configuration is reused
    */
   static List<Segment> of(
-      NodeNetworks networks,
-      Underlay underlay,
-      LoadBalancerMode mode,
-      Collection<Segment> previous) {
+      NodeNetworks networks, Underlay underlay, LoadBalancerMode mode, Collection<Segment> previous) {
     return networks.overlays().stream()
+        .map(Segment::withoutIngressVirtualIps)
         .map(overlay ->
             new Segment(
                 overlay,
-                new Link.Tunnel(overlay.vni(), underlay.local(), networks.port()),
-                mtu(overlay, underlay),
+                tunnel(overlay, networks, underlay),
+                underlay.mtu(overlay),
+                remoteHosts(overlay, overlay.encrypted() ? host -> tunnelAddress(networks, host) : underlay::parsePeer),
                 loadBalancerConfig(overlay, mode, previous)))
         .toList();
+  }
+
+  /** A virtual IP would expose all of a service's ports to the other tasks on the ingress network. */
+  private static Overlay withoutIngressVirtualIps(Overlay overlay) {
+    return overlay.isIngress()
+        ? overlay.withServices(overlay.services().stream().map(service -> service.withAddress(null)).toList())
+        : overlay;
+  }
+
+  private static Link.Tunnel tunnel(Overlay overlay, NodeNetworks networks, Underlay underlay) {
+    return overlay.encrypted()
+        ? new Link.Tunnel(overlay.vni(), networks.self().map(Segment::tunnelAddress).orElse(null), networks.port())
+        : underlay.tunnel(overlay.vni(), networks.port());
+  }
+
+  /** Returns the tunnel address of a host. A host that has joined again also has an old node. */
+  private static Optional<InetAddress> tunnelAddress(NodeNetworks networks, String host) {
+    return networks.peers().stream()
+        .filter(peer -> peer.host().equals(host))
+        .min(Comparator.comparing(Member::state))
+        .map(Segment::tunnelAddress);
+  }
+
+  private static InetAddress tunnelAddress(Member member) {
+    return InetAddress.ofLiteral(member.tunnelAddress().toString());
+  }
+
+  private static Map<Ipv4, InetAddress> remoteHosts(Overlay overlay, Function<String, Optional<InetAddress>> destination) {
+    Map<String, Optional<InetAddress>> destinations = new HashMap<>();
+    Map<Ipv4, InetAddress> hosts = HashMap.newHashMap(overlay.endpoints().size());
+    for (Endpoint endpoint : overlay.endpoints()) {
+      destinations.computeIfAbsent(endpoint.host(), destination).ifPresent(host -> hosts.put(endpoint.address(), host));
+    }
+    return hosts;
   }
 
   private static LoadBalancerConfig loadBalancerConfig(
@@ -62,12 +100,34 @@ record Segment(
         .orElseGet(() -> mode.buildConfig(overlay, previousSegment));
   }
 
-  /**
-   * Returns the configured MTU, or the largest MTU that the underlay supports if none is
-   * configured.
-   */
-  static int mtu(Overlay overlay, Underlay underlay) {
-    return overlay.mtu() == 0 ? underlay.mtu() : overlay.mtu();
+  String bridge() {
+    return DeviceNames.bridge(vni());
+  }
+
+  Network.Subnet subnet() {
+    return overlay.subnets().getFirst();
+  }
+
+  /** Returns the addresses of the tasks and standalone containers on this node. */
+  Stream<Ipv4> localAddresses() {
+    return Stream.concat(
+            overlay.services().stream().flatMap(service -> service.tasks().stream()).map(Backend::address),
+            overlay.containers().stream().map(container -> container.attachment().address()))
+        .filter(this::isLocal);
+  }
+
+  boolean isLocal(Ipv4 address) {
+    return !remoteHosts.containsKey(address);
+  }
+
+  /** Returns the addresses of the other nodes' load balancers. */
+  List<Ipv4> remoteLoadBalancers() {
+    return overlay.endpoints().stream().filter(Endpoint::loadBalancer).map(Endpoint::address).toList();
+  }
+
+  /** Returns the routing mesh ports of all services on this network. */
+  Stream<IngressPort> ports() {
+    return overlay.services().stream().flatMap(service -> service.ports().stream());
   }
 
   int vni() {
@@ -77,16 +137,6 @@ record Segment(
   /** Returns the nftables table of the network's load balancer. */
   Table rules() {
     return loadBalancerConfig.rules();
-  }
-
-  /** Returns a map from each remote overlay address to the address of its host. */
-  Map<Ipv4, InetAddress> remoteHosts() {
-    return overlay.endpoints().stream()
-        .collect(
-            Collectors.toMap(
-                Endpoint::address,
-                endpoint -> InetAddress.ofLiteral(endpoint.host()),
-                (first, second) -> second));
   }
 
   /**
@@ -111,9 +161,7 @@ record Segment(
 
   /** Returns whether any service on this network publishes a port on the node's addresses. */
   boolean hasPublishedPorts() {
-    return overlay.services().stream()
-        .map(NodeNetworks.Service::ports)
-        .anyMatch(ports -> !ports.isEmpty());
+    return ports().findAny().isPresent();
   }
 
   /** Returns whether a VNI is not used by any desired network. */

@@ -1,36 +1,102 @@
 package dev.skep.net.overlay;
 
-import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
+import java.util.Optional;
+import java.util.Set;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
+import java.util.stream.Collectors;
+import java.util.List;
 import dev.skep.net.netlink.Link;
 import java.net.Inet4Address;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import java.net.InetAddress;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-
 /**
  * The network between nodes that carries the overlay traffic.
  *
- * @param local the node's address on the underlay. It is null if no local device has that address,
- *     for example behind NAT, in which case the kernel selects the source address.
- * @param mtu the largest overlay MTU that the underlay supports, in bytes
+ * @param address the node's data path address
+ * @param assigned whether a local device has that address, which is not the case behind NAT
+ * @param hostMtu the smallest MTU of the devices through which this node reaches the other nodes
+ * @param pathMtu the smallest {@code hostMtu} of all nodes
  */
-record Underlay(@Nullable InetAddress local, int mtu) {
+record Underlay(InetAddress address, boolean assigned, int hostMtu, int pathMtu) {
   private static final int ETHERNET_MTU = 1500;
 
-  /** VXLAN encapsulation overhead in bytes: the IP, UDP, VXLAN and Ethernet headers (RFC 7348). */
-  private static final int OVERHEAD_IPV4 = 50;
+  /** A node that reports a smaller MTU than every IPv4 host must support (RFC 791) is ignored. */
+  private static final int MIN_MTU = 576;
 
-  private static final int OVERHEAD_IPV6 = 70;
+  /** VXLAN overhead over IPv4, in bytes: the IP, UDP, VXLAN and Ethernet headers (RFC 7348). */
+  static final int VXLAN_OVERHEAD = 50;
 
-  /** Returns the underlay network for a local address. */
-  static Underlay of(InetAddress local, List<Link> links, List<InterfaceAddress> addresses) {
-    boolean ipv4 = local instanceof Inet4Address;
-    int overhead = ipv4 ? OVERHEAD_IPV4 : OVERHEAD_IPV6;
-    return addresses.stream()
-        .filter(assigned -> assigned.address().toString().equals(local.getHostAddress()))
-        .flatMap(assigned -> links.stream().filter(link -> link.index() == assigned.link()))
-        .findFirst()
-        .map(link -> new Underlay(local, link.mtu() - overhead))
-        .orElse(new Underlay(ipv4 ? null : local, ETHERNET_MTU - overhead));
+  /** WireGuard overhead over IPv4, in bytes: the IP, UDP and WireGuard headers and the tag. */
+  private static final int WIREGUARD_OVERHEAD = 60;
+
+  /** The number of bytes by which an IPv6 header is longer than an IPv4 header. */
+  private static final int IPV6_EXTRA = 20;
+
+  /**
+   * Returns the underlay network of a node.
+   *
+   * @param peerDevices the indexes of the devices through which the other nodes are reached
+   */
+  static Underlay of(InetAddress address, NamespaceState node, Set<Integer> peerDevices, List<Member> peers) {
+    Set<Integer> ownDevices =
+        node.addresses().stream()
+            .filter(assigned -> assigned.address().toString().equals(address.getHostAddress()))
+            .map(InterfaceAddress::link)
+            .collect(Collectors.toSet());
+    int hostMtu = minMtu(node, peerDevices).or(() -> minMtu(node, ownDevices)).orElse(ETHERNET_MTU);
+    int pathMtu = peers.stream().mapToInt(Member::mtu).filter(mtu -> mtu >= MIN_MTU).reduce(hostMtu, Math::min);
+    return new Underlay(address, !ownDevices.isEmpty(), hostMtu, pathMtu);
+  }
+
+  private static Optional<Integer> minMtu(NamespaceState node, Set<Integer> devices) {
+    return node.links().stream()
+        .filter(link -> devices.contains(link.index()) && !link.name().equals("lo"))
+        .map(Link::mtu)
+        .min(Integer::compare);
+  }
+
+  /** Parses an IP address, or returns empty if the string is not one. */
+  static Optional<InetAddress> parse(String host) {
+    try {
+      return Optional.of(InetAddress.ofLiteral(host));
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Parses another node's data path address. The result is empty if the address is invalid or in the
+   * other family, so that one node's data cannot break the tunnels to the others.
+   */
+  Optional<InetAddress> parsePeer(String host) {
+    return parse(host).filter(peer -> peer instanceof Inet4Address == isIpv4());
+  }
+
+  private boolean isIpv4() {
+    return address instanceof Inet4Address;
+  }
+
+  /** Returns the settings of an unencrypted tunnel. An IPv6 tunnel always needs a local address. */
+  Link.Tunnel tunnel(int vni, int port) {
+    return new Link.Tunnel(vni, assigned || !isIpv4() ? address : null, port);
+  }
+
+  /** Returns the MTU of the WireGuard device, in bytes. */
+  int wireGuardMtu() {
+    return pathMtu - WIREGUARD_OVERHEAD - (isIpv4() ? 0 : IPV6_EXTRA);
+  }
+
+  /** Returns the largest MTU of an unencrypted network, in bytes. */
+  int vxlanMtu() {
+    return pathMtu - VXLAN_OVERHEAD - (isIpv4() ? 0 : IPV6_EXTRA);
+  }
+
+  /** Returns the configured MTU of a network, or else the largest that all nodes support. */
+  int mtu(Overlay overlay) {
+    if (overlay.mtu() != 0) {
+      return overlay.mtu();
+    }
+    return overlay.encrypted() ? wireGuardMtu() - VXLAN_OVERHEAD : vxlanMtu();
   }
 }

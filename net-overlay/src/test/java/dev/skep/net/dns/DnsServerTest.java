@@ -1,5 +1,6 @@
 package dev.skep.net.dns;
 
+import dev.skep.net.DataPlane.Drift;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.SERVING;
 import static dev.skep.net.dns.DnsFixtures.network;
 import static dev.skep.net.dns.DnsFixtures.service;
@@ -516,7 +517,7 @@ class DnsServerTest {
 
   @Test
   void servesRestoredNamesBeforeFirstReconcile() throws IOException {
-    new DnsDataPlane(rejecting(), serverWithoutNetworks(), any -> {}).restore(NETWORKS);
+    new DnsDataPlane(rejecting(), serverWithoutNetworks()).restore(NETWORKS);
 
     assertThat(query("db", DnsRecordType.A)).isEqualTo("NoError " + NET + "10");
   }
@@ -525,7 +526,7 @@ class DnsServerTest {
   @Test
   void servesNamesEvenWhenKernelRejectsNetwork() throws IOException {
     assertThat(
-            new DnsDataPlane(rejecting(), serverWithoutNetworks(), any -> {}).reconcile(NETWORKS))
+            new DnsDataPlane(rejecting(), serverWithoutNetworks()).reconcile(NETWORKS))
         .failsWithin(Duration.ZERO)
         .withThrowableThat()
         .withMessageContaining("rejected");

@@ -1,5 +1,6 @@
 package dev.skep.net.dns;
 
+import dev.skep.net.DataPlane.Drift;
 import static dev.skep.api.value.Protocol.TCP;
 import static dev.skep.api.value.Protocol.UDP;
 
@@ -61,8 +62,7 @@ final class RestartMain {
                 NetworkNamespace.CURRENT, new ListeningSockets(directory.resolve("ports")), kernel),
             new DnsServer(
                 new DnsServer.Settings(DNS, _ -> List.of(), Duration.ofSeconds(1), new Random(1)),
-                new ListeningSockets(directory.resolve("dns"))),
-            _ -> {});
+                new ListeningSockets(directory.resolve("dns"))));
     Runtime.getRuntime().addShutdownHook(new Thread(dataPlane::close));
     dataPlane.restore(NETWORKS);
     while (System.in.read() == 'r') {

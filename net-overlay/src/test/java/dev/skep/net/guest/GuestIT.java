@@ -23,10 +23,14 @@ import org.junit.jupiter.api.TestFactory;
 class GuestIT {
   private static final String IPVS = "dev.skep.net.overlay.IpvsIT";
   private static final String ANY_KERNEL = "dev.skep.net.overlay.KernelDataPlaneIT";
+  private static final String ENCRYPTION = "dev.skep.net.overlay.EncryptionIT";
   private static final List<String> ALL_TESTS =
       List.of(
           IPVS,
           ANY_KERNEL,
+          ENCRYPTION,
+          "dev.skep.net.overlay.IsolationIT",
+          "dev.skep.net.overlay.PublishedFlowsIT",
           "dev.skep.net.overlay.NetworkSupportIT#reportsNoProblemsAndRemovesProbeDevices");
 
   /** The default test selection, which gives the best coverage in about a minute. */

@@ -1,5 +1,6 @@
 package dev.skep.net.netlink;
 
+import static org.assertj.core.api.Assertions.fail;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -95,7 +96,7 @@ class NetlinkIT {
 
   @Test
   void createsVxlanDeviceWithAllAttributes() {
-    kernel.run(Links.createBridge("br", 1450));
+    kernel.run(Links.createBridge("br", 1450, MacAddress.forBridge(TASK)));
 
     Link created = vxlan("vx", 4097);
 
@@ -127,7 +128,7 @@ class NetlinkIT {
 
   @Test
   void addingAndRemovingEntriesIsIdempotent() {
-    kernel.run(Links.createBridge("br", 1450));
+    kernel.run(Links.createBridge("br", 1450, MacAddress.forBridge(TASK)));
     Link vx = vxlan("vx", 7);
     var fdbEntry = new FdbEntry(vx.index(), MacAddress.of(TASK), REMOTE_ADDRESS);
     var neighbor = new Neighbor(vx.index(), TASK, MacAddress.of(TASK));
@@ -147,7 +148,7 @@ class NetlinkIT {
 
   @Test
   void addsThousandsOfEntriesInOneBatch() {
-    kernel.run(Links.createBridge("br", 1450));
+    kernel.run(Links.createBridge("br", 1450, MacAddress.forBridge(TASK)));
     Link vx = vxlan("vx", 7);
     List<NetlinkRequest> requests =
         IntStream.range(0, 5000)
@@ -163,7 +164,7 @@ class NetlinkIT {
 
   @Test
   void errorIncludesOperationAndKernelMessage() {
-    kernel.run(Links.createBridge("br", 1450));
+    kernel.run(Links.createBridge("br", 1450, MacAddress.forBridge(TASK)));
     vxlan("vx", 7);
 
     assertThatThrownBy(() -> vxlan("other", 7))
@@ -177,7 +178,7 @@ class NetlinkIT {
   @Test
   void deletesNothingFromEmptyConntrackTable() {
     try (NetlinkSocket conntrack = NetlinkSocket.open(near, Family.NETFILTER)) {
-      assertThat(Conntrack.deleteByBackend(conntrack, Set.of(TASK))).isZero();
+      Conntrack.deleteIf(conntrack, flow -> fail("unexpected entry: " + flow));
     }
   }
 

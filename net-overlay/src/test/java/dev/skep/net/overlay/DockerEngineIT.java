@@ -58,6 +58,7 @@ class DockerEngineIT {
               InetAddress.ofLiteral(host.address()),
               NetworkSupport.loadBalancerMode());
       DATA_PLANES.add(dataPlane);
+      dataPlane.create(networks(host).overlays().getFirst());
       createNetwork(host, dataPlane.mtu(networks(host).overlays().getFirst()));
       startTask(host);
     }
@@ -207,8 +208,8 @@ class DockerEngineIT {
 
   @Test
   void iptablesCanStillListEngineRules() {
-    assertThat(testBed.host(1).exec("iptables", "-S", "DOCKER-USER").orThrow().stdout())
-        .contains("-A DOCKER-USER -i skep-in4242", "-A DOCKER-USER -o skep-in4242", "-j ACCEPT");
+    assertThat(testBed.host(1).exec("iptables", "-S", "FORWARD").orThrow().stdout())
+        .containsSubsequence("-j DOCKER-USER", "-A FORWARD -o skep+", "-j DOCKER", "-A FORWARD -i skep+");
   }
 
   @Test

@@ -193,15 +193,6 @@ class KernelDataPlaneIT {
     assertThat("ababa").contains(published);
   }
 
-  /** Runs a shell command in the namespace, simulating a manual change by an administrator. */
-  private static void runShell(Path namespace, String command) throws Exception {
-    Process process =
-        new ProcessBuilder("nsenter", "--net=" + namespace, "sh", "-c", command)
-            .inheritIO()
-            .start();
-    assertThat(process.waitFor()).as(command).isZero();
-  }
-
   @Test
   void repairsExternalDeletionsInOnePass() throws Exception {
     Host host = hosts.getFirst();
@@ -209,15 +200,15 @@ class KernelDataPlaneIT {
     assertThat(reconcile(host, desired).isInSync()).isFalse();
     assertThat(reconcile(host, desired)).isEqualTo(new Drift(0, 0, 0));
 
-    Path node = host.namespace.path();
-    Path balancer = directory.resolve("balancers-one").resolve(Integer.toString(VNI));
+    NetworkNamespace node = host.namespace;
+    NetworkNamespace balancer = host.namespace(Integer.toString(VNI));
     Map<String, Drift> onNode =
         Map.of(
             "ip neigh del 10.0.0.12 dev skep-vx4097", new Drift(0, 1, 0),
             "bridge fdb del 02:42:0a:00:00:0c dev skep-vx4097", new Drift(0, 1, 0),
             "ip link set skep-lb4097 nomaster", new Drift(1, 0, 0),
             "nft flush chain ip skep output", new Drift(0, 0, 1),
-            "nft delete table ip skep", new Drift(0, 0, 5));
+            "nft delete table ip skep", new Drift(0, 0, 6));
     Map<String, Drift> inBalancer =
         Map.of(
             "ip addr del 10.0.0.2/32 dev eth0", new Drift(1, 0, 0),
@@ -226,11 +217,11 @@ class KernelDataPlaneIT {
             "sysctl -qw net.ipv4.ip_forward=0", new Drift(1, 0, 0));
 
     for (Map.Entry<String, Drift> deletion : onNode.entrySet()) {
-      runShell(node, deletion.getKey());
+      Lan.shell(node, deletion.getKey());
       assertThat(reconcile(host, desired)).as(deletion.getKey()).isEqualTo(deletion.getValue());
     }
     for (Map.Entry<String, Drift> deletion : inBalancer.entrySet()) {
-      runShell(balancer, deletion.getKey());
+      Lan.shell(balancer, deletion.getKey());
       assertThat(reconcile(host, desired)).as(deletion.getKey()).isEqualTo(deletion.getValue());
     }
     assertThat(reconcile(host, desired).isInSync()).isTrue();
@@ -243,7 +234,7 @@ class KernelDataPlaneIT {
     reconcileAll(serving(a, b));
 
     for (String device : List.of("skep-vx4097", "skep-lb4097", "skep-in4097")) {
-      runShell(host.namespace.path(), "ip link del " + device);
+      Lan.shell(host.namespace, "ip link del " + device);
       assertThat(reconcile(host, desired).isInSync()).as(device).isFalse();
       assertThat(reconcile(host, desired).isInSync()).as(device).isTrue();
       assertThat("abab").as(device).contains(request(client.namespace(), VIRTUAL, Lan.PORT, 2));
@@ -277,11 +268,10 @@ class KernelDataPlaneIT {
     Host host = hosts.get(2);
     Overlay conflicting = networks(host, serving(a)).overlays().getFirst();
     Overlay other = Overlays.overlay(VNI + 1, balancer(host), conflicting.endpoints(), List.of());
-    Overlay early = Overlays.overlay(VNI + 2, balancer(host), List.of(), List.of());
-    host.createBridge(other.vni(), Ipv4.parse("10.1.0.1"), 1450);
-    runShell(host.namespace.path(), "ip link add docker type vxlan id " + VNI + " dstport 4789");
+        host.createBridge(other.vni(), Ipv4.parse("10.1.0.1"), 1450);
+    Lan.shell(host.namespace, "ip link add docker type vxlan id " + VNI + " dstport 4789");
 
-    assertThatThrownBy(() -> reconcile(host, Overlays.networks(conflicting, other, early)))
+    assertThatThrownBy(() -> reconcile(host, Overlays.networks(conflicting, other)))
         .cause()
         .isInstanceOfSatisfying(
             PartialSyncException.class,
@@ -290,9 +280,9 @@ class KernelDataPlaneIT {
             "network front: cannot create VXLAN device skep-vx4097 with VNI 4097");
 
     assertThat(Lan.link(host.namespace, DeviceNames.tunnel(other.vni())).up()).isTrue();
-    runShell(host.namespace.path(), "ip link del docker");
-    assertThat(reconcile(host, Overlays.networks(conflicting, other, early)).isInSync()).isFalse();
-    assertThat(reconcile(host, Overlays.networks(conflicting, other, early)).isInSync()).isTrue();
+    Lan.shell(host.namespace, "ip link del docker");
+    assertThat(reconcile(host, Overlays.networks(conflicting, other)).isInSync()).isFalse();
+    assertThat(reconcile(host, Overlays.networks(conflicting, other)).isInSync()).isTrue();
   }
 
   @Test
@@ -344,7 +334,7 @@ class KernelDataPlaneIT {
   void loadBalancerDoesNotRouteOtherTraffic() throws Exception {
     reconcileAll(serving(a));
     Ipv4 node = LoadBalancerPlan.HOST_ADDRESS;
-    runShell(client.namespace().path(), "ip route add " + node + " via " + balancer(hosts.get(0)));
+    Lan.shell(client.namespace(), "ip route add " + node + " via " + balancer(hosts.get(0)));
 
     try (ServerSocket hostServer = hosts.get(0).namespace.call(() -> new ServerSocket(Lan.PORT))) {
       assertThat(hostServer.isBound()).isTrue();
@@ -470,7 +460,7 @@ class KernelDataPlaneIT {
     try (NetlinkSocket kernel = NetlinkSocket.open(host.namespace, Family.ROUTE)) {
       assertThat(kernel.query(Links.list()))
           .extracting(link -> link.name())
-          .containsExactlyInAnyOrder("lo", "eth0", DeviceNames.bridge(VNI), "to-a", "to-client");
+          .containsExactlyInAnyOrder("lo", "eth0", DeviceNames.bridge(VNI), "veth-a", "veth-client");
     }
     assertThat(directory.resolve("balancers-one")).isEmptyDirectory();
   }

@@ -1,5 +1,8 @@
 package dev.skep.net.overlay;
 
+import java.time.Duration;
+import dev.skep.api.value.Cidr;
+import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.InterfaceAddresses;
@@ -45,13 +48,22 @@ final class Lan implements AutoCloseable {
     this.directory = directory;
     namespaces = new NamespaceDirectory(directory.resolve("ns"));
     switchNamespace = namespaces.create("cable");
-    run(switchNamespace, Links.createBridge("br0", 1500));
+    run(switchNamespace, Links.createBridge("br0", 1500, MacAddress.forBridge(new Ipv4(0))));
   }
 
   static void run(NetworkNamespace namespace, NetlinkRequest... requests) {
     try (NetlinkSocket kernel = NetlinkSocket.open(namespace, Family.ROUTE)) {
       kernel.run(requests);
     }
+  }
+
+  /** Runs a shell command in a namespace, as an administrator would, and returns its output. */
+  static String shell(NetworkNamespace namespace, String command) throws IOException, InterruptedException {
+    Process process =
+        new ProcessBuilder("nsenter", "--net=" + namespace.path(), "sh", "-ec", command).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as("%s: %s", command, output).isZero();
+    return output;
   }
 
   static Link link(NetworkNamespace namespace, String name) {
@@ -87,7 +99,7 @@ final class Lan implements AutoCloseable {
       run(
           at,
           Links.createVethPair(
-              "to-" + name, mtu, port, new Links.VethPeer("eth0", macAddress, handle)));
+              "veth-" + name, mtu, port, new Links.VethPeer("eth0", macAddress, handle)));
     }
     Link device = link(attached, "eth0");
     run(attached, Links.setUp(link(attached, "lo")), Links.setUp(device));
@@ -124,13 +136,19 @@ final class Lan implements AutoCloseable {
           namespace,
           directory.resolve("balancers-" + name),
           InetAddress.ofLiteral(address.toString()),
-          mode);
+          mode,
+          List::of);
+    }
+
+    /** Returns one of the namespaces that the data plane has created. */
+    NetworkNamespace namespace(String file) {
+      return new NetworkNamespace(directory.resolve("balancers-" + name).resolve(file));
     }
 
     /** Creates the network's bridge, which the Docker Engine normally does. */
     void createBridge(int vni, Ipv4 gateway, int mtu) {
       String bridge = DeviceNames.bridge(vni);
-      run(namespace, Links.createBridge(bridge, mtu));
+      run(namespace, Links.createBridge(bridge, mtu, MacAddress.forBridge(address)));
       run(
           namespace,
           InterfaceAddresses.add(
@@ -142,8 +160,9 @@ final class Lan implements AutoCloseable {
      * echoes all input.
      */
     Task start(String task, int vni, Ipv4 taskAddress) throws IOException {
+      Ipv4 gateway = Cidr.containing(taskAddress, 24).first().plus(1);
       NetworkNamespace inside =
-          createAttachedNamespace(task, namespace, DeviceNames.bridge(vni), taskAddress, null);
+          createAttachedNamespace(task, namespace, DeviceNames.bridge(vni), taskAddress, gateway);
       ServerSocket server = inside.call(() -> new ServerSocket(PORT));
       resources.add(server);
       Thread.ofVirtual().start(() -> serve(server, task));
@@ -259,6 +278,18 @@ final class Lan implements AutoCloseable {
     public void close() throws IOException {
       socket.close();
     }
+  }
+
+  /** Returns whether a TCP connection succeeds within the given time. */
+  static boolean connects(NetworkNamespace from, Object address, int port, Duration timeout) {
+    return from.call(() -> {
+      try (Socket socket = new Socket()) {
+        socket.connect(new InetSocketAddress(address.toString(), port), (int) timeout.toMillis());
+        return true;
+      } catch (IOException e) {
+        return false;
+      }
+    });
   }
 
   /** Connects to the address and returns the name of the task that responds. */

@@ -1,5 +1,7 @@
 package dev.skep.net.overlay;
 
+import java.net.InetAddress;
+import dev.skep.net.netlink.Conntrack;
 import static org.assertj.core.api.Assertions.as;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
@@ -45,15 +47,14 @@ class LoadBalancerPlanTest {
 
   /** Returns the namespace state of an existing load balancer with the given rules. */
   private static NamespaceState balancer(Optional<KernelTable> rules) {
-    Link device = new Link(2, "eth0", "veth", 0, 1450, true, MacAddress.of(BALANCER), null);
+    Link device = new Link(2, "eth0", "veth", 0, 1450, true, MacAddress.of(BALANCER), null, null);
     return new NamespaceState(
         List.of(device), List.of(), List.of(), Map.of(), Map.of(), Map.of(), rules);
   }
 
   private static List<KernelOperation> rulesOf(NamespaceState found, Overlay desired) {
     Segment segment =
-        Segment.of(
-            desired, new Link.Tunnel(7, null, Overlays.PORT), 1450, LoadBalancerMode.NFTABLES);
+        Overlays.segment(desired, InetAddress.getLoopbackAddress());
     return new LoadBalancerPlan(found, Optional.empty(), segment)
         .operations().stream()
             .filter(operation -> !(operation instanceof KernelOperation.UpdateDevices))
@@ -83,8 +84,7 @@ class LoadBalancerPlanTest {
     Overlay after = overlay(Overlays.serving(B));
     Optional<Segment> previous =
         Optional.of(
-            Segment.of(
-                before, new Link.Tunnel(7, null, Overlays.PORT), 1450, LoadBalancerMode.NFTABLES));
+            Overlays.segment(before, InetAddress.getLoopbackAddress()));
 
     assertThat(LoadBalancerRules.of(before, previous).elements("to-10.0.0.2"))
         .isSameAs(previous.orElseThrow().rules().elements("to-10.0.0.2"));
@@ -117,7 +117,9 @@ class LoadBalancerPlanTest {
 
     assertThat(operations).hasSize(3);
     assertThat(operations.get(0)).isInstanceOf(KernelOperation.UpdateRules.class);
-    assertThat(operations.get(1)).isEqualTo(new KernelOperation.FlushConntrack(Set.of(B)));
+    assertThat(((KernelOperation.FlushConntrack) operations.get(1)).isStale())
+        .accepts(new Conntrack.Flow(6, VIRTUAL, 80, B, 80))
+        .rejects(new Conntrack.Flow(6, VIRTUAL, 80, A, 80));
     assertThat(operations.get(2))
         .isInstanceOfSatisfying(
             KernelOperation.UpdateRules.class,
@@ -125,10 +127,7 @@ class LoadBalancerPlanTest {
                 assertThat(last.edit())
                     .isEqualTo(
                         new TableEdit(
-                            """
-                            flush set ip skep backends
-                            add element ip skep backends { 10.0.0.2 . 10.0.0.11 }
-                            """,
+                            "delete element ip skep backends { 10.0.0.2 . 10.0.0.12 }\n",
                             1)));
   }
 

@@ -116,6 +116,6 @@ class NetworkSupportIT {
     assertThat(NetworkSupport.findProblems(node, LoadBalancerMode.NFTABLES))
         .singleElement()
         .asString()
-        .contains("iptables-legacy -I FORWARD -i skep-in+ -j ACCEPT");
+        .contains("iptables-legacy -I FORWARD -i skep+ -j ACCEPT");
   }
 }

@@ -38,7 +38,7 @@ class NodePlanTest {
 
   private static final Link BRIDGE = link(1, "skep7", 0);
   private static final Link VXLAN =
-      new Link(2, "skep-vx7", Link.VXLAN, BRIDGE.index(), MTU, true, null, TUNNEL);
+      new Link(2, "skep-vx7", Link.VXLAN, BRIDGE.index(), MTU, true, null, TUNNEL, null);
   private static final Link PORT = link(3, "skep-lb7", BRIDGE.index());
 
   private static Endpoint endpoint(Ipv4 address) {
@@ -54,15 +54,15 @@ class NodePlanTest {
   }
 
   private static Link link(int index, String name, int master) {
-    return new Link(index, name, "", master, MTU, true, null, null);
+    return new Link(index, name, "", master, MTU, true, null, null, null);
   }
 
   private static Segment segment(List<Endpoint> endpoints, Service... services) {
-    return Segment.of(
-        Overlays.overlay(VNI, BALANCER, endpoints, List.of(services)),
-        TUNNEL,
-        MTU,
-        LoadBalancerMode.NFTABLES);
+    return Overlays.segment(Overlays.overlay(VNI, BALANCER, endpoints, List.of(services)), LOCAL_HOST);
+  }
+
+  private static NodePlan plan(NamespaceState node, Set<Integer> loadBalancers) {
+    return new NodePlan(node, loadBalancers, List.of(), Map.of());
   }
 
   private static NamespaceState node(Link... links) {
@@ -73,7 +73,7 @@ class NodePlanTest {
       Set<FdbEntry> fdbEntries, Set<Neighbor> neighbors, Link... links) {
     return new NamespaceState(
         Arrays.asList(links),
-        List.of(),
+        Stream.of(links).filter(link -> link.name().equals("skep7")).map(link -> new InterfaceAddress(link.index(), Overlays.RANGE.first().plus(1), 16)).toList(),
         List.of(),
         Map.of(VXLAN.index(), fdbEntries),
         Map.of(VXLAN.index(), neighbors),
@@ -96,24 +96,51 @@ class NodePlanTest {
   }
 
   @Test
-  void plansNothingUntilBridgeExists() {
-    assertThat(new NodePlan(node(), Set.of()).operations(segment(REMOTE_ENDPOINTS))).isEmpty();
+  void createsMissingBridgeFirst() {
+    assertThat(describe(plan(node(), Set.of()).operations(segment(REMOTE_ENDPOINTS)))).containsExactly("create bridge skep7");
+  }
+
+  @Test
+  void deletesUnencryptedTunnelOfEncryptedNetworkBeforeAnythingCanFail() {
+    Segment clear = segment(REMOTE_ENDPOINTS);
+    Segment encrypted = new Segment(clear.overlay().withEncrypted(true), TUNNEL, MTU, clear.remoteHosts(), clear.loadBalancerConfig());
+
+    assertThat(describe(plan(node(BRIDGE, VXLAN), Set.of()).operations(encrypted)))
+        .containsExactly("delete skep-vx7", "CreateLoadBalancer", "CreateEncryptedTunnel");
+  }
+
+  @Test
+  void ignoresEndpointsOnHostsWithInvalidAddressesOrAnotherFamily() {
+    Segment segment = segment(List.of(endpoint(OTHER), new Endpoint(TASK, "fd00::4"), new Endpoint(TASK.plus(1), "not an address")));
+
+    assertThat(plan(node(BRIDGE, VXLAN, PORT), Set.of(VNI)).operations(segment)).isEmpty();
+  }
+
+  @Test
+  void plansOnlyTheDifferenceToTheAppliedEntries() {
+    Map<Ipv4, InetAddress> applied = Map.of(OTHER, REMOTE_HOST, TASK.plus(1), REMOTE_HOST);
+    NodePlan plan = new NodePlan(node(Set.of(), Set.of(), BRIDGE, VXLAN, PORT), Set.of(VNI), List.of(), Map.of(VNI, applied));
+    Segment desired = segment(List.of(endpoint(OTHER), endpoint(TASK)));
+
+    assertThat(describe(plan.operations(desired)))
+        .containsExactly("add the FDB entry for 02:42:0a:00:00:09 via 192.0.2.2", "add the neighbor entry for 10.0.0.9");
+    assertThat(describe(plan.staleEntryRemovals(desired))).hasSize(3).allMatch(removal -> removal.matches(".*(10.0.0.10|00:0a).*"));
   }
 
   @Test
   void createsVxlanDeviceAndLoadBalancerForBridge() {
-    assertThat(describe(new NodePlan(node(BRIDGE), Set.of()).operations(segment(REMOTE_ENDPOINTS))))
+    assertThat(describe(plan(node(BRIDGE), Set.of()).operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly(
             "CreateLoadBalancer", "create VXLAN device skep-vx7 with VNI 7 on UDP port 4789");
   }
 
   @Test
   void plansNothingWhenInSync() {
-    NodePlan plan = new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of(VNI));
+    NodePlan plan = plan(node(BRIDGE, VXLAN, PORT), Set.of(VNI));
 
     assertThat(plan.operations(segment(REMOTE_ENDPOINTS))).isEmpty();
     assertThat(plan.staleEntryRemovals(segment(REMOTE_ENDPOINTS))).isEmpty();
-    assertThat(plan.orphanRemovals(List.of(segment(REMOTE_ENDPOINTS)))).isEmpty();
+    assertThat(plan.orphanRemovals(List.of(segment(REMOTE_ENDPOINTS)), Set.of())).isEmpty();
   }
 
   @Test
@@ -122,7 +149,7 @@ class NodePlanTest {
 
     assertThat(
             describe(
-                new NodePlan(node(newBridge, VXLAN, PORT), Set.of(VNI))
+                plan(node(newBridge, VXLAN, PORT), Set.of(VNI))
                     .operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly("attach skep-lb7 to its bridge", "attach skep-vx7 to its bridge");
   }
@@ -138,11 +165,11 @@ class NodePlanTest {
             MTU,
             true,
             null,
-            new Link.Tunnel(VNI, LOCAL_HOST, 8472));
+            new Link.Tunnel(VNI, LOCAL_HOST, 8472), null);
 
     assertThat(
             describe(
-                new NodePlan(node(BRIDGE, old, PORT), Set.of(VNI))
+                plan(node(BRIDGE, old, PORT), Set.of(VNI))
                     .operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly(
             "delete skep-vx7", "create VXLAN device skep-vx7 with VNI 7 on UDP port 4789");
@@ -152,12 +179,12 @@ class NodePlanTest {
   void recreatesIncompleteLoadBalancer() {
     assertThat(
             describe(
-                new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of())
+                plan(node(BRIDGE, VXLAN, PORT), Set.of())
                     .operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly("delete skep-lb7", "CreateLoadBalancer");
     assertThat(
             describe(
-                new NodePlan(node(BRIDGE, VXLAN), Set.of(VNI))
+                plan(node(BRIDGE, VXLAN), Set.of(VNI))
                     .operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly("RemoveLoadBalancer", "CreateLoadBalancer");
   }
@@ -175,15 +202,15 @@ class NodePlanTest {
 
     assertThat(
             describe(
-                new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of(VNI))
+                plan(node(BRIDGE, VXLAN, PORT), Set.of(VNI))
                     .operations(segment(endpoints))))
         .containsExactly(
             "add the FDB entry for 02:42:0a:00:00:09 via 192.0.2.2",
             "add the neighbor entry for 10.0.0.9");
-    assertThat(new NodePlan(withEntries, Set.of(VNI)).operations(segment(endpoints))).isEmpty();
+    assertThat(plan(withEntries, Set.of(VNI)).operations(segment(endpoints))).isEmpty();
     assertThat(
             describe(
-                new NodePlan(withEntries, Set.of(VNI))
+                plan(withEntries, Set.of(VNI))
                     .staleEntryRemovals(segment(REMOTE_ENDPOINTS))))
         .containsExactly(
             "remove the neighbor entry for 10.0.0.9",
@@ -195,9 +222,9 @@ class NodePlanTest {
   void networkWithoutRemoteEndpointsNeedsNoVxlanDevice() {
     Segment localOnly = segment(List.of());
 
-    assertThat(describe(new NodePlan(node(BRIDGE), Set.of()).operations(localOnly)))
+    assertThat(describe(plan(node(BRIDGE), Set.of()).operations(localOnly)))
         .containsExactly("CreateLoadBalancer");
-    assertThat(describe(new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of(VNI)).operations(localOnly)))
+    assertThat(describe(plan(node(BRIDGE, VXLAN, PORT), Set.of(VNI)).operations(localOnly)))
         .containsExactly("delete skep-vx7");
   }
 
@@ -211,15 +238,15 @@ class NodePlanTest {
 
     assertThat(
             describe(
-                new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of(VNI))
+                plan(node(BRIDGE, VXLAN, PORT), Set.of(VNI))
                     .operations(segment(REMOTE_ENDPOINTS, published))))
         .containsExactly("CreateIngress");
     assertThat(
             describe(
-                new NodePlan(found, Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS, published))))
+                plan(found, Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS, published))))
         .containsExactly(
             "add address " + new InterfaceAddress(4, LoadBalancerPlan.HOST_ADDRESS, 30));
-    assertThat(describe(new NodePlan(found, Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS))))
+    assertThat(describe(plan(found, Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly("delete skep-in7");
   }
 
@@ -227,7 +254,15 @@ class NodePlanTest {
   void removesOnlyDevicesOfDeletedNetworks() {
     NamespaceState found = node(BRIDGE, VXLAN, PORT, link(5, "eth0", 0), link(6, "skep-vpn", 0));
 
-    assertThat(describe(new NodePlan(found, Set.of(VNI)).orphanRemovals(List.of())))
-        .containsExactly("delete skep-vx7", "delete skep-lb7", "RemoveLoadBalancer");
+    assertThat(describe(plan(found, Set.of(VNI)).orphanRemovals(List.of(), Set.of())))
+        .containsExactly("delete skep7", "delete skep-vx7", "delete skep-lb7", "RemoveLoadBalancer");
+  }
+
+  @Test
+  void keepsBridgeThatHasAContainerOrWasJustPrepared() {
+    List<ContainerPort> attached = List.of(new ContainerPort(link(9, "veth1", BRIDGE.index()), List.of()));
+
+    assertThat(new NodePlan(node(BRIDGE), Set.of(), attached, Map.of()).orphanRemovals(List.of(), Set.of())).isEmpty();
+    assertThat(plan(node(BRIDGE), Set.of()).orphanRemovals(List.of(), Set.of(VNI))).isEmpty();
   }
 }

@@ -1,5 +1,8 @@
 package dev.skep.net.overlay;
 
+import dev.skep.api.wire.agent.NodeNetworks.Member;
+import java.util.stream.Stream;
+import java.net.InetAddress;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.value.Cidr;
@@ -23,8 +26,17 @@ final class Overlays {
 
   private Overlays() {}
 
+  /** Returns the state of a node whose peers are the hosts of the given networks' endpoints. */
   static NodeNetworks networks(Overlay... overlays) {
-    return new NodeNetworks(1, PORT, List.of(overlays));
+    List<Member> peers =
+        Stream.of(overlays)
+            .flatMap(overlay -> overlay.endpoints().stream())
+            .map(Endpoint::host)
+            .distinct()
+            .sorted()
+            .map(host -> new Member(new Id(0, host.hashCode()), host, host, List.of(), 0, Member.TUNNEL_RANGE.first(), "", 0, Member.State.UP))
+            .toList();
+    return new NodeNetworks(1, PORT, peers, List.of(overlays));
   }
 
   static Overlay overlay(int vni, Ipv4 balancer, List<Endpoint> endpoints, List<Service> services) {
@@ -53,5 +65,10 @@ final class Overlays {
 
   static Backend serving(Ipv4 address) {
     return task(address, Backend.State.SERVING);
+  }
+
+  /** Returns the configuration of an unencrypted network on a host that has the given address. */
+  static Segment segment(Overlay overlay, InetAddress host) {
+    return Segment.of(networks(overlay), new Underlay(host, true, 1500, 1500), LoadBalancerMode.NFTABLES, List.of()).getFirst();
   }
 }

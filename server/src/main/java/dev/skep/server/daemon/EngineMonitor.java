@@ -22,6 +22,7 @@ final class EngineMonitor implements LocalHost, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EngineMonitor.class);
 
   private final ContainerRuntime runtime;
+  private final HostNetwork.Factory networks;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("skep-host").factory());
   private volatile Node.Description description;
@@ -34,7 +35,8 @@ final class EngineMonitor implements LocalHost, AutoCloseable {
    * @param runtime the runtime that provides the node description
    * @param initialDescription the description to report until the runtime first responds
    */
-  EngineMonitor(ContainerRuntime runtime, Node.Description initialDescription) {
+  EngineMonitor(ContainerRuntime runtime, HostNetwork.Factory networks, Node.Description initialDescription) {
+this.networks = networks;
     this.runtime = runtime;
     this.description = initialDescription;
     poll();
@@ -86,6 +88,11 @@ final class EngineMonitor implements LocalHost, AutoCloseable {
   @Override
   public Node.Description description() {
     return description;
+  }
+
+  @Override
+  public Node.Description descriptionWithNetwork() {
+    return description.withNetwork(networks.inspect().orElse(null));
   }
 
   @Override

@@ -1,5 +1,8 @@
 package dev.skep.server.daemon;
 
+import dev.skep.net.Bridges;
+import java.util.Optional;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.agent.docker.DockerRuntime;
 import dev.skep.agent.runtime.SimulatedDataPlane;
 import dev.skep.api.model.Node;
@@ -7,7 +10,6 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.DataPlane;
 import dev.skep.net.DnsDataPlane;
-import dev.skep.net.DnsRedirect;
 import dev.skep.net.ServiceConnectionCount;
 import dev.skep.net.TunnelPath;
 import dev.skep.net.dns.DnsServer;
@@ -33,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param dataPlane keeps the kernel's network configuration in sync with the cluster; closed
  *     together with the agent
- * @param mtu returns the MTU, in bytes, for containers on a network
+ * @param bridges the bridges to which containers are attached
  * @param portsInUse returns the published ports that another process on this host is already using;
  *     returns quickly
  * @param enabled whether containers are attached to cluster networks instead of the engine's
@@ -43,15 +45,20 @@ import org.slf4j.LoggerFactory;
  * @param connections returns the connections to services that were opened through this host; may
  *     block briefly
  * @param tunnelPaths returns the paths to other nodes that are in use; returns quickly
+ * @param status returns the state of the kernel's networking, or empty if skep does not configure it;
+ *     returns quickly
+ * @param watch starts reacting to kernel events, and accepts the listener for changes of the status
  */
 record HostNetwork(
     DataPlane dataPlane,
-    ToIntFunction<Overlay> mtu,
+    Bridges bridges,
     Supplier<List<Node.Port>> portsInUse,
     boolean enabled,
     Consumer<Predicate<Ipv4>> nameservers,
     Supplier<List<ServiceConnectionCount>> connections,
-    Supplier<List<TunnelPath>> tunnelPaths) {
+    Supplier<List<TunnelPath>> tunnelPaths,
+Supplier<Optional<NodeNetworkStatus>> status,
+Consumer<Runnable> watch) {
   private static final Logger LOG = LoggerFactory.getLogger(HostNetwork.class);
 
   /** Creates the host network when this host joins a cluster. */
@@ -64,6 +71,14 @@ record HostNetwork(
      *     nodes
      */
     HostNetwork open(String address);
+
+    /**
+     * Returns the state of the host's networking before it is opened, or empty if skep does not
+     * configure it. A new node's routes and encryption support are needed as soon as it joins.
+     */
+    default Optional<NodeNetworkStatus> inspect() {
+      return Optional.empty();
+    }
   }
 
   /**
@@ -83,7 +98,13 @@ record HostNetwork(
     LoadBalancerMode loadBalancerMode = NetworkSupport.loadBalancerMode();
     NetworkSupport.findProblems(NetworkNamespace.CURRENT, loadBalancerMode).forEach(LOG::warn);
     LOG.info("service load balancer: {}", loadBalancerMode.description());
-    return address -> {
+    return new KernelFactory(namespaces, sockets, loadBalancerMode);
+  }
+
+  /** Opens the networking of this process's own host. */
+  private record KernelFactory(Path namespaces, Path sockets, LoadBalancerMode loadBalancerMode) implements Factory {
+@Override
+public HostNetwork open(String address) {
       KernelDataPlane kernel =
           new KernelDataPlane(
               NetworkNamespace.CURRENT, namespaces, resolve(address), loadBalancerMode);
@@ -91,19 +112,28 @@ record HostNetwork(
           new PublishedPorts(
               NetworkNamespace.CURRENT,
               new ListeningSockets(sockets.resolve("ports")),
-              new VxlanPortCheck(NetworkNamespace.CURRENT, kernel));
+              kernel);
       DnsServer dnsServer =
           new DnsServer(
               DnsServer.Settings.forLocalHost(), new ListeningSockets(sockets.resolve("dns")));
       return new HostNetwork(
-          new DnsDataPlane(ports, dnsServer, DnsRedirect.forLocalHost()::update),
-          kernel::mtu,
+          new DnsDataPlane(ports, dnsServer),
+          kernel,
           ports::conflictingPorts,
           true,
           dnsServer::disableForwardingFor,
           kernel::connectionCounts,
-          kernel::tunnelPaths);
-    };
+kernel::tunnelPaths,
+() -> Optional.of(kernel.status()),
+kernel::watch);
+}
+
+@Override
+public Optional<NodeNetworkStatus> inspect() {
+try (KernelDataPlane kernel = new KernelDataPlane(NetworkNamespace.CURRENT, namespaces, InetAddress.getLoopbackAddress(), loadBalancerMode)) {
+return Optional.of(kernel.status().withMtu(0));
+}
+}
   }
 
   private static InetAddress resolve(String address) {
@@ -126,12 +156,6 @@ record HostNetwork(
 
   private static HostNetwork withoutKernel(boolean enabled) {
     return new HostNetwork(
-        new SimulatedDataPlane(),
-        DockerRuntime::defaultMtu,
-        List::of,
-        enabled,
-        _ -> {},
-        List::of,
-        List::of);
+        new SimulatedDataPlane(), DockerRuntime::defaultMtu, List::of, enabled, _ -> {}, List::of, List::of, Optional::empty, _ -> {});
   }
 }

@@ -96,7 +96,7 @@ record HostRuntime(
             Skepd.VERSION,
             Path.of("/proc"),
             settings.taskSocket()),
-        network.mtu());
+        network.bridges());
   }
 
   /** Simulates containers in memory. They disappear when the process exits. */

@@ -1,5 +1,6 @@
 package dev.skep.server.daemon;
 
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.agent.Agent;
 import dev.skep.agent.AssignmentCache;
 import dev.skep.agent.EngineProbe;
@@ -66,6 +67,7 @@ final class LocalAgent implements NodeAgent {
   private final Agent agent;
   private final UsageMeter usage;
   private final EngineProbe engineProbe;
+  private final NetworkStatusReporter networkStatus = new NetworkStatusReporter(this::currentNetworkStatus, System::nanoTime);
   private final ScheduledExecutorService timers =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("skep-agent-timers").daemon().factory());
@@ -111,6 +113,7 @@ final class LocalAgent implements NodeAgent {
             leases,
             dataPlane);
     network.nameservers().accept(agent::hasNameservers);
+    network.watch().accept(agent::onNetworkStatusChanged);
     agent.start();
     this.engineProbe = new EngineProbe(runtime, reportsAvailable);
     // The first session must not report an unavailable engine as healthy.
@@ -158,7 +161,19 @@ final class LocalAgent implements NodeAgent {
     // A request to an engine that hangs would outlast the manager's timeout for a new session.
     return (engineProbe.error().isEmpty() ? agent.describe() : runtime.describeHost())
         .withDataPathAddress(dataPath.explicit() ? dataPath.address() : "")
-        .withConflictingPorts(network.portsInUse().get());
+        .withConflictingPorts(network.portsInUse().get())
+        .withNetwork(networkStatus.status().orElse(null));
+  }
+
+  private Optional<NodeNetworkStatus> currentNetworkStatus() {
+    ContainerRuntime.NetworkStatus engine = runtime.networkStatus();
+    return network
+        .status()
+        .get()
+        .map(kernel ->
+            kernel
+                .withAttachments(engine.attachments())
+                .withConditions(Stream.of(kernel.conditions(), engine.conditions()).flatMap(List::stream).toList()));
   }
 
   @Override
@@ -182,6 +197,7 @@ final class LocalAgent implements NodeAgent {
   @Override
   public void onSessionStart() {
     agent.onSessionStart();
+    networkStatus.onSessionStart();
   }
 
   @Override
@@ -209,7 +225,7 @@ final class LocalAgent implements NodeAgent {
   @Override
   public List<SessionMessage> pendingRequests(boolean due) {
     return Stream.<Optional<? extends SessionMessage>>of(
-            agent.pollLeaseRequest(due), agent.pollImageUsageQuery(), agent.pollVolumeReport())
+            agent.pollLeaseRequest(due), agent.pollImageUsageQuery(), agent.pollVolumeReport(), networkStatus.poll())
         .<SessionMessage>flatMap(Optional::stream)
         .toList();
   }

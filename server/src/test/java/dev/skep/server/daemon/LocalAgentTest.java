@@ -1,5 +1,7 @@
 package dev.skep.server.daemon;
 
+import java.util.Optional;
+import dev.skep.net.DataPlane.Drift;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.Agent;
@@ -80,13 +82,7 @@ class LocalAgentTest {
             directory.resolve("assignments"),
             LeaseManager.withoutWatchdog(() -> 0),
             new HostNetwork(
-                dataPlane,
-                DockerRuntime::defaultMtu,
-                List::of,
-                true,
-                any -> {},
-                List::of,
-                List::of),
+                dataPlane, DockerRuntime::defaultMtu, List::of, true, any -> {}, List::of, List::of, Optional::empty, _ -> {}),
             new DataPath("10.0.0.1", false),
             new AgentMetrics(new PrometheusRegistry()),
             () -> {});

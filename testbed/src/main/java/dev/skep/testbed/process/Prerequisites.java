@@ -136,6 +136,11 @@ public final class Prerequisites {
     ensure("the test that disables fsync", () -> findMissing(List.of(EATMYDATA)));
   }
 
+  /** Installs the tools for network tests: a userspace WireGuard implementation and a firewall. */
+  public static void ensureForNetworks() {
+    ensure("the network tests", () -> findMissing(List.of(new Tool("wireguard-go", "wireguard-go"), new Tool("ufw", "ufw"))));
+  }
+
   /** Installs docker-py, Ansible with its Docker modules, and npm. */
   public static void ensureForClients() {
     ensure("the Docker API client test", () -> findMissing(CLIENTS));

@@ -11,6 +11,11 @@ public interface LocalHost {
   /** Returns the most recently collected description of the host. */
   Node.Description description();
 
+  /** Returns the description with the current state of the host's networking. May block briefly. */
+  default Node.Description descriptionWithNetwork() {
+    return description();
+  }
+
   /**
    * Returns the reason why the container engine is unavailable, or an empty string if it is
    * available.

@@ -82,7 +82,7 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
 
   private void checkEncryption(InitRequest request) {
     String error =
-        request.spec().encryptNetworks() ? environment.host().description().encryptionError() : "";
+        request.spec().encryptNetworks() ? environment.host().descriptionWithNetwork().encryptionError() : "";
     if (!error.isEmpty()) {
       throw Rejection.failedPrecondition(
           "cannot encrypt all networks, because this node does not support encryption: " + error);
@@ -103,7 +103,7 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
             node,
             Node.Role.MANAGER,
             request.availability(),
-            environment.host().description(),
+            environment.host().descriptionWithNetwork(),
             Optional.of(new Node.Manager(record.apiAddress(), record.raftAddress())));
     List<String> hosts =
         Stream.concat(

@@ -1,0 +1,12 @@
+package dev.skep.net.overlay;
+
+import dev.skep.api.value.Ipv4;
+import java.util.List;
+import dev.skep.net.netlink.Link;
+/**
+ * The host end of a container's veth pair.
+ *
+ * @param addresses the addresses of the container's end; empty if it has none yet or they cannot be
+ *     read
+ */
+record ContainerPort(Link link, List<Ipv4> addresses) {}

@@ -1,0 +1,116 @@
+package dev.skep.net.overlay;
+
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import java.nio.file.Path;
+import java.io.IOException;
+import dev.skep.net.netlink.NetworkNamespace;
+import org.junit.jupiter.api.io.TempDir;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import dev.skep.net.netlink.KernelWireGuard;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import java.time.Duration;
+import dev.skep.net.TunnelPath;
+import dev.skep.testbed.process.Prerequisites;
+import dev.skep.api.wire.agent.NodeNetworks;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static dev.skep.net.overlay.TwoNodes.awaitReachable;
+import static dev.skep.net.overlay.TwoNodes.awaitUnreachable;
+import static dev.skep.net.overlay.TwoNodes.reaches;
+
+/** Tests encrypted networks with the kernel's WireGuard, or else with wireguard-go. */
+class EncryptionIT {
+  private static final UnaryOperator<Overlay> ENCRYPTED = overlay -> overlay.withEncrypted(true);
+
+  @TempDir Path directory;
+  private TwoNodes nodes;
+
+  @BeforeEach
+  void start() throws Exception {
+    Prerequisites.requireRoot("a network namespace");
+    if (KernelWireGuard.detect().isEmpty()) {
+      Prerequisites.ensureForNetworks();
+    }
+    nodes = new TwoNodes(directory, "front");
+    nodes.apply();
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    nodes.close();
+  }
+
+  private NetworkNamespace in(String task) {
+    return nodes.task(task).namespace();
+  }
+
+  private void awaitTraffic() throws Exception {
+    await().atMost(TwoNodes.TIMEOUT).pollDelay(Duration.ZERO).until(() -> {
+      nodes.apply();
+      return reaches(in("front1"), nodes.address("front", 22), Lan.PORT);
+    });
+  }
+
+  /** Counts the IPv4 packets that reach the second node outside the WireGuard tunnel. */
+  private void startCountingClearText() throws Exception {
+    TwoNodes.startCounting(nodes.two.namespace, "meta l4proto { tcp, udp } th dport != 4790");
+  }
+
+  @Test
+  void encryptsAnExistingNetworkAndReturnsToClearText() throws Exception {
+    nodes.apply(ENCRYPTED);
+    startCountingClearText();
+    awaitTraffic();
+
+    Lan.shell(in("front1"), "ip link set eth0 mtu 1390");
+    try (Lan.EchoConnection connection = Lan.EchoConnection.open(in("front1"), "10.0.0.12", Lan.PORT)) {
+      assertThat(connection.echo("x".repeat(5_000))).hasSize(5_000);
+    }
+    assertThat(TwoNodes.count(nodes.two.namespace)).isZero();
+    assertThat(Lan.link(nodes.one.namespace, "skep-vx4096").mtu()).isEqualTo(1390);
+    assertThat(nodes.one.dataPlane.tunnelPaths()).extracting(TunnelPath::encrypted).containsExactly(true);
+
+    nodes.apply(UnaryOperator.identity());
+    awaitTraffic();
+    assertThat(TwoNodes.count(nodes.two.namespace)).isPositive();
+    assertThat(nodes.one.dataPlane.status().publicKey()).isEmpty();
+  }
+
+  @Test
+  void sendsNoClearTextWhileTheTunnelOrAKeyIsMissing() throws Exception {
+    nodes.apply(ENCRYPTED);
+    startCountingClearText();
+    awaitTraffic();
+    NodeNetworks networks = nodes.networks(nodes.one);
+    NodeNetworks invalidKeys = networks.withMembers(networks.members().stream().map(member -> member.withPublicKey("invalid")).toList());
+
+    nodes.one.dataPlane.reconcile(invalidKeys).toCompletableFuture().get(60, TimeUnit.SECONDS);
+    assertThat(reaches(in("front1"), "10.0.0.12", Lan.PORT)).isFalse();
+    awaitTraffic();
+
+    String device = "$(ip -o link | grep -o 'skep-wg[0-9a-f]*')";
+    for (String command : List.of("ip link set " + device + " down", "ip link del " + device)) {
+      Lan.shell(nodes.one.namespace("wireguard"), command);
+      reaches(in("front1"), "10.0.0.12", Lan.PORT);
+      awaitTraffic();
+    }
+    assertThat(TwoNodes.count(nodes.two.namespace)).isZero();
+  }
+
+  @Test
+  void keepsItsKeyAndConnectionsAcrossARestart() throws Exception {
+    nodes.apply(ENCRYPTED);
+    awaitTraffic();
+
+    try (Lan.EchoConnection connection = Lan.EchoConnection.open(in("front1"), "10.0.0.12", Lan.PORT);
+        KernelDataPlane next = nodes.one.newDataPlane()) {
+      assertThat(next.reconcile(nodes.networks(nodes.one)).toCompletableFuture().get(60, TimeUnit.SECONDS).isInSync()).isTrue();
+      assertThat(next.status().publicKey()).isNotEmpty().isEqualTo(nodes.one.dataPlane.status().publicKey());
+      assertThat(connection.echo("hello")).isEqualTo("hello");
+    }
+  }
+}

@@ -1,0 +1,134 @@
+package dev.skep.net.overlay;
+
+import org.junit.jupiter.api.AfterEach;
+import java.nio.file.Path;
+import java.io.IOException;
+import dev.skep.net.dns.DnsEndpoint;
+import dev.skep.net.netlink.NetworkNamespace;
+import org.junit.jupiter.api.io.TempDir;
+import dev.skep.api.value.Ipv4;
+import java.net.InetAddress;
+import org.junit.jupiter.api.Test;
+import dev.skep.net.netlink.MacAddress;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import java.net.ServerSocket;
+import dev.skep.testbed.process.Prerequisites;
+import java.util.HexFormat;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static dev.skep.net.overlay.TwoNodes.awaitReachable;
+import static dev.skep.net.overlay.TwoNodes.awaitUnreachable;
+import static dev.skep.net.overlay.TwoNodes.reaches;
+
+/** Tests what containers and other hosts cannot reach. The hosts have no other firewall rules. */
+class IsolationIT {
+  @TempDir Path directory;
+  private TwoNodes nodes;
+
+  @BeforeEach
+  void start() throws Exception {
+    Prerequisites.requireRoot("a network namespace");
+    nodes = new TwoNodes(directory, "ingress", "front", "vault");
+    nodes.apply();
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    nodes.close();
+  }
+
+  private NetworkNamespace in(String task) {
+    return nodes.task(task).namespace();
+  }
+
+  @Test
+  void onlyLoadBalancersReachTasksOnTheIngressNetwork() throws Exception {
+    Ipv4 neighbor = nodes.address("ingress", 50);
+    NetworkNamespace local = nodes.one.start("local", nodes.vni("ingress"), neighbor).namespace();
+
+    assertThat(reaches(local, nodes.task("ingress1").address(), Lan.PORT)).isFalse();
+    assertThat(reaches(in("ingress1"), nodes.task("ingress2").address(), Lan.PORT)).isFalse();
+    assertThat(reaches(in("ingress1"), nodes.address("ingress", 22), Lan.PORT)).isFalse();
+    assertThat(Lan.request(nodes.outsider.namespace, nodes.one.address, 8081)).isEqualTo("ingress1");
+    assertThat(Lan.request(in("ingress1"), nodes.one.address, 8082)).isEqualTo("ingress2");
+  }
+
+  @Test
+  void hostDoesNotRouteBetweenNetworksOrFromOtherHosts() throws Exception {
+    Ipv4 target = nodes.task("front1").address();
+    Lan.shell(nodes.outsider.namespace, "ip route add " + target + " via " + nodes.one.address);
+
+    assertThat(reaches(in("ingress1"), target, Lan.PORT)).isFalse();
+    assertThat(reaches(nodes.outsider.namespace, target, Lan.PORT)).isFalse();
+    assertThat(Lan.request(in("front2"), target, Lan.PORT)).isEqualTo("front1");
+  }
+
+  @Test
+  void internalNetworkReachesOnlyItselfAndDns() throws Exception {
+    Ipv4 gateway = nodes.address("vault", 1);
+    try (ServerSocket _ = nodes.one.namespace.call(() -> new ServerSocket(9377));
+        ServerSocket _ = nodes.one.namespace.call(() -> new ServerSocket(DnsEndpoint.PORT));
+        ServerSocket _ = nodes.outsider.namespace.call(() -> new ServerSocket(443))) {
+      assertThat(reaches(in("vault1"), gateway, 9377)).isFalse();
+      assertThat(reaches(in("vault1"), gateway, 8082)).isFalse();
+      assertThat(reaches(in("vault1"), nodes.outsider.address, 443)).isFalse();
+
+      awaitReachable(in("vault1"), gateway, 53);
+      awaitReachable(in("vault1"), nodes.address("vault", 22), Lan.PORT);
+      awaitReachable(in("front1"), nodes.address("front", 1), 9377);
+      awaitReachable(in("front1"), nodes.outsider.address, 443);
+    }
+  }
+
+  @Test
+  void containersCannotReachTheRaftPort() throws Exception {
+    try (ServerSocket _ = nodes.one.namespace.call(() -> new ServerSocket(TwoNodes.RAFT_PORT))) {
+      assertThat(reaches(in("front1"), nodes.address("front", 1), TwoNodes.RAFT_PORT)).isFalse();
+      assertThat(reaches(in("front2"), nodes.one.address, TwoNodes.RAFT_PORT)).isFalse();
+      awaitReachable(nodes.two.namespace, nodes.one.address, TwoNodes.RAFT_PORT);
+    }
+  }
+
+  @Test
+  void tunnelAcceptsFramesOnlyFromMembers() throws Exception {
+    TwoNodes.startCounting(in("front1"), "ether saddr 02:00:00:00:00:aa");
+
+    sendFrame(nodes.outsider.namespace, nodes.one.address);
+    sendFrame(in("ingress2"), nodes.one.address);
+    sendFrame(in("vault1"), nodes.address("vault", 1));
+    sendFrame(nodes.two.namespace, nodes.one.address);
+
+    await().atMost(TwoNodes.TIMEOUT).until(() -> TwoNodes.count(in("front1")) > 0);
+    assertThat(TwoNodes.count(in("front1"))).isOne();
+  }
+
+  /** Sends an empty Ethernet frame for a task to a host's VXLAN port. */
+  private void sendFrame(NetworkNamespace from, Ipv4 host) throws IOException {
+    String destination = MacAddress.of(nodes.task("front1").address()).toString().replace(":", "");
+    byte[] packet = HexFormat.of().parseHex("08000000%06x00%s0200000000aa88b5%s".formatted(nodes.vni("front"), destination, "00".repeat(46)));
+    try (DatagramSocket socket = from.call(() -> new DatagramSocket())) {
+      socket.send(new DatagramPacket(packet, packet.length, InetAddress.ofLiteral(host.toString()), Overlays.PORT));
+    }
+  }
+
+  @Test
+  void containerCannotSendFromAnotherAddress() throws Exception {
+    Ipv4 target = nodes.task("front2").address();
+    TwoNodes.startCounting(in("front2"), "udp dport 9");
+    // This setting lets a process use a foreign address, as a raw socket would.
+    Lan.shell(in("front1"), "sysctl -qw net.ipv4.ip_nonlocal_bind=1; ip route add local 10.0.1.99 dev lo");
+
+    for (Ipv4 source : List.of(nodes.address("front", 99), nodes.task("front1").address())) {
+      try (DatagramSocket socket = in("front1").call(() -> new DatagramSocket(0, InetAddress.ofLiteral(source.toString())))) {
+        awaitReachable(in("front1"), target, Lan.PORT);
+        socket.send(new DatagramPacket(new byte[1], 1, InetAddress.ofLiteral(target.toString()), 9));
+      }
+    }
+
+    await().atMost(TwoNodes.TIMEOUT).until(() -> TwoNodes.count(in("front2")) > 0);
+    assertThat(TwoNodes.count(in("front2"))).isOne();
+  }
+}

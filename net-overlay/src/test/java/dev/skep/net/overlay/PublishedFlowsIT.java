@@ -1,0 +1,105 @@
+package dev.skep.net.overlay;
+
+import java.util.function.UnaryOperator;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import org.junit.jupiter.api.AfterEach;
+import java.net.SocketTimeoutException;
+import java.nio.file.Path;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import java.io.IOException;
+import dev.skep.net.netlink.NetworkNamespace;
+import org.junit.jupiter.api.io.TempDir;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
+import org.junit.jupiter.api.Test;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import java.time.Duration;
+import java.net.ServerSocket;
+import dev.skep.testbed.process.Prerequisites;
+import java.net.DatagramPacket;
+import java.net.InetAddress;
+import java.net.DatagramSocket;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static dev.skep.net.overlay.TwoNodes.awaitReachable;
+import static dev.skep.net.overlay.TwoNodes.awaitUnreachable;
+import static dev.skep.net.overlay.TwoNodes.reaches;
+
+/** Tests UDP flows that outlive their backends, and ports that preserve the client's address. */
+class PublishedFlowsIT {
+  @TempDir Path directory;
+  private TwoNodes nodes;
+
+  @BeforeEach
+  void start() throws Exception {
+    Prerequisites.requireRoot("a network namespace");
+    nodes = new TwoNodes(directory, "ingress");
+    nodes.apply();
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    nodes.close();
+  }
+
+  private NetworkNamespace in(String task) {
+    return nodes.task(task).namespace();
+  }
+
+  private static UnaryOperator<Overlay> services(UnaryOperator<Service> change) {
+    return overlay -> overlay.withServices(overlay.services().stream().map(change).toList());
+  }
+
+  private static UnaryOperator<Overlay> ports(UnaryOperator<IngressPort> change) {
+    return services(service -> service.withPorts(service.ports().stream().map(change).toList()));
+  }
+
+  /** Sends a datagram to the first node's port 8081, and returns whether a task responds. */
+  private boolean isAnswered(DatagramSocket client) throws IOException {
+    client.setSoTimeout(200);
+    client.send(new DatagramPacket(new byte[1], 1, InetAddress.ofLiteral(nodes.one.address.toString()), 8081));
+    try {
+      client.receive(new DatagramPacket(new byte[64], 64));
+      return true;
+    } catch (SocketTimeoutException e) {
+      return false;
+    }
+  }
+
+  @Test
+  void udpFlowRecoversAsSoonAsATaskServes() throws Exception {
+    List<UnaryOperator<Overlay>> outages =
+        List.of(
+            services(service -> service.withPorts(List.of())),
+            services(service -> service.withTasks(List.of())),
+            ports(port -> new IngressPort(port.protocol(), port.published(), 9)));
+    for (UnaryOperator<Overlay> outage : outages) {
+      nodes.apply(outage);
+      try (DatagramSocket client = nodes.outsider.namespace.call(() -> new DatagramSocket())) {
+        assertThat(isAnswered(client)).isFalse();
+
+        nodes.apply(UnaryOperator.identity());
+
+        await().atMost(TwoNodes.TIMEOUT).pollDelay(Duration.ZERO).until(() -> isAnswered(client));
+      }
+    }
+  }
+
+  @Test
+  void localTaskSeesTheClientsAddressAndOtherNodesRefuseTheConnection() throws Exception {
+    nodes.apply(ports(port -> new IngressPort(port.protocol(), port.published(), port.target(), true)));
+    TwoNodes.startCounting(in("ingress1"), "ip saddr " + nodes.outsider.address);
+
+    assertThat(Lan.request(nodes.outsider.namespace, nodes.one.address, 8081)).isEqualTo("ingress1");
+    assertThat(TwoNodes.count(in("ingress1"))).isPositive();
+    try (ServerSocket _ = nodes.two.namespace.call(() -> new ServerSocket(8081))) {
+      assertThatThrownBy(() -> Lan.request(nodes.outsider.namespace, nodes.two.address, 8081)).hasMessageContaining("refused");
+    }
+    assertThat(Lan.request(nodes.two.namespace, "127.0.0.1", 8081)).isEqualTo("ingress1");
+    assertThat(Lan.request(in("ingress2"), nodes.two.address, 8081)).isEqualTo("ingress1");
+    try (DatagramSocket client = nodes.outsider.namespace.call(() -> new DatagramSocket())) {
+      await().atMost(TwoNodes.TIMEOUT).pollDelay(Duration.ZERO).until(() -> isAnswered(client));
+    }
+  }
+}
