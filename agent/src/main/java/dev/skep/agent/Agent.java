@@ -170,7 +170,10 @@ public final class Agent implements AutoCloseable {
     }
     images.ifPresent(collector -> collector.start(cachedState.images()));
     watches =
-        List.of(runtime.watch(new RuntimeEventHandler()), runtime.watchVolumes(volumes::refresh), runtime.watchNetworks(networks::resync, this::onNetworkStatusChanged));
+        List.of(
+            runtime.watch(new RuntimeEventHandler()),
+            runtime.watchVolumes(volumes::refresh),
+            runtime.watchNetworks(networks::resync, this::onNetworkStatusChanged));
     volumes.refresh();
     scheduler.schedulePeriodically(settings.resyncInterval(), volumes::retryIfFailed);
     scheduler.schedulePeriodically(settings.resyncInterval(), workers::resync);

@@ -1,6 +1,7 @@
 package dev.skep.net;
 
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+
 /** The bridges to which the Docker Engine attaches containers. Implementations are thread-safe. */
 @FunctionalInterface
 public interface Bridges {
@@ -8,8 +9,8 @@ public interface Bridges {
   int mtu(Overlay overlay);
 
   /**
-   * Creates a network's bridge before the engine does. The engine never deletes a bridge that it did
-   * not create, so the bridge keeps forwarding if the engine's network is pruned.
+   * Creates a network's bridge before the engine does. The engine never deletes a bridge that it
+   * did not create, so the bridge keeps forwarding if the engine's network is pruned.
    *
    * @throws dev.skep.net.netlink.KernelException if the bridge cannot be created
    */

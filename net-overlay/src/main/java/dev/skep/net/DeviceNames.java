@@ -27,8 +27,7 @@ public final class DeviceNames {
 
   /**
    * Returns the name of the bridge that the network's containers are attached to. The Docker Engine
-   * finds the bridge through the network option {@code
-   * com.docker.network.bridge.name}.
+   * finds the bridge through the network option {@code com.docker.network.bridge.name}.
    */
   public static String bridge(int vni) {
     return "skep" + vni;

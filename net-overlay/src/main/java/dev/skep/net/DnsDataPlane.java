@@ -1,16 +1,15 @@
 package dev.skep.net;
 
-import dev.skep.net.DataPlane.Drift;
 import dev.skep.api.Id;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.dns.DnsServer;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,8 +21,7 @@ import org.slf4j.LoggerFactory;
  * @param kernel the underlying data plane, which is closed when this one is closed
  * @param dnsServer the DNS server, which is closed when this data plane is closed
  */
-public record DnsDataPlane(DataPlane kernel, DnsServer dnsServer)
-    implements DataPlane {
+public record DnsDataPlane(DataPlane kernel, DnsServer dnsServer) implements DataPlane {
   private static final Logger LOG = LoggerFactory.getLogger(DnsDataPlane.class);
 
   @Override

@@ -153,6 +153,9 @@ final class ServiceConvergenceCheck {
       }
       return;
     }
+    if (desired.stream().anyMatch(next -> waitsForOldTask(state, next))) {
+      addProblem(name + " has a replacement that has not started");
+    }
     Task task = desired.getFirst();
     Service service = state.service(task.service()).orElseThrow();
     boolean ready = DependencyInvariant.dependenciesSatisfied(state, service, spec);
@@ -201,6 +204,17 @@ final class ServiceConvergenceCheck {
             .filter(service -> !DependencyInvariant.dependenciesSatisfied(state, service, spec))
             .flatMap(service -> state.waitReason(service.id()))
             .isPresent();
+  }
+
+  /**
+   * Returns whether a replacement from a start-first update is waiting for the old task, because
+   * the order has since changed to stop-first. It starts after a timeout at the latest.
+   */
+  static boolean waitsForOldTask(ClusterState state, Task task) {
+    return task.desired() == TaskState.READY
+        && task.node() != null
+        && state.waitReason(task.id()).isEmpty()
+        && state.tasksInSlot(task.service(), task.slotKey()).filter(Task::shouldRun).count() > 1;
   }
 
   private static boolean isComplete(List<Task> tasks) {

@@ -1,6 +1,5 @@
 package dev.skep.simulation;
 
-import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task.Status;
 import dev.skep.api.wire.agent.AssignedTask;

@@ -117,6 +117,7 @@ final class Simulation {
   private static long converge(SimWorld world) {
     long start = world.eventQueue().millis();
     long convergedSince = start;
+    long lastExpectedDelay = start;
     while (world.eventQueue().millis() - convergedSince < QUIET_PERIOD) {
       world.runUntil(world.eventQueue().millis() + POLL_INTERVAL);
       List<String> problems = ConvergenceCheck.problems(world);
@@ -127,8 +128,12 @@ final class Simulation {
       if (convergedSince - start > CONVERGENCE_TIMEOUT) {
         throw new InvariantViolation("the cluster converges", String.join("\n  ", problems));
       }
-      long idleMillis = world.eventQueue().millis() - Math.max(start, world.lastCommitAt());
-      if (!problems.isEmpty() && idleMillis > MAX_IDLE_TIME && !isDelayExpected(world)) {
+      if (isDelayExpected(world)) {
+        lastExpectedDelay = world.eventQueue().millis();
+      }
+      long idleMillis =
+          world.eventQueue().millis() - Math.max(lastExpectedDelay, world.lastCommitAt());
+      if (!problems.isEmpty() && idleMillis > MAX_IDLE_TIME) {
         throw new InvariantViolation(
             "controllers make progress without waiting for a resync",
             String.join("\n  ", problems));
@@ -138,12 +143,13 @@ final class Simulation {
   }
 
   /**
-   * Returns whether a flapping node or a stalled image pull justifies a longer period without
-   * commits.
+   * Returns whether a flapping node, a stalled image pull or an old task justifies a longer period
+   * without commits.
    */
   private static boolean isDelayExpected(SimWorld world) {
     ClusterState state = world.consensus().state();
     return state.nodes().anyMatch(node -> node.status().heldUntil() != null)
+        || state.tasks().anyMatch(task -> ServiceConvergenceCheck.waitsForOldTask(state, task))
         || world.hosts().stream().anyMatch(host -> host.engine().hasStalledPull());
   }
 

@@ -1,33 +1,5 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.value.Ipv4;
-import java.util.HashMap;
-import java.util.stream.Stream;
-import java.util.Objects;
-import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
-import java.util.Optional;
-import dev.skep.api.Id;
-import java.util.Comparator;
-import dev.skep.net.netlink.InterfaceAddresses;
-import java.util.TreeMap;
-import java.nio.file.Files;
-import org.slf4j.Logger;
-import java.util.List;
-import dev.skep.net.netlink.NetworkNamespace;
-import java.nio.file.Path;
-import org.slf4j.LoggerFactory;
-import dev.skep.net.netlink.Links;
-import java.util.Map;
-import dev.skep.net.netlink.Link;
-import dev.skep.api.model.NodeNetworkStatus.Attachment;
-import java.util.ArrayList;
-import dev.skep.net.netlink.NetlinkSocket.Family;
-import dev.skep.net.netlink.NetlinkSocket;
-import dev.skep.net.netlink.MacAddress;
-import java.util.Set;
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import dev.skep.net.netlink.KernelException;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
@@ -35,7 +7,35 @@ import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.Network;
 import com.github.dockerjava.api.model.Network.ContainerNetworkConfig;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Id;
+import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.util.CoalescingTask;
+import dev.skep.api.value.Ipv4;
+import dev.skep.net.netlink.InterfaceAddresses;
+import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
+import dev.skep.net.netlink.KernelException;
+import dev.skep.net.netlink.Link;
+import dev.skep.net.netlink.Links;
+import dev.skep.net.netlink.MacAddress;
+import dev.skep.net.netlink.NetlinkSocket;
+import dev.skep.net.netlink.NetlinkSocket.Family;
+import dev.skep.net.netlink.NetworkNamespace;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Corrects the network interfaces of running containers, and finds the standalone containers that
@@ -44,8 +44,8 @@ import dev.skep.api.util.CoalescingTask;
  * <ul>
  *   <li>Other nodes derive a container's MAC address from its IP address, but Docker Engine 28 and
  *       later give standalone containers a random one.
- *   <li>The MTU of an engine network cannot be changed while it is in use, so containers keep getting
- *       the old one after the MTU of the hosts has changed.
+ *   <li>The MTU of an engine network cannot be changed while it is in use, so containers keep
+ *       getting the old one after the MTU of the hosts has changed.
  * </ul>
  *
  * <p>The work is done in the background. Packets that arrive earlier may have to be retransmitted.
@@ -119,7 +119,9 @@ final class ContainerInterfaces {
     Map<String, Integer> mtus = new HashMap<>();
     try {
       for (EngineNetwork network : current) {
-        if (network.attachable() || network.mtu() != network.engineMtu() || !checked.contains(network)) {
+        if (network.attachable()
+            || network.mtu() != network.engineMtu()
+            || !checked.contains(network)) {
           sync(network, found, mtus);
         }
       }
@@ -138,11 +140,14 @@ final class ContainerInterfaces {
     }
   }
 
-  private void sync(EngineNetwork network, List<Attachment> found, Map<String, Integer> mtus) throws RuntimeFailure {
-    for (var member : inspectNetwork(network.name()).map(Network::getContainers).orElse(Map.of()).entrySet()) {
+  private void sync(EngineNetwork network, List<Attachment> found, Map<String, Integer> mtus)
+      throws RuntimeFailure {
+    for (var member :
+        inspectNetwork(network.name()).map(Network::getContainers).orElse(Map.of()).entrySet()) {
       ContainerNetworkConfig endpoint = member.getValue();
       String id = orEmpty(endpoint.getEndpointId());
-      Optional<Ipv4> address = Ipv4.tryParse(orEmpty(endpoint.getIpv4Address()).replaceAll("/.*", ""));
+      Optional<Ipv4> address =
+          Ipv4.tryParse(orEmpty(endpoint.getIpv4Address()).replaceAll("/.*", ""));
       if (Objects.equals(taskMtus.get(id), network.mtu())) {
         mtus.put(id, network.mtu());
         continue;
@@ -150,7 +155,8 @@ final class ContainerInterfaces {
       Optional<InspectContainerResponse> container = inspectRunning(member.getKey());
       if (address.isPresent() && container.isPresent()) {
         boolean configured = configure(container.get(), address.get(), network.mtu());
-        if (!Labels.isTask(nameOf(container.get()), orEmpty(container.get().getConfig().getLabels()))) {
+        if (!Labels.isTask(
+            nameOf(container.get()), orEmpty(container.get().getConfig().getLabels()))) {
           found.add(describe(container.get(), network, address.get()));
         } else if (configured) {
           mtus.put(id, network.mtu());
@@ -159,13 +165,17 @@ final class ContainerInterfaces {
     }
   }
 
-  private Attachment describe(InspectContainerResponse container, EngineNetwork network, Ipv4 address) throws RuntimeFailure {
+  private Attachment describe(
+      InspectContainerResponse container, EngineNetwork network, Ipv4 address)
+      throws RuntimeFailure {
     String id = container.getId().substring(0, SHORT_ID_LENGTH);
-    Map<String, ContainerNetwork> endpoints = new TreeMap<>(orEmpty(container.getNetworkSettings().getNetworks()));
+    Map<String, ContainerNetwork> endpoints =
+        new TreeMap<>(orEmpty(container.getNetworkSettings().getNetworks()));
     List<String> names =
         Stream.concat(
                 Stream.of(nameOf(container), orEmpty(container.getConfig().getHostName())),
-                Stream.ofNullable(endpoints.get(network.name())).flatMap(endpoint -> orEmpty(endpoint.getAliases()).stream()))
+                Stream.ofNullable(endpoints.get(network.name()))
+                    .flatMap(endpoint -> orEmpty(endpoint.getAliases()).stream()))
             .filter(name -> !name.isEmpty() && !name.equals(id))
             .distinct()
             .limit(MAX_NAMES)
@@ -174,7 +184,9 @@ final class ContainerInterfaces {
     List<Ipv4> otherAddresses = new ArrayList<>();
     for (var other : endpoints.entrySet()) {
       // An address on an internal network must not allow the container to resolve external names.
-      if (inspectNetwork(other.getKey()).filter(found -> !Boolean.TRUE.equals(found.getInternal())).isPresent()) {
+      if (inspectNetwork(other.getKey())
+          .filter(found -> !Boolean.TRUE.equals(found.getInternal()))
+          .isPresent()) {
         Ipv4.tryParse(orEmpty(other.getValue().getIpAddress())).ifPresent(otherAddresses::add);
       }
     }
@@ -189,8 +201,11 @@ final class ContainerInterfaces {
     return engine.find(docker -> docker.inspectNetworkCmd().withNetworkId(name));
   }
 
-  private Optional<InspectContainerResponse> inspectRunning(String container) throws RuntimeFailure {
-    return engine.find(docker -> docker.inspectContainerCmd(container)).filter(found -> pid(found) != 0);
+  private Optional<InspectContainerResponse> inspectRunning(String container)
+      throws RuntimeFailure {
+    return engine
+        .find(docker -> docker.inspectContainerCmd(container))
+        .filter(found -> pid(found) != 0);
   }
 
   private static long pid(InspectContainerResponse container) {
@@ -198,11 +213,16 @@ final class ContainerInterfaces {
   }
 
   /** Configures the interface that has the given address, and returns whether it was found. */
-  private boolean configure(InspectContainerResponse container, Ipv4 address, int mtu) throws RuntimeFailure {
+  private boolean configure(InspectContainerResponse container, Ipv4 address, int mtu)
+      throws RuntimeFailure {
     try {
-      return new NetworkNamespace(procRoot.resolve(pid(container) + "/ns/net")).call(() -> configure(address, mtu));
+      return new NetworkNamespace(procRoot.resolve(pid(container) + "/ns/net"))
+          .call(() -> configure(address, mtu));
     } catch (KernelException | UncheckedIOException e) {
-      if (!warningLogged && inspectRunning(container.getId()).filter(now -> pid(now) == pid(container)).isPresent()) {
+      if (!warningLogged
+          && inspectRunning(container.getId())
+              .filter(now -> pid(now) == pid(container))
+              .isPresent()) {
         warningLogged = true;
         LOG.warn(
             "cannot configure the network interface of container {}, so it may be unreachable from other"
@@ -217,7 +237,10 @@ final class ContainerInterfaces {
   private static boolean configure(Ipv4 address, int mtu) {
     try (NetlinkSocket routes = NetlinkSocket.open(Family.ROUTE)) {
       List<Integer> devices =
-          routes.query(InterfaceAddresses.list()).stream().filter(assigned -> assigned.address().equals(address)).map(InterfaceAddress::link).toList();
+          routes.query(InterfaceAddresses.list()).stream()
+              .filter(assigned -> assigned.address().equals(address))
+              .map(InterfaceAddress::link)
+              .toList();
       for (Link link : routes.query(Links.list())) {
         if (devices.contains(link.index()) && !MacAddress.of(address).equals(link.macAddress())) {
           enableArpNotify(link);

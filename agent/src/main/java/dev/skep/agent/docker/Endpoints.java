@@ -1,6 +1,5 @@
 package dev.skep.agent.docker;
 
-import java.util.Comparator;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import dev.skep.agent.docker.EngineModel.EndpointSettings;
 import dev.skep.api.model.Network;
@@ -8,6 +7,7 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.netlink.MacAddress;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,8 +47,6 @@ record Endpoints(List<Endpoint> all, boolean bridge) {
     ContainerNetwork.Ipam ipam() {
       return new ContainerNetwork.Ipam().withIpv4Address(address.toString());
     }
-
-
   }
 
   /** Returns the endpoints of a container that is not attached to any cluster network. */
@@ -105,11 +103,14 @@ record Endpoints(List<Endpoint> all, boolean bridge) {
   }
 
   /**
-   * Returns the endpoint that provides the default route, or empty if all networks are internal. The
-   * rule is that of older engines, and the data plane relies on it to preserve client addresses.
+   * Returns the endpoint that provides the default route, or empty if all networks are internal.
+   * The rule is that of older engines, and the data plane relies on it to preserve client
+   * addresses.
    */
   private Optional<Endpoint> defaultGateway() {
-    return all.stream().filter(endpoint -> !endpoint.network().internal()).min(Comparator.comparing(Endpoint::name));
+    return all.stream()
+        .filter(endpoint -> !endpoint.network().internal())
+        .min(Comparator.comparing(Endpoint::name));
   }
 
   /**

@@ -1,25 +1,24 @@
 package dev.skep.agent.docker;
 
-import dev.skep.net.Bridges;
-import java.util.stream.Stream;
-import dev.skep.api.model.NodeNetworkStatus.Condition;
-import dev.skep.net.netlink.KernelException;
-import dev.skep.agent.runtime.ContainerRuntime;
-import com.github.dockerjava.api.model.EventType;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
 import com.github.dockerjava.api.command.CreateNetworkCmd;
+import com.github.dockerjava.api.model.EventType;
 import com.github.dockerjava.api.model.Network;
+import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerRuntime.NetworkResult;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.validation.engine.OverlayOptions;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedTask.NetworkAddress;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.Bridges;
 import dev.skep.net.DeviceNames;
+import dev.skep.net.netlink.KernelException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,9 +27,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,8 +39,8 @@ import org.slf4j.LoggerFactory;
  * networks that skep created are modified, including those of a previous node ID of this host.
  * Calls are serialized, so that no network is created twice.
  *
- * <p>The engine attaches containers to each bridge. The data plane owns the bridge and connects it to
- * the other hosts through a VXLAN tunnel.
+ * <p>The engine attaches containers to each bridge. The data plane owns the bridge and connects it
+ * to the other hosts through a VXLAN tunnel.
  */
 final class OverlayNetworks {
   /** The engine network label that holds the ID of the corresponding cluster network. */
@@ -112,8 +111,10 @@ final class OverlayNetworks {
         .filter(container -> container.network().equals(overlay.id()))
         .filter(container ->
             container.address().equals(overlay.loadBalancer())
-                || overlay.services().stream().anyMatch(service -> container.address().equals(service.address()))
-                || overlay.endpoints().stream().anyMatch(endpoint -> container.address().equals(endpoint.address())))
+                || overlay.services().stream()
+                    .anyMatch(service -> container.address().equals(service.address()))
+                || overlay.endpoints().stream()
+                    .anyMatch(endpoint -> container.address().equals(endpoint.address())))
         .map(container ->
             new Condition(
                 Condition.Type.ADDRESS_CONFLICT,
@@ -150,7 +151,10 @@ final class OverlayNetworks {
       }
     }
     available = ready;
-    containers.setNetworks(ready.stream().map(overlay -> describe(overlay, existing.get(overlay.id().toString()))).toList());
+    containers.setNetworks(
+        ready.stream()
+            .map(overlay -> describe(overlay, existing.get(overlay.id().toString())))
+            .toList());
     updateConditions(delayed);
     return new NetworkResult(ready, delayed);
   }
@@ -171,8 +175,12 @@ final class OverlayNetworks {
   private ContainerInterfaces.EngineNetwork describe(Overlay overlay, @Nullable Network existing) {
     int mtu = bridges.mtu(overlay);
     int engineMtu =
-        existing == null ? mtu : Integer.parseInt(orEmpty(existing.getOptions()).getOrDefault(OverlayOptions.MTU, "0"));
-    return new ContainerInterfaces.EngineNetwork(overlay.id(), names.nameOf(overlay), overlay.standaloneBlock() != null, mtu, engineMtu);
+        existing == null
+            ? mtu
+            : Integer.parseInt(
+                orEmpty(existing.getOptions()).getOrDefault(OverlayOptions.MTU, "0"));
+    return new ContainerInterfaces.EngineNetwork(
+        overlay.id(), names.nameOf(overlay), overlay.standaloneBlock() != null, mtu, engineMtu);
   }
 
   private void updateConditions(Map<Id, String> delayed) {
@@ -393,5 +401,4 @@ final class OverlayNetworks {
       return false;
     }
   }
-
 }

@@ -1,11 +1,11 @@
 package dev.skep.agent.runtime;
 
-import dev.skep.api.model.NodeNetworkStatus.Attachment;
-import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus.Attachment;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;

@@ -1,14 +1,14 @@
 package dev.skep.net.netlink;
 
-import java.util.function.BiConsumer;
-import java.util.ArrayList;
-import java.util.List;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
  * Parses the attributes of a netlink message and provides access to them by type. Unknown
@@ -42,7 +42,9 @@ final class Attributes {
   /** Returns the items of an attribute that contains a list of nested attributes. */
   List<Attributes> list(int type) {
     List<Attributes> items = new ArrayList<>();
-    bytes(type).ifPresent(list -> forEach(buffer(list), 0, (_, item) -> items.add(new Attributes(buffer(item), 0))));
+    bytes(type)
+        .ifPresent(list ->
+            forEach(buffer(list), 0, (_, item) -> items.add(new Attributes(buffer(item), 0))));
     return items;
   }
 

@@ -1,10 +1,9 @@
 package dev.skep.net.netlink;
 
-import java.util.function.Predicate;
-import java.util.Optional;
 import dev.skep.api.value.Ipv4;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Operations on the kernel's connection tracking table (linux/netfilter/nfnetlink_conntrack.h).
@@ -72,7 +71,10 @@ public final class Conntrack {
             address(reply, CTA_IP_V4_SRC)
                 .map(backend ->
                     new Flow(
-                        transport.bytes(CTA_PROTO_NUM).map(number -> Byte.toUnsignedInt(number[0])).orElse(0),
+                        transport
+                            .bytes(CTA_PROTO_NUM)
+                            .map(number -> Byte.toUnsignedInt(number[0]))
+                            .orElse(0),
                         destination,
                         transport.port(CTA_PROTO_DST_PORT),
                         backend,

@@ -31,7 +31,9 @@ final class GenericNetlink {
                 "look up the " + family + " netlink family",
                 CONTROL,
                 header(CTRL_CMD_GETFAMILY).attribute(CTRL_ATTR_FAMILY_NAME, family),
-                response -> Optional.of(new Attributes(response, HEADER_BYTES).integer(CTRL_ATTR_FAMILY_ID))))
+                response ->
+                    Optional.of(
+                        new Attributes(response, HEADER_BYTES).integer(CTRL_ATTR_FAMILY_ID))))
         .getFirst();
   }
 }

@@ -70,7 +70,12 @@ public final class InterfaceAddresses {
     return NetlinkQuery.of(
         "list the IP addresses of a container",
         RTM_GETADDR,
-        new NetlinkBody().int8(AF_INET).int8(0).int16(0).int32(0).attribute(IFA_TARGET_NETNSID, namespace),
+        new NetlinkBody()
+            .int8(AF_INET)
+            .int8(0)
+            .int16(0)
+            .int32(0)
+            .attribute(IFA_TARGET_NETNSID, namespace),
         InterfaceAddresses::parse);
   }
 
@@ -99,13 +104,16 @@ public final class InterfaceAddresses {
    * the address.
    */
   public static NetlinkRequest add(InterfaceAddress address) {
-    return NetlinkRequest.create("add address " + address, RTM_NEWADDR, body(address, RT_SCOPE_UNIVERSE))
+    return NetlinkRequest.create(
+            "add address " + address, RTM_NEWADDR, body(address, RT_SCOPE_UNIVERSE))
         .ignoreExisting();
   }
 
   /** Like {@link #add}, but the kernel never selects the address as the source of a connection. */
   public static NetlinkRequest addWithHostScope(InterfaceAddress address) {
-    return NetlinkRequest.create("add address " + address, RTM_NEWADDR, body(address, RT_SCOPE_HOST)).ignoreExisting();
+    return NetlinkRequest.create(
+            "add address " + address, RTM_NEWADDR, body(address, RT_SCOPE_HOST))
+        .ignoreExisting();
   }
 
   /**
@@ -113,13 +121,16 @@ public final class InterfaceAddresses {
    * not exist.
    */
   public static NetlinkRequest remove(InterfaceAddress address) {
-    return NetlinkRequest.delete("remove address " + address, RTM_DELADDR, body(address, RT_SCOPE_UNIVERSE));
+    return NetlinkRequest.delete(
+        "remove address " + address, RTM_DELADDR, body(address, RT_SCOPE_UNIVERSE));
   }
 
   private static NetlinkBody body(InterfaceAddress address, int scope) {
     return new NetlinkBody()
         .int8(AF_INET)
-        .int8(address.prefix()).int8(0).int8(scope)
+        .int8(address.prefix())
+        .int8(0)
+        .int8(scope)
         .int32(address.link())
         .attribute(IFA_LOCAL, bytes(address.address()))
         .attribute(IFA_ADDRESS, bytes(address.address()));

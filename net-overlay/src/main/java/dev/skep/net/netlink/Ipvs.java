@@ -2,6 +2,7 @@ package dev.skep.net.netlink;
 
 import static dev.skep.net.netlink.GenericNetlink.HEADER_BYTES;
 import static dev.skep.net.netlink.GenericNetlink.header;
+
 import dev.skep.api.value.Ipv4;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -62,8 +63,6 @@ public record Ipvs(int family) {
    * Size of an address field, in bytes. IPv4 addresses are padded to the size of an IPv6 address.
    */
   private static final int ADDRESS_LENGTH = 16;
-
-
 
   /**
    * An IPVS virtual service.

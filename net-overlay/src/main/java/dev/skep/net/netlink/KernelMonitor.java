@@ -36,12 +36,23 @@ public final class KernelMonitor implements AutoCloseable {
    */
   public KernelMonitor(NetworkNamespace namespace, Consumer<KernelEvent> listener) {
     this.listener = listener;
-    start(NetlinkSocket.open(namespace, Family.ROUTE), InterfaceAddresses.list(), KernelMonitor::parseRouteEvent, ROUTE_GROUPS);
-    start(NetlinkSocket.open(namespace, Family.NETFILTER), NftablesNetlink.generation(), NftablesNetlink::parseEvent, NFNLGRP_NFTABLES);
+    start(
+        NetlinkSocket.open(namespace, Family.ROUTE),
+        InterfaceAddresses.list(),
+        KernelMonitor::parseRouteEvent,
+        ROUTE_GROUPS);
+    start(
+        NetlinkSocket.open(namespace, Family.NETFILTER),
+        NftablesNetlink.generation(),
+        NftablesNetlink::parseEvent,
+        NFNLGRP_NFTABLES);
   }
 
   private void start(
-      NetlinkSocket socket, NetlinkQuery<?> first, Function<NetlinkMessage, Optional<KernelEvent>> parser, int... groups) {
+      NetlinkSocket socket,
+      NetlinkQuery<?> first,
+      Function<NetlinkMessage, Optional<KernelEvent>> parser,
+      int... groups) {
     try {
       socket.query(first);
       socket.subscribe(groups);
@@ -52,13 +63,16 @@ public final class KernelMonitor implements AutoCloseable {
     Thread.ofPlatform().name("skep-monitor").daemon().start(() -> receive(socket, parser));
   }
 
-  private void receive(NetlinkSocket socket, Function<NetlinkMessage, Optional<KernelEvent>> parser) {
+  private void receive(
+      NetlinkSocket socket, Function<NetlinkMessage, Optional<KernelEvent>> parser) {
     try (socket;
         Arena arena = Arena.ofConfined()) {
       MemorySegment buffer = arena.allocate(BUFFER_BYTES, Long.BYTES);
       while (!closed) {
         try {
-          socket.receive("receive kernel events", buffer).forEach(message -> parser.apply(message).ifPresent(listener));
+          socket
+              .receive("receive kernel events", buffer)
+              .forEach(message -> parser.apply(message).ifPresent(listener));
         } catch (RuntimeException e) {
           if (!(e instanceof KernelException failure && failure.errno() == Errno.EAGAIN)) {
             LOG.debug("lost kernel events", e);
@@ -71,7 +85,8 @@ public final class KernelMonitor implements AutoCloseable {
 
   private static Optional<KernelEvent> parseRouteEvent(NetlinkMessage message) {
     return switch (message.type()) {
-      case RTM_NEWLINK, RTM_DELLINK -> Links.parse(message.body()).map(link -> new KernelEvent.LinkChanged(link.name()));
+      case RTM_NEWLINK, RTM_DELLINK ->
+          Links.parse(message.body()).map(link -> new KernelEvent.LinkChanged(link.name()));
       default ->
           message.type() >= RTM_NEWNEIGH && message.type() <= RTM_GETNEIGH
               ? Neighbors.parseEvent(message)

@@ -1,6 +1,7 @@
 package dev.skep.net.netlink;
 
 import static dev.skep.net.netlink.GenericNetlink.header;
+
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import java.net.Inet4Address;
@@ -80,7 +81,9 @@ public final class KernelWireGuard implements WireGuard {
     for (Attributes part : parts) {
       for (Attributes peer : part.list(DEVICE_PEERS)) {
         Set<Ipv4> allowed = peers.computeIfAbsent(key(peer, PEER_PUBLIC_KEY), _ -> new HashSet<>());
-        peer.list(PEER_ALLOWED_IPS).forEach(range -> range.bytes(IP_ADDRESS).map(InterfaceAddresses::ipv4).ifPresent(allowed::add));
+        peer.list(PEER_ALLOWED_IPS)
+            .forEach(range ->
+                range.bytes(IP_ADDRESS).map(InterfaceAddresses::ipv4).ifPresent(allowed::add));
       }
     }
     Attributes first = parts.getFirst();
@@ -93,19 +96,29 @@ public final class KernelWireGuard implements WireGuard {
 
   @Override
   public void setPrivateKey(String device, byte[] key) {
-    run(List.of(change("set the WireGuard key", device, body -> body.attribute(DEVICE_PRIVATE_KEY, key))));
+    run(
+        List.of(
+            change(
+                "set the WireGuard key", device, body -> body.attribute(DEVICE_PRIVATE_KEY, key))));
   }
 
   @Override
   public void setPort(String device, int port) {
-    run(List.of(change("listen on UDP port " + port, device, body -> body.attribute(DEVICE_LISTEN_PORT, (short) port))));
+    run(
+        List.of(
+            change(
+                "listen on UDP port " + port,
+                device,
+                body -> body.attribute(DEVICE_LISTEN_PORT, (short) port))));
   }
 
   @Override
   public void updatePeers(String device, Set<String> removed, List<Peer> updated) {
     List<NetlinkRequest> requests = new ArrayList<>();
-    removed.forEach(key -> requests.add(changePeer(device, key, body -> body.attribute(PEER_FLAGS, FLAG_REMOVE))));
-    updated.forEach(peer -> requests.add(changePeer(device, peer.publicKey(), body -> write(peer, body))));
+    removed.forEach(key ->
+        requests.add(changePeer(device, key, body -> body.attribute(PEER_FLAGS, FLAG_REMOVE))));
+    updated.forEach(
+        peer -> requests.add(changePeer(device, peer.publicKey(), body -> write(peer, body))));
     run(requests);
   }
 
@@ -114,7 +127,12 @@ public final class KernelWireGuard implements WireGuard {
     return change(
         "update a WireGuard peer",
         device,
-        body -> body.nested(DEVICE_PEERS, list -> list.nested(0, peer -> content.accept(peer.attribute(PEER_PUBLIC_KEY, bytes)))));
+        body ->
+            body.nested(
+                DEVICE_PEERS,
+                list ->
+                    list.nested(
+                        0, peer -> content.accept(peer.attribute(PEER_PUBLIC_KEY, bytes)))));
   }
 
   private static void write(Peer peer, NetlinkBody body) {

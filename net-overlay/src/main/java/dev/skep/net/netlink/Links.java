@@ -66,7 +66,8 @@ public final class Links {
             kind.equals(Link.VXLAN) ? tunnel(info.nested(IFLA_INFO_DATA)) : null,
             attributes.bytes(IFLA_LINK_NETNSID).isEmpty()
                 ? null
-                : new Link.Peer(attributes.integer(IFLA_LINK_NETNSID), attributes.integer(IFLA_LINK))));
+                : new Link.Peer(
+                    attributes.integer(IFLA_LINK_NETNSID), attributes.integer(IFLA_LINK))));
   }
 
   private static Link.Tunnel tunnel(Attributes data) {
@@ -105,9 +106,13 @@ public final class Links {
    * Returns a request that creates a WireGuard device in another namespace. Its UDP socket stays in
    * the namespace in which the request is sent.
    */
-  public static NetlinkRequest createWireGuard(String name, int mtuBytes, NetworkNamespace.Handle target) {
+  public static NetlinkRequest createWireGuard(
+      String name, int mtuBytes, NetworkNamespace.Handle target) {
     NetlinkBody body =
-        header(0, 0).attribute(IFLA_IFNAME, name).attribute(IFLA_MTU, mtuBytes).attribute(IFLA_NET_NS_FD, target.fd());
+        header(0, 0)
+            .attribute(IFLA_IFNAME, name)
+            .attribute(IFLA_MTU, mtuBytes)
+            .attribute(IFLA_NET_NS_FD, target.fd());
     body.nested(IFLA_LINKINFO, info -> info.attribute(IFLA_INFO_KIND, "wireguard"));
     return NetlinkRequest.create("create WireGuard device " + name, RTM_NEWLINK, body);
   }
@@ -130,7 +135,8 @@ public final class Links {
    */
   public static NetlinkRequest createVxlan(
       String name, Link.Tunnel tunnel, int mtuBytes, int bridgeIndex) {
-    return createVxlan(name, tunnel, mtuBytes, header(0, IFF_UP).attribute(IFLA_MASTER, bridgeIndex));
+    return createVxlan(
+        name, tunnel, mtuBytes, header(0, IFF_UP).attribute(IFLA_MASTER, bridgeIndex));
   }
 
   /**
@@ -139,10 +145,12 @@ public final class Links {
    */
   public static NetlinkRequest createVxlan(
       String name, Link.Tunnel tunnel, int mtuBytes, NetworkNamespace.Handle target) {
-    return createVxlan(name, tunnel, mtuBytes, header(0, IFF_UP).attribute(IFLA_NET_NS_FD, target.fd()));
+    return createVxlan(
+        name, tunnel, mtuBytes, header(0, IFF_UP).attribute(IFLA_NET_NS_FD, target.fd()));
   }
 
-  private static NetlinkRequest createVxlan(String name, Link.Tunnel tunnel, int mtuBytes, NetlinkBody body) {
+  private static NetlinkRequest createVxlan(
+      String name, Link.Tunnel tunnel, int mtuBytes, NetlinkBody body) {
     body.attribute(IFLA_IFNAME, name).attribute(IFLA_MTU, mtuBytes);
     body.nested(
         IFLA_LINKINFO,

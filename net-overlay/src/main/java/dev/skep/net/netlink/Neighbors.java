@@ -1,9 +1,9 @@
 package dev.skep.net.netlink;
 
-import java.util.Arrays;
-import java.nio.ByteBuffer;
 import dev.skep.api.value.Ipv4;
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Optional;
 
 /**
@@ -105,13 +105,16 @@ public final class Neighbors {
     }
     ByteBuffer body = message.body();
     Attributes attributes = new Attributes(body, HEADER_BYTES);
-    boolean removed = message.type() == RTM_DELNEIGH || (body.getShort(STATE_OFFSET) & PERMANENT) == 0;
+    boolean removed =
+        message.type() == RTM_DELNEIGH || (body.getShort(STATE_OFFSET) & PERMANENT) == 0;
     Optional<byte[]> destination = attributes.bytes(NDA_DST);
     if (body.get(0) == AF_BRIDGE && destination.isPresent()) {
       return attributes
           .bytes(NDA_LLADDR)
           .map(mac -> InterfaceAddresses.ipv4(Arrays.copyOfRange(mac, 2, MacAddress.LENGTH)))
-          .map(address -> new KernelEvent.EntryChanged(address, removed ? null : Links.address(destination.get())));
+          .map(address ->
+              new KernelEvent.EntryChanged(
+                  address, removed ? null : Links.address(destination.get())));
     }
     return destination
         .filter(_ -> body.get(0) == InterfaceAddresses.AF_INET && removed && message.sender() != 0)

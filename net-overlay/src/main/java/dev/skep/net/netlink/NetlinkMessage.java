@@ -47,7 +47,7 @@ record NetlinkMessage(int type, int flags, int sequence, int sender, ByteBuffer 
               Short.toUnsignedInt(bytes.getShort(offset + 4)),
               Short.toUnsignedInt(bytes.getShort(offset + 6)),
               bytes.getInt(offset + 8),
-bytes.getInt(offset + 12),
+              bytes.getInt(offset + 12),
               bytes
                   .slice(offset + HEADER_BYTES, length - HEADER_BYTES)
                   .order(ByteOrder.nativeOrder())));

@@ -16,7 +16,8 @@ public record NetworkNamespace(Path path) {
   public static final NetworkNamespace CURRENT = new NetworkNamespace(Path.of("/proc/self/ns/net"));
 
   /** The namespace of the thread that opens it. */
-  public static final NetworkNamespace OF_THREAD = new NetworkNamespace(Path.of("/proc/thread-self/ns/net"));
+  public static final NetworkNamespace OF_THREAD =
+      new NetworkNamespace(Path.of("/proc/thread-self/ns/net"));
 
   /** The name of the threads that run in a namespace, which the kernel includes in its events. */
   static final String THREAD_NAME = "skep-namespace";

@@ -1,8 +1,8 @@
 package dev.skep.net.netlink;
 
-import java.util.Optional;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Builds netlink queries for nftables state, bypassing libnftables (linux/netfilter/nf_tables.h).
@@ -48,7 +48,9 @@ public final class NftablesNetlink {
   static Optional<KernelEvent> parseEvent(NetlinkMessage message) {
     boolean external =
         message.type() == NEW_GENERATION
-            && !new Attributes(message.body(), HEADER_BYTES).string(NFTA_GEN_PROC_NAME).equals(NetworkNamespace.THREAD_NAME);
+            && !new Attributes(message.body(), HEADER_BYTES)
+                .string(NFTA_GEN_PROC_NAME)
+                .equals(NetworkNamespace.THREAD_NAME);
     return external ? Optional.of(new KernelEvent.ConfigChanged()) : Optional.empty();
   }
 

@@ -43,14 +43,15 @@ public final class Routes {
           return attributes
               .bytes(RTA_DST)
               .filter(_ -> body.get(TYPE_OFFSET) == RTN_UNICAST)
-              .map(bytes -> Cidr.containing(InterfaceAddresses.ipv4(bytes), body.get(PREFIX_OFFSET)))
+              .map(
+                  bytes -> Cidr.containing(InterfaceAddresses.ipv4(bytes), body.get(PREFIX_OFFSET)))
               .map(range -> new Route(range, attributes.integer(RTA_OIF)));
         });
   }
 
   /**
-   * Returns a query for the index of the device through which an address is reached. The query fails
-   * if there is no route.
+   * Returns a query for the index of the device through which an address is reached. The query
+   * fails if there is no route.
    */
   public static NetlinkQuery<Integer> deviceFor(InetAddress address) {
     byte[] bytes = address.getAddress();
@@ -62,12 +63,20 @@ public final class Routes {
         body -> Optional.of(new Attributes(body, HEADER_BYTES).integer(RTA_OIF)));
   }
 
-  /** Returns a request that adds the route to a device's own subnet, unless there is another one. */
+  /**
+   * Returns a request that adds the route to a device's own subnet, unless there is another one.
+   */
   public static NetlinkRequest add(Route route) {
-    NetlinkBody body = new NetlinkBody().int8(InterfaceAddresses.AF_INET).int8(route.destination().prefix()).int16(0);
+    NetlinkBody body =
+        new NetlinkBody()
+            .int8(InterfaceAddresses.AF_INET)
+            .int8(route.destination().prefix())
+            .int16(0);
     body.int8(RT_TABLE_MAIN).int8(RTPROT_KERNEL).int8(RT_SCOPE_LINK).int8(RTN_UNICAST).int32(0);
-    body.attribute(RTA_DST, InterfaceAddresses.bytes(route.destination().first())).attribute(RTA_OIF, route.link());
-    return NetlinkRequest.create("add the route to " + route.destination(), RTM_NEWROUTE, body).ignoreExisting();
+    body.attribute(RTA_DST, InterfaceAddresses.bytes(route.destination().first()))
+        .attribute(RTA_OIF, route.link());
+    return NetlinkRequest.create("add the route to " + route.destination(), RTM_NEWROUTE, body)
+        .ignoreExisting();
   }
 
   private static NetlinkBody header(int family, int prefix) {

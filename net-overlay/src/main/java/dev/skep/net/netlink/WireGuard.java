@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * An implementation of WireGuard. Keys are 32 bytes long, and public keys are in Base64. The methods
- * throw {@link KernelException} or {@link java.io.UncheckedIOException} if they fail.
+ * An implementation of WireGuard. Keys are 32 bytes long, and public keys are in Base64. The
+ * methods throw {@link KernelException} or {@link java.io.UncheckedIOException} if they fail.
  */
 public interface WireGuard {
   /**

@@ -67,7 +67,8 @@ public record KernelTable(
         .chains()
         .forEach((name, chain) -> {
           listing.chains.put(
-              name, chain.ruleComments().stream().map(comment -> new Rule(comment, 0, "")).toList());
+              name,
+              chain.ruleComments().stream().map(comment -> new Rule(comment, 0, "")).toList());
           listing.hooks.put(name, chain.hook());
         });
     return listing;
@@ -152,7 +153,7 @@ public record KernelTable(
     return new Rule(
         comment.find() ? comment.group(1) : "",
         handle.find() ? Long.parseLong(handle.group(1)) : 0,
-COMMENT.matcher(handle.replaceAll("")).replaceAll("").strip());
+        COMMENT.matcher(handle.replaceAll("")).replaceAll("").strip());
   }
 
   private static Set<String> parseElements(String content) {

@@ -1,8 +1,8 @@
 package dev.skep.net.nftables;
 
-import java.util.Collection;
 import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.Table.NamedSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -1,17 +1,18 @@
 package dev.skep.net.overlay;
 
+import dev.skep.api.value.Ipv4;
+import dev.skep.net.DeviceNames;
+import dev.skep.net.netlink.Link;
+import dev.skep.net.netlink.MacAddress;
 import dev.skep.net.nftables.Table;
-import java.util.Set;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import dev.skep.net.netlink.Link;
-import dev.skep.net.DeviceNames;
-import dev.skep.net.netlink.MacAddress;
-import java.util.ArrayList;
-import dev.skep.api.value.Ipv4;
+import java.util.Set;
+
 /**
- * Builds the rules for frames on skep's bridges. A container may only send IPv4 and ARP with its own
- * addresses. On the ingress network, tasks can exchange packets only with load balancers.
+ * Builds the rules for frames on skep's bridges. A container may only send IPv4 and ARP with its
+ * own addresses. On the ingress network, tasks can exchange packets only with load balancers.
  */
 final class BridgeRules {
   static final String TABLE = "bridge skep";
@@ -28,12 +29,16 @@ final class BridgeRules {
     for (Segment segment : segments) {
       int bridge = node.link(segment.bridge()).map(Link::index).orElse(-1);
       List<ContainerPort> attached =
-          containers.stream().filter(port -> port.link().master() == bridge && !port.addresses().isEmpty()).toList();
+          containers.stream()
+              .filter(port -> port.link().master() == bridge && !port.addresses().isEmpty())
+              .toList();
       Set<Ipv4> reserved = new HashSet<>(segment.remoteLoadBalancers());
       reserved.addAll(List.of(segment.overlay().loadBalancer(), segment.subnet().gateway()));
       for (ContainerPort port : attached) {
         ports.add(name(port));
-        port.addresses().stream().filter(address -> !reserved.contains(address)).forEach(address -> sources.add(name(port) + " . " + address));
+        port.addresses().stream()
+            .filter(address -> !reserved.contains(address))
+            .forEach(address -> sources.add(name(port) + " . " + address));
       }
       if (segment.overlay().isIngress()) {
         isolateIngress(segment, attached, check, forward);
@@ -45,23 +50,36 @@ final class BridgeRules {
         .add("drop");
     return Table.empty(TABLE)
         .with("check-source", check.toChain())
-        .with("prerouting", new ChainBuilder().add("iifname %s jump check-source", ports).toChain("filter", "prerouting", PRIORITY))
+        .with(
+            "prerouting",
+            new ChainBuilder()
+                .add("iifname %s jump check-source", ports)
+                .toChain("filter", "prerouting", PRIORITY))
         .with("forward", forward.toChain("filter", "forward", PRIORITY));
   }
 
-  private static void isolateIngress(Segment segment, List<ContainerPort> attached, ChainBuilder check, ChainBuilder forward) {
+  private static void isolateIngress(
+      Segment segment, List<ContainerPort> attached, ChainBuilder check, ChainBuilder forward) {
     // A task with a load balancer's MAC address would receive the responses of other services.
     check.add(
         "iifname %s iifname . ether saddr != %s drop",
         attached.stream().map(BridgeRules::name).toList(),
-        attached.stream().map(port -> name(port) + " . " + MacAddress.of(port.addresses().getFirst())).toList());
+        attached.stream()
+            .map(port -> name(port) + " . " + MacAddress.of(port.addresses().getFirst()))
+            .toList());
     String tunnel = ChainBuilder.quote(DeviceNames.tunnel(segment.vni()));
     forward
-        .add("iifname %s oifname %s ip daddr %s drop", CONTAINERS, CONTAINERS, segment.subnet().range())
-        .add("iifname %s oifname %s drop", attached.stream().map(BridgeRules::name).toList(), CONTAINERS)
+        .add(
+            "iifname %s oifname %s ip daddr %s drop",
+            CONTAINERS, CONTAINERS, segment.subnet().range())
+        .add(
+            "iifname %s oifname %s drop",
+            attached.stream().map(BridgeRules::name).toList(), CONTAINERS)
         .add("iifname %s ether type arp accept", tunnel)
         .add("iifname %s ip saddr %s accept", tunnel, segment.remoteLoadBalancers())
-        .add("iifname %s oifname != %s drop", tunnel, ChainBuilder.quote(DeviceNames.loadBalancer(segment.vni())));
+        .add(
+            "iifname %s oifname != %s drop",
+            tunnel, ChainBuilder.quote(DeviceNames.loadBalancer(segment.vni())));
   }
 
   private static String name(ContainerPort port) {

@@ -1,11 +1,12 @@
 package dev.skep.net.overlay;
 
-import java.util.Collection;
 import dev.skep.net.DeviceNames;
-import java.util.stream.Collectors;
-import java.util.List;
-import java.util.ArrayList;
 import dev.skep.net.nftables.Table.Chain;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Collectors;
+
 /** Builds the rules of an nftables chain. */
 final class ChainBuilder {
   /** Matches the names of all of skep's devices. */
@@ -18,8 +19,8 @@ final class ChainBuilder {
   }
 
   /**
-   * Adds a rule. Each argument that is a collection becomes an anonymous set. The rule is omitted if
-   * one of them is empty, because it could not match any packet.
+   * Adds a rule. Each argument that is a collection becomes an anonymous set. The rule is omitted
+   * if one of them is empty, because it could not match any packet.
    */
   ChainBuilder add(String format, Object... arguments) {
     Object[] formatted = arguments.clone();
@@ -28,7 +29,12 @@ final class ChainBuilder {
         if (elements.isEmpty()) {
           return this;
         }
-        formatted[i] = elements.stream().map(String::valueOf).distinct().sorted().collect(Collectors.joining(", ", "{ ", " }"));
+        formatted[i] =
+            elements.stream()
+                .map(String::valueOf)
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(", ", "{ ", " }"));
       }
     }
     rules.add(format.formatted(formatted));

@@ -1,8 +1,9 @@
 package dev.skep.net.overlay;
 
 import dev.skep.api.value.Ipv4;
-import java.util.List;
 import dev.skep.net.netlink.Link;
+import java.util.List;
+
 /**
  * The host end of a container's veth pair.
  *

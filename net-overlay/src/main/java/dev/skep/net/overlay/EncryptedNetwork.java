@@ -1,45 +1,48 @@
 package dev.skep.net.overlay;
 
-import java.util.Set;
-import java.nio.file.Path;
-import dev.skep.api.wire.agent.NodeNetworks.Member;
-import java.util.Arrays;
-import java.util.HexFormat;
-import java.util.HashMap;
-import dev.skep.net.DataPlane.Drift;
-import java.util.List;
-import dev.skep.net.netlink.Link;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
-import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.TunnelPath;
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import dev.skep.net.netlink.Links;
 import dev.skep.api.model.Cluster;
-import dev.skep.net.netlink.NamespaceDirectory;
-import java.nio.file.Files;
-import dev.skep.net.netlink.KernelWireGuard;
-import java.net.InetSocketAddress;
-import java.util.HashSet;
-import java.util.Map;
-import java.security.SecureRandom;
-import java.util.function.Supplier;
-import java.util.Comparator;
-import java.util.ArrayList;
-import java.util.Optional;
 import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.DataPlane.Drift;
+import dev.skep.net.TunnelPath;
+import dev.skep.net.netlink.KernelWireGuard;
+import dev.skep.net.netlink.Link;
+import dev.skep.net.netlink.Links;
+import dev.skep.net.netlink.NamespaceDirectory;
+import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.netlink.WireGuard;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
 /**
  * The WireGuard tunnel that carries the VXLAN traffic of encrypted networks.
  *
- * <p>The WireGuard device and the sockets of those VXLAN devices are in a namespace that has no other
- * way out. If the device, its key or a peer is missing, packets are dropped and never sent
+ * <p>The WireGuard device and the sockets of those VXLAN devices are in a namespace that has no
+ * other way out. If the device, its key or a peer is missing, packets are dropped and never sent
  * unencrypted. The private key is generated with the device and exists only in that device.
  */
 final class EncryptedNetwork {
   static final String NAMESPACE = "wireguard";
 
-  /** Each device gets a new name, because a userspace process may still be releasing the old one. */
+  /**
+   * Each device gets a new name, because a userspace process may still be releasing the old one.
+   */
   private static final String DEVICE_PREFIX = "skep-wg";
 
   private static final int KEY_BYTES = 32;
@@ -52,8 +55,8 @@ final class EncryptedNetwork {
   private Optional<WireGuard> implementation = KernelWireGuard.detect();
 
   /**
-   * The peers as they were last applied. The device's own endpoints cannot be compared, because they
-   * follow a peer that is behind NAT.
+   * The peers as they were last applied. The device's own endpoints cannot be compared, because
+   * they follow a peer that is behind NAT.
    */
   private Set<WireGuard.Peer> appliedPeers = Set.of();
 
@@ -73,7 +76,10 @@ final class EncryptedNetwork {
   String supportError() {
     implementation =
         implementation
-            .or(() -> Files.exists(Path.of("/sys/module/wireguard")) ? KernelWireGuard.detect() : Optional.empty())
+            .or(() ->
+                Files.exists(Path.of("/sys/module/wireguard"))
+                    ? KernelWireGuard.detect()
+                    : Optional.empty())
             .or(UserspaceWireGuard::detect);
     return implementation.isPresent() ? "" : UNSUPPORTED;
   }
@@ -84,36 +90,47 @@ final class EncryptedNetwork {
   }
 
   /**
-   * Configures the tunnel, or removes it if the node has no encrypted network. Must be called in the
-   * host namespace.
+   * Configures the tunnel, or removes it if the node has no encrypted network. Must be called in
+   * the host namespace.
    *
    * @return the path that the tunnel provides, or empty if it is not needed
    * @throws IllegalStateException if the node does not support WireGuard
    */
   Optional<TunnelPath> reconcile(NodeNetworks desired, Underlay underlay, RepairReport report) {
     if (desired.overlays().stream().noneMatch(Overlay::encrypted)) {
-      directory.find(NAMESPACE).ifPresent(namespace -> namespace.call(() -> keepDevice(_ -> false, report)));
+      directory
+          .find(NAMESPACE)
+          .ifPresent(namespace -> namespace.call(() -> keepDevice(_ -> false, report)));
       directory.remove(NAMESPACE);
       publicKey = "";
       return Optional.empty();
     }
     String error = supportError();
     WireGuard wireGuard = implementation.orElseThrow(() -> new IllegalStateException(error));
-    Member self = desired.self().orElseThrow(() -> new IllegalStateException("this node has no tunnel address yet"));
-    NetworkNamespace namespace = directory.find(NAMESPACE).orElseGet(() -> directory.create(NAMESPACE));
+    Member self =
+        desired
+            .self()
+            .orElseThrow(() -> new IllegalStateException("this node has no tunnel address yet"));
+    NetworkNamespace namespace =
+        directory.find(NAMESPACE).orElseGet(() -> directory.create(NAMESPACE));
     int mtu = underlay.wireGuardMtu();
     // wireguard-go does not notice a change of the MTU, so the device is replaced instead.
     Optional<Link> device = namespace.call(() -> keepDevice(link -> link.mtu() == mtu, report));
     int port = Cluster.Spec.encryptionPort(desired.port());
     if (device.isEmpty()) {
-      wireGuard.create(DEVICE_PREFIX + HexFormat.of().toHexDigits(new SecureRandom().nextInt()), mtu, namespace);
+      wireGuard.create(
+          DEVICE_PREFIX + HexFormat.of().toHexDigits(new SecureRandom().nextInt()), mtu, namespace);
       report.record(new Drift(1, 0, 0));
     } else {
       namespace.run(() -> {
         try (LocalKernel kernel = kernels.get()) {
           NamespaceState actual = kernel.readState(List.of(), false, Optional.empty());
-          List<KernelOperation> operations = new ArrayList<>(actual.routeRepairs(kernel.readRoutes(), device.get().name()::equals));
-          LoadBalancerPlan.addRequests(operations, ProbeNetwork.deviceRepairs(actual, device.get(), mtu, self.tunnelAddress()));
+          List<KernelOperation> operations =
+              new ArrayList<>(
+                  actual.routeRepairs(kernel.readRoutes(), device.get().name()::equals));
+          LoadBalancerPlan.addRequests(
+              operations,
+              ProbeNetwork.deviceRepairs(actual, device.get(), mtu, self.tunnelAddress()));
           report.run(kernel, operations);
         }
         configure(wireGuard, device.get().name(), port, peers(desired, underlay, port), report);
@@ -126,30 +143,46 @@ final class EncryptedNetwork {
   private Optional<Link> keepDevice(Predicate<Link> condition, RepairReport report) {
     try (LocalKernel kernel = kernels.get()) {
       List<Link> devices =
-          kernel.readState(List.of(), false, Optional.empty()).links().stream().filter(link -> link.name().startsWith(DEVICE_PREFIX)).toList();
+          kernel.readState(List.of(), false, Optional.empty()).links().stream()
+              .filter(link -> link.name().startsWith(DEVICE_PREFIX))
+              .toList();
       Optional<Link> kept = devices.stream().filter(condition).findFirst();
       List<KernelOperation> operations = new ArrayList<>();
-      LoadBalancerPlan.addRequests(operations, devices.stream().filter(link -> !kept.equals(Optional.of(link))).map(Links::delete).toList());
+      LoadBalancerPlan.addRequests(
+          operations,
+          devices.stream()
+              .filter(link -> !kept.equals(Optional.of(link)))
+              .map(Links::delete)
+              .toList());
       report.run(kernel, operations);
       return kept;
     }
   }
 
   /** Returns the peers that have a valid key and address. A node that is up wins a shared key. */
-  private static Map<String, WireGuard.Peer> peers(NodeNetworks desired, Underlay underlay, int port) {
+  private static Map<String, WireGuard.Peer> peers(
+      NodeNetworks desired, Underlay underlay, int port) {
     Map<String, WireGuard.Peer> peers = new HashMap<>();
-    for (Member member : desired.peers().stream().sorted(Comparator.comparing(Member::state)).toList()) {
+    for (Member member :
+        desired.peers().stream().sorted(Comparator.comparing(Member::state)).toList()) {
       underlay
           .parsePeer(member.host())
           .filter(_ -> PUBLIC_KEY.matcher(member.publicKey()).matches())
-          .map(host -> new WireGuard.Peer(member.publicKey(), new InetSocketAddress(host, port), member.tunnelAddress()))
+          .map(host ->
+              new WireGuard.Peer(
+                  member.publicKey(), new InetSocketAddress(host, port), member.tunnelAddress()))
           .ifPresent(peer -> peers.putIfAbsent(peer.publicKey(), peer));
     }
     return peers;
   }
 
   /** Applies only differences, because replacing a peer interrupts its traffic for many seconds. */
-  private void configure(WireGuard wireGuard, String name, int port, Map<String, WireGuard.Peer> peers, RepairReport report) {
+  private void configure(
+      WireGuard wireGuard,
+      String name,
+      int port,
+      Map<String, WireGuard.Peer> peers,
+      RepairReport report) {
     WireGuard.Device device = wireGuard.read(name);
     if (device.publicKey().isEmpty()) {
       byte[] key = new byte[KEY_BYTES];
@@ -168,8 +201,13 @@ final class EncryptedNetwork {
     Set<String> removed = new HashSet<>(device.peers().keySet());
     removed.removeAll(peers.keySet());
     List<WireGuard.Peer> missing =
-        peers.values().stream().filter(peer -> !Set.of(peer.address()).equals(device.peers().get(peer.publicKey()))).toList();
-    List<WireGuard.Peer> updated = peers.values().stream().filter(peer -> missing.contains(peer) || !appliedPeers.contains(peer)).toList();
+        peers.values().stream()
+            .filter(peer -> !Set.of(peer.address()).equals(device.peers().get(peer.publicKey())))
+            .toList();
+    List<WireGuard.Peer> updated =
+        peers.values().stream()
+            .filter(peer -> missing.contains(peer) || !appliedPeers.contains(peer))
+            .toList();
     if (!removed.isEmpty() || !updated.isEmpty()) {
       wireGuard.updatePeers(name, removed, updated);
       report.record(new Drift(0, removed.size() + missing.size(), 0));

@@ -1,22 +1,23 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.wire.agent.NodeNetworks;
-import dev.skep.net.nftables.Table;
-import dev.skep.api.wire.agent.NodeNetworks.Member;
-import java.util.stream.Stream;
-import dev.skep.net.nftables.Table.Chain;
-import java.util.List;
-import dev.skep.net.netlink.Link;
-import java.util.regex.Pattern;
-import java.net.Inet4Address;
-import dev.skep.net.DeviceNames;
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.value.Protocol;
-import java.net.InetAddress;
-import java.net.Inet6Address;
-import java.util.function.Predicate;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.DeviceNames;
 import dev.skep.net.dns.DnsEndpoint;
+import dev.skep.net.netlink.Link;
+import dev.skep.net.nftables.Table;
+import dev.skep.net.nftables.Table.Chain;
+import java.net.Inet4Address;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
 /**
  * Builds the host's packet filter, which isolates the networks from each other and protects the
  * cluster's ports. It does not rely on the Docker Engine's rules. A packet that these rules accept
@@ -27,13 +28,16 @@ import dev.skep.net.dns.DnsEndpoint;
  *
  * @param links the host's devices
  */
-record FilterRules(NodeNetworks networks, List<Segment> segments, List<LocalPort> localPorts, List<Link> links) {
+record FilterRules(
+    NodeNetworks networks, List<Segment> segments, List<LocalPort> localPorts, List<Link> links) {
   static final String TABLE = "inet skep";
   private static final int PRIORITY = -10;
-  private static final Pattern ENGINE_BRIDGE = Pattern.compile("docker0|docker_gwbridge|br-[0-9a-f]{12}");
+  private static final Pattern ENGINE_BRIDGE =
+      Pattern.compile("docker0|docker_gwbridge|br-[0-9a-f]{12}");
 
   /** Drops a packet whose source address does not belong to the network that it arrived from. */
-  private static final String CHECK_SOURCE = "iifname %s meta nfproto ipv4 fib saddr . iif oif missing drop";
+  private static final String CHECK_SOURCE =
+      "iifname %s meta nfproto ipv4 fib saddr . iif oif missing drop";
 
   /** Matches the VNI in the VXLAN header, which follows the UDP header (RFC 7348). */
   private static final String VNI = "@th,96,24";
@@ -43,7 +47,8 @@ record FilterRules(NodeNetworks networks, List<Segment> segments, List<LocalPort
   }
 
   private Chain input() {
-    List<Integer> vnis = Stream.concat(Stream.of(ProbeNetwork.VNI), segments.stream().map(Segment::vni)).toList();
+    List<Integer> vnis =
+        Stream.concat(Stream.of(ProbeNetwork.VNI), segments.stream().map(Segment::vni)).toList();
     int port = networks.port();
     ChainBuilder chain =
         new ChainBuilder()
@@ -59,11 +64,14 @@ record FilterRules(NodeNetworks networks, List<Segment> segments, List<LocalPort
             .add("ip daddr %s ct status dnat accept", DnsEndpoint.ADDRESS)
             .add("ip daddr %s drop", DnsEndpoint.ADDRESS)
             .add("iifname %s drop", bridges(Overlay::internal))
-            .add("iifname %s tcp dport %s drop", containerBridges(), raftPorts(networks.self().stream()));
+            .add(
+                "iifname %s tcp dport %s drop",
+                containerBridges(), raftPorts(networks.self().stream()));
     for (LocalPort local : localPorts) {
       // An external load balancer's health check must fail on a node that has no task.
       chain.add(
-          "meta nfproto ipv4 %s reject%s", local.match(), local.port().protocol() == Protocol.TCP ? " with tcp reset" : "");
+          "meta nfproto ipv4 %s reject%s",
+          local.match(), local.port().protocol() == Protocol.TCP ? " with tcp reset" : "");
     }
     return chain.toChain("filter", "input", PRIORITY);
   }
@@ -72,12 +80,17 @@ record FilterRules(NodeNetworks networks, List<Segment> segments, List<LocalPort
     List<String> bridges = bridges(_ -> true);
     List<String> internal = bridges(Overlay::internal);
     List<String> ingressDevices =
-        segments.stream().filter(Segment::hasPublishedPorts).map(segment -> ChainBuilder.quote(DeviceNames.ingress(segment.vni()))).toList();
+        segments.stream()
+            .filter(Segment::hasPublishedPorts)
+            .map(segment -> ChainBuilder.quote(DeviceNames.ingress(segment.vni())))
+            .toList();
     ChainBuilder chain =
         new ChainBuilder()
             .add("ct direction reply accept")
             // With br_netfilter, frames that stay on one bridge also pass this hook.
-            .add("iifname . oifname %s accept", containerBridges().stream().map(name -> name + " . " + name).toList())
+            .add(
+                "iifname . oifname %s accept",
+                containerBridges().stream().map(name -> name + " . " + name).toList())
             .add("ct state related accept")
             .add("iifname %s drop", internal)
             .add("oifname %s drop", internal)
@@ -95,8 +108,12 @@ record FilterRules(NodeNetworks networks, List<Segment> segments, List<LocalPort
 
   private void protectMembers(ChainBuilder chain, String family, List<String> members) {
     chain
-        .add("udp dport %s %s daddr %s %s saddr != %s drop", networks.port(), family, members, family, members)
-        .add("iifname %s tcp dport %s %s daddr %s drop", containerBridges(), raftPorts(networks.members().stream()), family, members);
+        .add(
+            "udp dport %s %s daddr %s %s saddr != %s drop",
+            networks.port(), family, members, family, members)
+        .add(
+            "iifname %s tcp dport %s %s daddr %s drop",
+            containerBridges(), raftPorts(networks.members().stream()), family, members);
   }
 
   private List<Integer> tunnelPorts() {
@@ -110,7 +127,8 @@ record FilterRules(NodeNetworks networks, List<Segment> segments, List<LocalPort
   /** Returns the addresses of all nodes in one family. */
   private List<String> members(Class<? extends InetAddress> family) {
     return networks.members().stream()
-        .flatMap(member -> Stream.concat(Stream.of(member.host()), member.otherAddresses().stream()))
+        .flatMap(
+            member -> Stream.concat(Stream.of(member.host()), member.otherAddresses().stream()))
         .flatMap(host -> Underlay.parse(host).stream())
         .filter(family::isInstance)
         .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
@@ -118,11 +136,19 @@ record FilterRules(NodeNetworks networks, List<Segment> segments, List<LocalPort
   }
 
   private List<String> bridges(Predicate<Overlay> condition) {
-    return segments.stream().filter(segment -> condition.test(segment.overlay())).map(Segment::bridge).map(ChainBuilder::quote).toList();
+    return segments.stream()
+        .filter(segment -> condition.test(segment.overlay()))
+        .map(Segment::bridge)
+        .map(ChainBuilder::quote)
+        .toList();
   }
 
   private List<String> engineBridges() {
-    return links.stream().map(Link::name).filter(ENGINE_BRIDGE.asMatchPredicate()).map(ChainBuilder::quote).toList();
+    return links.stream()
+        .map(Link::name)
+        .filter(ENGINE_BRIDGE.asMatchPredicate())
+        .map(ChainBuilder::quote)
+        .toList();
   }
 
   private List<String> containerBridges() {

@@ -1,29 +1,34 @@
 package dev.skep.net.overlay;
 
-import java.util.Optional;
-import dev.skep.net.nftables.Table;
-import java.util.Set;
-import dev.skep.net.dns.DnsEndpoint;
-import java.util.stream.Collectors;
-import java.util.List;
-import dev.skep.net.netlink.Link;
-import java.util.Map;
-import dev.skep.net.DeviceNames;
-import java.util.function.Supplier;
-import dev.skep.net.nftables.TableEdit;
-import java.util.function.Function;
-import dev.skep.net.nftables.KernelTable;
-import dev.skep.net.netlink.InterfaceAddresses;
-import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
-import java.util.ArrayList;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.net.DeviceNames;
+import dev.skep.net.dns.DnsEndpoint;
+import dev.skep.net.netlink.InterfaceAddresses;
+import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
+import dev.skep.net.netlink.Link;
+import dev.skep.net.nftables.KernelTable;
+import dev.skep.net.nftables.Table;
+import dev.skep.net.nftables.TableEdit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
 /**
  * Plans the changes to skep's nftables tables in the host namespace.
  *
  * @param tables returns the actual state of a table, or empty if it does not exist
  */
-record FirewallPlan(NodeNetworks networks, List<Segment> segments, NamespaceState node, Function<String, Optional<KernelTable>> tables) {
+record FirewallPlan(
+    NodeNetworks networks,
+    List<Segment> segments,
+    NamespaceState node,
+    Function<String, Optional<KernelTable>> tables) {
   /**
    * Returns the sysctl that allows loopback (127.0.0.1) traffic to be routed to the load balancer
    * (see ip-sysctl).
@@ -35,12 +40,16 @@ record FirewallPlan(NodeNetworks networks, List<Segment> segments, NamespaceStat
   /** Returns the operations for the packet filter, which also protects the probe network. */
   List<KernelOperation> filter() {
     boolean needed = !segments.isEmpty() || !networks.peers().isEmpty();
-    return update(FilterRules.TABLE, needed, new FilterRules(networks, segments, LocalPort.of(segments), node.links())::toTable);
+    return update(
+        FilterRules.TABLE,
+        needed,
+        new FilterRules(networks, segments, LocalPort.of(segments), node.links())::toTable);
   }
 
   /** Returns the operations for the rules that check the frames of containers. */
   List<KernelOperation> bridge(List<ContainerPort> containers) {
-    return update(BridgeRules.TABLE, !segments.isEmpty(), () -> BridgeRules.of(segments, node, containers));
+    return update(
+        BridgeRules.TABLE, !segments.isEmpty(), () -> BridgeRules.of(segments, node, containers));
   }
 
   /** Returns the operations for DNS, published ports and egress. */
@@ -49,23 +58,29 @@ record FirewallPlan(NodeNetworks networks, List<Segment> segments, NamespaceStat
     node.link("lo").ifPresent(loopback -> addDnsAddress(operations, loopback));
     segments.stream()
         .filter(Segment::hasPublishedPorts)
-        .forEach(segment -> LoadBalancerPlan.addSysctls(operations, node, Map.of(routeLocalnetSysctl(segment.vni()), "1")));
+        .forEach(segment ->
+            LoadBalancerPlan.addSysctls(
+                operations, node, Map.of(routeLocalnetSysctl(segment.vni()), "1")));
     NatRules rules = new NatRules(segments, LocalPort.of(segments), nameServers);
     List<KernelOperation> update = update(NatRules.TABLE, !segments.isEmpty(), rules::toTable);
     operations.addAll(update);
     if (!update.isEmpty()) {
-      Set<Ipv4> addresses = node.addresses().stream().map(InterfaceAddress::address).collect(Collectors.toSet());
+      Set<Ipv4> addresses =
+          node.addresses().stream().map(InterfaceAddress::address).collect(Collectors.toSet());
       rules.staleFlowRemoval(tables.apply(NatRules.TABLE), addresses).ifPresent(operations::add);
     }
     return operations;
   }
 
   private void addDnsAddress(List<KernelOperation> operations, Link loopback) {
-    InterfaceAddress address = new InterfaceAddress(loopback.index(), DnsEndpoint.ADDRESS, Integer.SIZE);
+    InterfaceAddress address =
+        new InterfaceAddress(loopback.index(), DnsEndpoint.ADDRESS, Integer.SIZE);
     if (node.addresses(loopback).contains(address) == segments.isEmpty()) {
       operations.add(
           KernelOperation.UpdateDevices.of(
-              segments.isEmpty() ? InterfaceAddresses.remove(address) : InterfaceAddresses.addWithHostScope(address)));
+              segments.isEmpty()
+                  ? InterfaceAddresses.remove(address)
+                  : InterfaceAddresses.addWithHostScope(address)));
     }
   }
 

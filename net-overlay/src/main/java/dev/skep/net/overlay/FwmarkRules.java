@@ -76,7 +76,7 @@ final class FwmarkRules {
                 LoadBalancerRules.backendSet(LoadBalancerRules.backends(overlay)))
             .with("mark-packets", markChain())
             .with("input", LoadBalancerRules.inputChain())
-.with("forward", LoadBalancerRules.forwardChain())
+            .with("forward", LoadBalancerRules.forwardChain())
             .with("postrouting", LoadBalancerRules.postroutingChain("meta mark != 0", overlay));
     return new LoadBalancerConfig(rules, services);
   }

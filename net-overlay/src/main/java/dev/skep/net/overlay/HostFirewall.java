@@ -1,20 +1,21 @@
 package dev.skep.net.overlay;
 
-import dev.skep.net.nftables.Table;
-import java.util.Set;
-import java.util.function.UnaryOperator;
 import dev.skep.net.dns.DnsEndpoint;
-import java.util.stream.Stream;
-import java.util.stream.Collectors;
+import dev.skep.net.nftables.KernelTable;
+import dev.skep.net.nftables.KernelTable.Rule;
+import dev.skep.net.nftables.Table;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import dev.skep.net.nftables.KernelTable.Rule;
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
-import dev.skep.net.nftables.KernelTable;
-import java.util.ArrayList;
-import java.util.stream.IntStream;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
 /**
  * The input and forward chains that other programs manage, such as the Docker Engine and ufw. An
  * accept rule in skep's own tables cannot override their default of dropping packets, so skep adds
@@ -27,7 +28,8 @@ import java.util.function.Predicate;
  * @param engineChains the names of the Docker Engine's chains in the iptables filter table
  * @param hasNativeEngineTable whether the engine uses its nftables backend
  */
-record HostFirewall(List<HostChain> chains, Set<String> engineChains, boolean hasNativeEngineTable) {
+record HostFirewall(
+    List<HostChain> chains, Set<String> engineChains, boolean hasNativeEngineTable) {
   static final String IPTABLES = "filter";
   private static final String USER_CHAIN = "DOCKER-USER";
   private static final Pattern HOOK = Pattern.compile("type filter hook (input|forward) .*");
@@ -35,13 +37,15 @@ record HostFirewall(List<HostChain> chains, Set<String> engineChains, boolean ha
 
   /** Matches a rule that drops all packets, which has the same purpose as a policy. */
   private static final Pattern CATCH_ALL =
-      Pattern.compile("(counter packets \\d+ bytes \\d+ |log (prefix \"[^\"]*\" )?(level \\w+ )?)*(drop|reject.*|xt target \"?REJECT\"?|# xt_REJECT)");
+      Pattern.compile(
+          "(counter packets \\d+ bytes \\d+ |log (prefix \"[^\"]*\" )?(level \\w+ )?)*(drop|reject.*|xt target \"?REJECT\"?|# xt_REJECT)");
 
   /** Comment prefix of the rules that skep manages. Other rules are never modified. */
   private static final String COMMENT_PREFIX = "skep: ";
 
   /** A base chain of another program. */
-  record HostChain(String table, String name, boolean forward, boolean dropsByDefault, List<Rule> rules) {
+  record HostChain(
+      String table, String name, boolean forward, boolean dropsByDefault, List<Rule> rules) {
     private List<Rule> foreignRules() {
       return rules.stream().filter(rule -> !isOurs(rule)).toList();
     }
@@ -72,10 +76,16 @@ record HostFirewall(List<HostChain> chains, Set<String> engineChains, boolean ha
       for (String chain : foreign ? table.chains().keySet() : Set.<String>of()) {
         Matcher hook = HOOK.matcher(table.hook(chain));
         if (hook.matches()) {
-          KernelTable listed = KernelTable.parse(nft.apply("list chain " + Table.qualify(name) + " " + chain)).getOrDefault(name, table);
+          KernelTable listed =
+              KernelTable.parse(nft.apply("list chain " + Table.qualify(name) + " " + chain))
+                  .getOrDefault(name, table);
           chains.add(
               new HostChain(
-                  name, chain, hook.group(1).equals("forward"), hook.group().contains("policy drop"), listed.chains().getOrDefault(chain, List.of())));
+                  name,
+                  chain,
+                  hook.group(1).equals("forward"),
+                  hook.group().contains("policy drop"),
+                  listed.chains().getOrDefault(chain, List.of())));
         }
       }
     });
@@ -90,7 +100,9 @@ record HostFirewall(List<HostChain> chains, Set<String> engineChains, boolean ha
   /** Returns whether the Docker Engine's forwarding rules are installed. */
   boolean hasEngineRules() {
     return hasNativeEngineTable
-        || chains.stream().flatMap(chain -> chain.rules().stream()).anyMatch(HostFirewall::isEngineJump);
+        || chains.stream()
+            .flatMap(chain -> chain.rules().stream())
+            .anyMatch(HostFirewall::isEngineJump);
   }
 
   /**
@@ -101,12 +113,16 @@ record HostFirewall(List<HostChain> chains, Set<String> engineChains, boolean ha
   List<String> commands(boolean needed) {
     List<String> commands = new ArrayList<>();
     for (HostChain chain : chains) {
-      if (needed && chain.forward() && chain.table().equals(IPTABLES) && engineChains.contains(USER_CHAIN)
+      if (needed
+          && chain.forward()
+          && chain.table().equals(IPTABLES)
+          && engineChains.contains(USER_CHAIN)
           && chain.rules().stream().noneMatch(HostFirewall::isUserJump)) {
         // The engine restores this rule only when it creates a network.
         commands.add(chain.command("insert", "counter jump " + USER_CHAIN));
       }
-      List<Placement> desired = !needed ? List.of() : chain.forward() ? forwardRules(chain) : inputRules(chain);
+      List<Placement> desired =
+          !needed ? List.of() : chain.forward() ? forwardRules(chain) : inputRules(chain);
       addCommands(commands, chain, desired);
     }
     return commands;
@@ -116,8 +132,13 @@ record HostFirewall(List<HostChain> chains, Set<String> engineChains, boolean ha
   private static List<Placement> inputRules(HostChain chain) {
     List<Rule> rules = chain.foreignRules();
     int end = catchAllIndex(rules);
-    boolean filters = chain.dropsByDefault() || end < rules.size() || (chain.table().equals(IPTABLES) && !rules.isEmpty());
-    return filters ? List.of(new Placement("DNS", "ip daddr " + DnsEndpoint.ADDRESS, 0, end, 0)) : List.of();
+    boolean filters =
+        chain.dropsByDefault()
+            || end < rules.size()
+            || (chain.table().equals(IPTABLES) && !rules.isEmpty());
+    return filters
+        ? List.of(new Placement("DNS", "ip daddr " + DnsEndpoint.ADDRESS, 0, end, 0))
+        : List.of();
   }
 
   /**
@@ -133,11 +154,21 @@ record HostFirewall(List<HostChain> chains, Set<String> engineChains, boolean ha
     if (!chain.dropsByDefault() && end == rules.size() && afterEngine == 0) {
       return List.of();
     }
-    int firstEngine = IntStream.range(afterUser, end).filter(i -> isEngineJump(rules.get(i))).findFirst().orElse(end);
+    int firstEngine =
+        IntStream.range(afterUser, end)
+            .filter(i -> isEngineJump(rules.get(i)))
+            .findFirst()
+            .orElse(end);
     int last = afterEngine == 0 ? end : afterEngine;
     return List.of(
-        new Placement("to containers", "oifname " + ChainBuilder.SKEP_DEVICES, afterUser, firstEngine, Math.min(firstEngine, last)),
-        new Placement("from containers", "iifname " + ChainBuilder.SKEP_DEVICES, afterEngine, end, last));
+        new Placement(
+            "to containers",
+            "oifname " + ChainBuilder.SKEP_DEVICES,
+            afterUser,
+            firstEngine,
+            Math.min(firstEngine, last)),
+        new Placement(
+            "from containers", "iifname " + ChainBuilder.SKEP_DEVICES, afterEngine, end, last));
   }
 
   private static void addCommands(List<String> commands, HostChain chain, List<Placement> desired) {
@@ -147,27 +178,39 @@ record HostFirewall(List<HostChain> chains, Set<String> engineChains, boolean ha
       int preceding = position;
       if (!isOurs(rule)) {
         position++;
-      } else if (!missing.removeIf(it -> it.comment().equals(rule.comment()) && it.min() <= preceding && preceding <= it.max())) {
+      } else if (!missing.removeIf(
+          it ->
+              it.comment().equals(rule.comment())
+                  && it.min() <= preceding
+                  && preceding <= it.max())) {
         commands.add(chain.command("delete", "handle " + rule.handle()));
       }
     }
     List<Rule> foreign = chain.foreignRules();
     for (Placement placement : missing) {
-      String rule = "%s counter accept comment \"%s\"".formatted(placement.match(), placement.comment());
+      String rule =
+          "%s counter accept comment \"%s\"".formatted(placement.match(), placement.comment());
       commands.add(
           placement.preferred() == foreign.size()
               ? chain.command("add", rule)
-              : chain.command("insert", "position " + foreign.get(placement.preferred()).handle() + " " + rule));
+              : chain.command(
+                  "insert",
+                  "position " + foreign.get(placement.preferred()).handle() + " " + rule));
     }
   }
 
   /** Returns the index of a final rule that drops all packets, or else the number of rules. */
   private static int catchAllIndex(List<Rule> rules) {
-    return !rules.isEmpty() && CATCH_ALL.matcher(rules.getLast().text()).matches() ? rules.size() - 1 : rules.size();
+    return !rules.isEmpty() && CATCH_ALL.matcher(rules.getLast().text()).matches()
+        ? rules.size() - 1
+        : rules.size();
   }
 
   private static int lastIndex(List<Rule> rules, Predicate<Rule> condition) {
-    return IntStream.range(0, rules.size()).filter(i -> condition.test(rules.get(i))).max().orElse(-1);
+    return IntStream.range(0, rules.size())
+        .filter(i -> condition.test(rules.get(i)))
+        .max()
+        .orElse(-1);
   }
 
   private static boolean isOurs(Rule rule) {

@@ -1,13 +1,14 @@
 package dev.skep.net.overlay;
 
-import java.nio.file.Path;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
-import java.util.List;
-import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.dns.ResolvConf;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
 /** Supplies the external DNS servers that the Docker Engine configures for its containers. */
 final class HostNameServers implements Supplier<List<Ipv4>> {
   /**
@@ -21,7 +22,9 @@ final class HostNameServers implements Supplier<List<Ipv4>> {
 
   @Override
   public List<Ipv4> get() {
-    return Stream.concat(host.get().stream(), Files.exists(SYSTEMD_RESOLV_CONF) ? systemd.get().stream() : Stream.of())
+    return Stream.concat(
+            host.get().stream(),
+            Files.exists(SYSTEMD_RESOLV_CONF) ? systemd.get().stream() : Stream.of())
         .map(InetSocketAddress::getAddress)
         .filter(address -> !address.isLoopbackAddress())
         .flatMap(address -> Ipv4.tryParse(address.getHostAddress()).stream())

@@ -1,20 +1,22 @@
 package dev.skep.net.overlay;
 
-import java.util.Set;
-import dev.skep.net.netlink.Routes;
-import dev.skep.api.value.Cidr;
-import java.util.stream.Stream;
-import java.util.stream.Collectors;
-import java.util.List;
-import dev.skep.net.netlink.Link;
-import dev.skep.api.model.NodeNetworkStatus.Condition;
-import dev.skep.net.DeviceNames;
-import java.util.Comparator;
-import java.util.ArrayList;
-import dev.skep.api.value.Ipv4;
 import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Ipv4;
+import dev.skep.net.DeviceNames;
+import dev.skep.net.netlink.Link;
+import dev.skep.net.netlink.Routes;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
- * Finds the address ranges that the host uses, and the problems of the host that skep cannot repair.
+ * Finds the address ranges that the host uses, and the problems of the host that skep cannot
+ * repair.
  *
  * @param routes the host's routes
  * @param nameServers the host's DNS servers
@@ -28,10 +30,15 @@ record HostStatus(NamespaceState node, List<Routes.Route> routes, List<Ipv4> nam
   /** Returns the ranges that cluster networks must not use, widest first and without overlaps. */
   List<Cidr> usedRanges() {
     Set<Integer> ownDevices =
-        node.links().stream().filter(link -> link.name().startsWith(DeviceNames.PREFIX)).map(Link::index).collect(Collectors.toSet());
+        node.links().stream()
+            .filter(link -> link.name().startsWith(DeviceNames.PREFIX))
+            .map(Link::index)
+            .collect(Collectors.toSet());
     List<Cidr> ranges = new ArrayList<>();
     Stream.concat(
-            routes.stream().filter(route -> !ownDevices.contains(route.link())).map(Routes.Route::destination),
+            routes.stream()
+                .filter(route -> !ownDevices.contains(route.link()))
+                .map(Routes.Route::destination),
             nameServers.stream().map(server -> Cidr.containing(server, Integer.SIZE)))
         .filter(range -> range.prefix() >= MIN_PREFIX)
         .sorted(Comparator.comparingInt(Cidr::prefix).thenComparing(Cidr::first))
@@ -75,7 +82,8 @@ record HostStatus(NamespaceState node, List<Routes.Route> routes, List<Ipv4> nam
               ("subnet %s of network %s overlaps %s, which this host also uses; if the host must reach"
                       + " those addresses, re-create the network with another subnet")
                   .formatted(subnet, segment.overlay().name(), range))
-          .ifPresent(message -> conditions.add(new Condition(Condition.Type.SUBNET_CONFLICT, message)));
+          .ifPresent(
+              message -> conditions.add(new Condition(Condition.Type.SUBNET_CONFLICT, message)));
     }
     return conditions;
   }

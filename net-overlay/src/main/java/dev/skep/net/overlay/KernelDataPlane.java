@@ -1,37 +1,36 @@
 package dev.skep.net.overlay;
 
-import dev.skep.net.DataPlane.Drift;
-import java.time.Duration;
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import java.util.concurrent.TimeUnit;
-import dev.skep.net.netlink.KernelMonitor;
-import dev.skep.net.netlink.KernelException;
-import org.slf4j.LoggerFactory;
-import dev.skep.api.value.Ipv4;
 import dev.skep.api.model.NodeNetworkStatus;
-import java.util.concurrent.ScheduledExecutorService;
-import dev.skep.net.netlink.KernelEvent;
-import org.slf4j.Logger;
-import dev.skep.net.DeviceNames;
-import dev.skep.net.Bridges;
-import java.util.function.Supplier;
-import java.util.concurrent.CompletionException;
-import dev.skep.net.overlay.Reconciler.Scope;
+import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.Bridges;
 import dev.skep.net.DataPlane;
+import dev.skep.net.DataPlane.Drift;
+import dev.skep.net.DeviceNames;
 import dev.skep.net.ServiceConnectionCount;
 import dev.skep.net.TunnelPath;
+import dev.skep.net.netlink.KernelEvent;
+import dev.skep.net.netlink.KernelException;
+import dev.skep.net.netlink.KernelMonitor;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.overlay.Reconciler.Scope;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The data plane that configures the node's networks in the kernel, on a dedicated thread. Calls
@@ -44,7 +43,9 @@ public final class KernelDataPlane implements DataPlane, Bridges {
   /** Delay between a kernel event and the repair, so that related events are handled together. */
   private static final Duration MIN_REPAIR_DELAY = Duration.ofMillis(20);
 
-  /** After a slow repair, the next one waits longer, so that constant events cannot occupy a CPU. */
+  /**
+   * After a slow repair, the next one waits longer, so that constant events cannot occupy a CPU.
+   */
   private static final Duration MAX_REPAIR_DELAY = Duration.ofMillis(500);
 
   private static final Logger LOG = LoggerFactory.getLogger(KernelDataPlane.class);
@@ -52,7 +53,8 @@ public final class KernelDataPlane implements DataPlane, Bridges {
   private final NetworkNamespace node;
   private final Reconciler reconciler;
   private final ScheduledExecutorService executor =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().name("skep-data-plane").daemon().factory());
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("skep-data-plane").daemon().factory());
   private @Nullable KernelMonitor monitor;
   private volatile Runnable statusListener = () -> {};
 
@@ -91,7 +93,12 @@ public final class KernelDataPlane implements DataPlane, Bridges {
     this(node, namespaces, local, mode, new HostNameServers());
   }
 
-  KernelDataPlane(NetworkNamespace node, Path namespaces, InetAddress local, LoadBalancerMode mode, Supplier<List<Ipv4>> nameServers) {
+  KernelDataPlane(
+      NetworkNamespace node,
+      Path namespaces,
+      InetAddress local,
+      LoadBalancerMode mode,
+      Supplier<List<Ipv4>> nameServers) {
     this.node = node;
     this.loadBalancerNamespaces = new NamespaceDirectory(namespaces);
     this.reconciler = new Reconciler(node, loadBalancerNamespaces, local, mode, nameServers);
@@ -109,7 +116,8 @@ public final class KernelDataPlane implements DataPlane, Bridges {
     try {
       monitor = new KernelMonitor(node, this::onEvent);
     } catch (KernelException e) {
-      LOG.warn("external changes to the networks are repaired only periodically: {}", e.getMessage());
+      LOG.warn(
+          "external changes to the networks are repaired only periodically: {}", e.getMessage());
     }
   }
 
@@ -121,7 +129,11 @@ public final class KernelDataPlane implements DataPlane, Bridges {
         }
       }
       // A tunnel loses its neighbor entries when it goes down.
-      case KernelEvent.LinkChanged link -> scheduleRepair(DeviceNames.parseVni(link.name()).isPresent() ? Scope.EVERYTHING : Scope.CONFIGURATION);
+      case KernelEvent.LinkChanged link ->
+          scheduleRepair(
+              DeviceNames.parseVni(link.name()).isPresent()
+                  ? Scope.EVERYTHING
+                  : Scope.CONFIGURATION);
       case KernelEvent.ConfigChanged _ -> scheduleRepair(Scope.CONFIGURATION);
       case KernelEvent.Overflow _ -> scheduleRepair(Scope.EVERYTHING);
     }
@@ -152,7 +164,9 @@ public final class KernelDataPlane implements DataPlane, Bridges {
       // The failure is part of the status, and the agent's next reconciliation retries it.
       LOG.debug("cannot repair the networks after a kernel event", e);
     }
-    repairDelayNanos = Math.clamp(System.nanoTime() - start, MIN_REPAIR_DELAY.toNanos(), MAX_REPAIR_DELAY.toNanos());
+    repairDelayNanos =
+        Math.clamp(
+            System.nanoTime() - start, MIN_REPAIR_DELAY.toNanos(), MAX_REPAIR_DELAY.toNanos());
   }
 
   private Drift apply(Scope scope) {
@@ -167,7 +181,9 @@ public final class KernelDataPlane implements DataPlane, Bridges {
     }
   }
 
-  /** Returns the state of the host's networking, without attachments. This method is thread-safe. */
+  /**
+   * Returns the state of the host's networking, without attachments. This method is thread-safe.
+   */
   public NodeNetworkStatus status() {
     return reconciler.status();
   }

@@ -1,16 +1,15 @@
 package dev.skep.net.overlay;
 
-import dev.skep.net.netlink.Link;
-import dev.skep.net.netlink.Conntrack;
-import java.util.function.Predicate;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DataPlane.Drift;
+import dev.skep.net.netlink.Conntrack;
+import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.NetlinkRequest;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.TableEdit;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.Predicate;
 
 /** A fully specified change to apply in a network namespace. */
 sealed interface KernelOperation {
@@ -19,10 +18,15 @@ sealed interface KernelOperation {
     return switch (this) {
       case UpdateDevices devices -> new Drift(devices.requests().size(), 0, 0);
       case UpdateNeighbors entries -> new Drift(0, entries.requests().size(), 0);
-      case CreateLoadBalancer _, RemoveLoadBalancer _, CreateIngress _, CreateEncryptedTunnel _ -> new Drift(1, 0, 0);
+      case CreateLoadBalancer _, RemoveLoadBalancer _, CreateIngress _, CreateEncryptedTunnel _ ->
+          new Drift(1, 0, 0);
       case SetSysctls settings -> new Drift(settings.values().size(), 0, 0);
       // The bridge table changes whenever a container starts or stops, which is not drift.
-      case UpdateRules rules -> new Drift(0, 0, rules.desired().name().equals(BridgeRules.TABLE) ? 0 : rules.edit().differences());
+      case UpdateRules rules ->
+          new Drift(
+              0,
+              0,
+              rules.desired().name().equals(BridgeRules.TABLE) ? 0 : rules.edit().differences());
       case RemoveRules _ -> new Drift(0, 0, 1);
       case UpdateHostFirewall firewall -> new Drift(0, 0, firewall.commands().size());
       case UpdateIpvs virtualServices -> new Drift(0, 0, virtualServices.requests().size());
@@ -41,7 +45,8 @@ sealed interface KernelOperation {
   record UpdateContainerPort(List<NetlinkRequest> requests) implements KernelOperation {}
 
   /** Creates a VXLAN device on the host whose socket is in the WireGuard namespace. */
-  record CreateEncryptedTunnel(String name, Link.Tunnel tunnel, int mtu) implements KernelOperation {}
+  record CreateEncryptedTunnel(String name, Link.Tunnel tunnel, int mtu)
+      implements KernelOperation {}
 
   /** Changes FDB and neighbor entries, in an order that avoids packet loss. */
   record UpdateNeighbors(List<NetlinkRequest> requests) implements KernelOperation {}

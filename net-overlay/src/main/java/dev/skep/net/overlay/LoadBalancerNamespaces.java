@@ -2,7 +2,6 @@ package dev.skep.net.overlay;
 
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.nftables.Nftables;
 import dev.skep.net.nftables.TableCache;
 import java.util.HashMap;
 import java.util.Map;
@@ -36,13 +35,12 @@ final class LoadBalancerNamespaces {
     return directory
         .find(Integer.toString(vni))
         .map(namespace ->
-            new LoadBalancer(
-                namespace,
-                rules.computeIfAbsent(
-                    vni, _ -> new HashMap<>())));
+            new LoadBalancer(namespace, rules.computeIfAbsent(vni, _ -> new HashMap<>())));
   }
 
-  /** Returns the namespace of the WireGuard device, which cannot be entered if it does not exist. */
+  /**
+   * Returns the namespace of the WireGuard device, which cannot be entered if it does not exist.
+   */
   NetworkNamespace wireGuardNamespace() {
     return new NetworkNamespace(directory.path().resolve(EncryptedNetwork.NAMESPACE));
   }

@@ -1,10 +1,8 @@
 package dev.skep.net.overlay;
 
-import java.util.stream.Stream;
-import dev.skep.net.nftables.Table.Chain;
-import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
-import dev.skep.api.value.Protocol;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.net.netlink.InterfaceAddresses;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
@@ -12,6 +10,7 @@ import dev.skep.net.netlink.Links;
 import dev.skep.net.netlink.MacAddress;
 import dev.skep.net.netlink.NetlinkRequest;
 import dev.skep.net.nftables.Table;
+import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.TableEdit;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Plans the changes needed in a network's load balancer namespace. */
 final class LoadBalancerPlan {
@@ -155,11 +155,15 @@ final class LoadBalancerPlan {
     addRules(operations, TableEdit.between(actualState.rules(), interimRules), interimRules);
     ipvsPlan.map(IpvsPlan::removals).ifPresent(requests -> addIpvsRequests(operations, requests));
     if (!removedBackends.isEmpty()) {
-      Set<Ipv4> tasks = removedBackends.stream().map(LoadBalancerRules::task).collect(Collectors.toSet());
+      Set<Ipv4> tasks =
+          removedBackends.stream().map(LoadBalancerRules::task).collect(Collectors.toSet());
       operations.add(new KernelOperation.FlushConntrack(flow -> tasks.contains(flow.backend())));
       addRules(operations, TableEdit.between(interimRules, rules), rules);
     }
-    desired.ports().filter(this::hasNewUdpTarget).forEach(port -> operations.add(flushOldTarget(port)));
+    desired
+        .ports()
+        .filter(this::hasNewUdpTarget)
+        .forEach(port -> operations.add(flushOldTarget(port)));
   }
 
   /** IPVS mode has no chain per port. It expires the flows to the old target port itself. */
@@ -168,7 +172,10 @@ final class LoadBalancerPlan {
     Chain chain = desired.rules().chains().get(name);
     return port.protocol() == Protocol.UDP
         && chain != null
-        && actualState.rules().filter(actual -> actual.chains().containsKey(name) && !actual.hasRules(name, chain)).isPresent();
+        && actualState
+            .rules()
+            .filter(actual -> actual.chains().containsKey(name) && !actual.hasRules(name, chain))
+            .isPresent();
   }
 
   private static KernelOperation flushOldTarget(IngressPort port) {

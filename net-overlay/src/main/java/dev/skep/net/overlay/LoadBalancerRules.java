@@ -89,7 +89,7 @@ final class LoadBalancerRules {
         .with(BACKENDS, backendSet(backends(overlay)))
         .with("prerouting", preroutingChain())
         .with("input", inputChain())
-.with("forward", forwardChain())
+        .with("forward", forwardChain())
         .with("postrouting", postroutingChain("ct status dnat", overlay));
   }
 
@@ -182,7 +182,8 @@ final class LoadBalancerRules {
    * its flow. A recorded flow would stay without a backend for as long as its client keeps sending.
    */
   static Chain inputChain() {
-    return new Chain("type filter hook input priority 0", List.of("meta l4proto udp meta mark 0 reject"));
+    return new Chain(
+        "type filter hook input priority 0", List.of("meta l4proto udp meta mark 0 reject"));
   }
 
   /**

@@ -1,21 +1,17 @@
 package dev.skep.net.overlay;
 
-import java.util.Set;
-import dev.skep.api.wire.agent.NodeNetworks.Member;
-import dev.skep.net.netlink.Link;
-import dev.skep.net.netlink.KernelException;
-import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.api.value.Ipv4;
-import dev.skep.net.netlink.Routes;
-import org.jspecify.annotations.Nullable;
-import java.util.HashSet;
-import dev.skep.net.netlink.Errno;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.Conntrack;
+import dev.skep.net.netlink.Errno;
 import dev.skep.net.netlink.InterfaceAddresses;
+import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Ipvs;
 import dev.skep.net.netlink.Ipvs.Destination;
 import dev.skep.net.netlink.Ipvs.Service;
+import dev.skep.net.netlink.KernelException;
+import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.Links;
 import dev.skep.net.netlink.MacAddress;
 import dev.skep.net.netlink.Neighbors;
@@ -24,6 +20,7 @@ import dev.skep.net.netlink.Neighbors.Neighbor;
 import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.netlink.Routes;
 import dev.skep.net.nftables.KernelTable;
 import dev.skep.net.nftables.Nftables;
 import dev.skep.net.nftables.TableCache;
@@ -33,10 +30,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads kernel state and executes operations in one network namespace, which is that of the
@@ -59,7 +59,8 @@ final class LocalKernel implements AutoCloseable {
    * @param tables the caches of skep's nftables tables in that namespace, by table name; missing
    *     caches are added
    */
-  LocalKernel(LoadBalancerNamespaces loadBalancers, Nftables nftables, Map<String, TableCache> tables) {
+  LocalKernel(
+      LoadBalancerNamespaces loadBalancers, Nftables nftables, Map<String, TableCache> tables) {
     this.loadBalancers = loadBalancers;
     this.nftables = nftables;
     this.tables = tables;
@@ -96,16 +97,19 @@ final class LocalKernel implements AutoCloseable {
    * @param entries whether to read the FDB and neighbor entries, which is slow for large networks
    * @param rules the load balancer's table, if the caller needs it
    */
-  NamespaceState readState(Collection<String> sysctls, boolean entries, Optional<KernelTable> rules) {
+  NamespaceState readState(
+      Collection<String> sysctls, boolean entries, Optional<KernelTable> rules) {
     return new NamespaceState(
         routeSocket.query(Links.list()),
         routeSocket.query(InterfaceAddresses.list()),
         routeSocket.query(InterfaceAddresses.defaultGateways()),
         entries
-            ? routeSocket.query(Neighbors.listFdbEntries()).stream().collect(Collectors.groupingBy(FdbEntry::link, Collectors.toSet()))
+            ? routeSocket.query(Neighbors.listFdbEntries()).stream()
+                .collect(Collectors.groupingBy(FdbEntry::link, Collectors.toSet()))
             : Map.of(),
         entries
-            ? routeSocket.query(Neighbors.listPermanent()).stream().collect(Collectors.groupingBy(Neighbor::link, Collectors.toSet()))
+            ? routeSocket.query(Neighbors.listPermanent()).stream()
+                .collect(Collectors.groupingBy(Neighbor::link, Collectors.toSet()))
             : Map.of(),
         readSysctls(sysctls),
         rules);
@@ -129,7 +133,8 @@ final class LocalKernel implements AutoCloseable {
     Set<Integer> devices = new HashSet<>();
     for (Member peer : peers) {
       try {
-        Underlay.parse(peer.host()).ifPresent(host -> devices.addAll(routeSocket.query(Routes.deviceFor(host))));
+        Underlay.parse(peer.host())
+            .ifPresent(host -> devices.addAll(routeSocket.query(Routes.deviceFor(host))));
       } catch (KernelException e) {
         // There is no route to this node, which the probes report.
       }
@@ -140,7 +145,9 @@ final class LocalKernel implements AutoCloseable {
   /** Returns the container ports that are attached to one of skep's bridges or to no bridge. */
   static List<ContainerPort> readContainerPorts(List<Link> links) {
     Set<Integer> masters = new HashSet<>(Set.of(0));
-    links.stream().filter(link -> DeviceNames.parseBridgeVni(link.name()).isPresent()).forEach(link -> masters.add(link.index()));
+    links.stream()
+        .filter(link -> DeviceNames.parseBridgeVni(link.name()).isPresent())
+        .forEach(link -> masters.add(link.index()));
     try (NetlinkSocket socket = NetlinkSocket.open(Family.ROUTE)) {
       return links.stream()
           .filter(link -> link.kind().equals("veth") && !link.name().startsWith(DeviceNames.PREFIX))
@@ -191,9 +198,11 @@ final class LocalKernel implements AutoCloseable {
       case KernelOperation.SetSysctls sysctls -> sysctls.values().forEach(LocalKernel::writeSysctl);
       case KernelOperation.UpdateContainerPort port -> update(port);
       case KernelOperation.CreateEncryptedTunnel create -> create(create);
-      case KernelOperation.UpdateRules update -> table(update.desired().name()).apply(update.edit(), update.desired());
+      case KernelOperation.UpdateRules update ->
+          table(update.desired().name()).apply(update.edit(), update.desired());
       case KernelOperation.RemoveRules remove -> table(remove.table()).remove();
-      case KernelOperation.UpdateHostFirewall update -> nftables.run(String.join("\n", update.commands()));
+      case KernelOperation.UpdateHostFirewall update ->
+          nftables.run(String.join("\n", update.commands()));
       case KernelOperation.UpdateIpvs services -> update(services);
       case KernelOperation.FlushConntrack flushConntrack -> flushConntrack(flushConntrack);
     }
@@ -211,7 +220,8 @@ final class LocalKernel implements AutoCloseable {
 
   private void create(KernelOperation.CreateEncryptedTunnel operation) {
     try (NetworkNamespace.Handle host = NetworkNamespace.OF_THREAD.open();
-        NetlinkSocket socket = NetlinkSocket.open(loadBalancers.wireGuardNamespace(), Family.ROUTE)) {
+        NetlinkSocket socket =
+            NetlinkSocket.open(loadBalancers.wireGuardNamespace(), Family.ROUTE)) {
       socket.run(Links.createVxlan(operation.name(), operation.tunnel(), operation.mtu(), host));
     }
   }

@@ -1,14 +1,15 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.wire.agent.NodeNetworks.Service;
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.ArrayList;
-import dev.skep.api.value.Ipv4;
-import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import java.util.function.Predicate;
+
 /**
  * A routing mesh port that preserves the client's address. The host forwards its external clients
  * directly to local tasks.
@@ -23,7 +24,8 @@ record LocalPort(IngressPort port, List<Ipv4> serving, List<Ipv4> connected) {
       for (Service service : segment.overlay().services()) {
         for (IngressPort port : service.ports()) {
           if (port.preserveClientIp()) {
-            List<Backend> local = service.tasks().stream().filter(task -> segment.isLocal(task.address())).toList();
+            List<Backend> local =
+                service.tasks().stream().filter(task -> segment.isLocal(task.address())).toList();
             ports.add(
                 new LocalPort(
                     port,
@@ -41,9 +43,14 @@ record LocalPort(IngressPort port, List<Ipv4> serving, List<Ipv4> connected) {
    * client leave through that network. The engine selects the first network by name that is not
    * internal.
    */
-  private static List<Ipv4> addresses(List<Backend> tasks, Predicate<Backend> condition, List<Segment> segments) {
+  private static List<Ipv4> addresses(
+      List<Backend> tasks, Predicate<Backend> condition, List<Segment> segments) {
     List<Overlay> candidates =
-        segments.stream().map(Segment::overlay).filter(overlay -> !overlay.internal()).sorted(Comparator.comparing(Overlay::name)).toList();
+        segments.stream()
+            .map(Segment::overlay)
+            .filter(overlay -> !overlay.internal())
+            .sorted(Comparator.comparing(Overlay::name))
+            .toList();
     return tasks.stream()
         .filter(condition)
         .flatMap(task ->

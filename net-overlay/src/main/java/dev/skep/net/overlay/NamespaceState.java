@@ -1,19 +1,19 @@
 package dev.skep.net.overlay;
 
 import dev.skep.api.value.Cidr;
-import java.util.function.Predicate;
-import dev.skep.net.netlink.Routes;
-import java.util.stream.Collectors;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.Neighbors.FdbEntry;
 import dev.skep.net.netlink.Neighbors.Neighbor;
+import dev.skep.net.netlink.Routes;
 import dev.skep.net.nftables.KernelTable;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * A snapshot of the state of a network namespace.
@@ -52,8 +52,8 @@ record NamespaceState(
   }
 
   /**
-   * Returns the operations that restore deleted routes to the subnets of some devices. The kernel adds
-   * such a route only when the address is added or the device comes up.
+   * Returns the operations that restore deleted routes to the subnets of some devices. The kernel
+   * adds such a route only when the address is added or the device comes up.
    */
   List<KernelOperation> routeRepairs(List<Routes.Route> routes, Predicate<String> deviceNames) {
     Set<Cidr> routed = routes.stream().map(Routes.Route::destination).collect(Collectors.toSet());
@@ -61,7 +61,8 @@ record NamespaceState(
         .filter(link -> link.up() && deviceNames.test(link.name()))
         .flatMap(link -> addresses(link).stream())
         .filter(address -> address.prefix() < Integer.SIZE)
-        .map(address -> new Routes.Route(Cidr.containing(address.address(), address.prefix()), address.link()))
+        .map(address ->
+            new Routes.Route(Cidr.containing(address.address(), address.prefix()), address.link()))
         .filter(route -> !routed.contains(route.destination()))
         .<KernelOperation>map(route -> KernelOperation.UpdateDevices.of(Routes.add(route)))
         .toList();

@@ -1,13 +1,12 @@
 package dev.skep.net.overlay;
 
-import java.net.InetAddress;
-import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Network;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -28,6 +27,7 @@ import dev.skep.net.nftables.TableEdit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -141,15 +141,21 @@ public final class NetworkSupport {
 
   /** Tries to install the same nftables rules that the load balancer and the host use. */
   private static Optional<String> checkNftables(LoadBalancerMode loadBalancerMode) {
-    NodeNetworks networks = new NodeNetworks(0, Cluster.Spec.DEFAULT_DATA_PATH_PORT, List.of(sampleOverlay()));
+    NodeNetworks networks =
+        new NodeNetworks(0, Cluster.Spec.DEFAULT_DATA_PATH_PORT, List.of(sampleOverlay()));
     List<Segment> segments =
-        Segment.of(networks, new Underlay(InetAddress.getLoopbackAddress(), false, MTU, MTU), loadBalancerMode, List.of());
+        Segment.of(
+            networks,
+            new Underlay(InetAddress.getLoopbackAddress(), false, MTU, MTU),
+            loadBalancerMode,
+            List.of());
     try {
       String ignored =
           new Nftables()
               .run(
                   TableEdit.replaceCommands(segments.getFirst().rules())
-                      + TableEdit.replaceCommands(new NatRules(segments, List.of(), List.of()).toTable()));
+                      + TableEdit.replaceCommands(
+                          new NatRules(segments, List.of(), List.of()).toTable()));
       return Optional.empty();
     } catch (NftablesException | KernelException e) {
       return Optional.of(

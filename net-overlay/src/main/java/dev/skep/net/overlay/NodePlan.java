@@ -1,18 +1,14 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.model.Network;
-import java.util.stream.IntStream;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.InterfaceAddresses;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.Links;
 import dev.skep.net.netlink.MacAddress;
-import dev.skep.net.netlink.Neighbors;
-import dev.skep.net.netlink.Neighbors.FdbEntry;
-import dev.skep.net.netlink.Neighbors.Neighbor;
 import dev.skep.net.netlink.NetlinkRequest;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -21,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -47,7 +43,8 @@ record NodePlan(
         .ifPresent(link -> operations.add(KernelOperation.UpdateDevices.of(Links.delete(link))));
     Optional<Link> bridge = node.link(desired.bridge());
     if (bridge.isEmpty()) {
-      operations.add(KernelOperation.UpdateDevices.of(createBridge(desired.overlay(), desired.mtu())));
+      operations.add(
+          KernelOperation.UpdateDevices.of(createBridge(desired.overlay(), desired.mtu())));
       return operations;
     }
     addBridgeRepairs(operations, desired, bridge.get());
@@ -65,15 +62,18 @@ record NodePlan(
   }
 
   static NetlinkRequest createBridge(Overlay overlay, int mtu) {
-    return Links.createBridge(DeviceNames.bridge(overlay.vni()), mtu, MacAddress.forBridge(overlay.loadBalancer()));
+    return Links.createBridge(
+        DeviceNames.bridge(overlay.vni()), mtu, MacAddress.forBridge(overlay.loadBalancer()));
   }
 
   /** Repairs the bridge, and attaches the containers that have lost their connection to it. */
   private void addBridgeRepairs(List<KernelOperation> operations, Segment desired, Link bridge) {
     addLinkRepairs(operations, bridge, desired.mtu(), 0);
     Network.Subnet subnet = desired.subnet();
-    if (node.addresses(bridge).stream().noneMatch(found -> found.address().equals(subnet.gateway()))) {
-      InterfaceAddress gateway = new InterfaceAddress(bridge.index(), subnet.gateway(), subnet.range().prefix());
+    if (node.addresses(bridge).stream()
+        .noneMatch(found -> found.address().equals(subnet.gateway()))) {
+      InterfaceAddress gateway =
+          new InterfaceAddress(bridge.index(), subnet.gateway(), subnet.range().prefix());
       operations.add(KernelOperation.UpdateDevices.of(InterfaceAddresses.add(gateway)));
     }
     for (ContainerPort port : containers) {
@@ -95,8 +95,8 @@ record NodePlan(
 
   /**
    * Returns the network's VXLAN device if it can be kept. A network without remote endpoints needs
-   * none, so a single-node cluster works without VXLAN support. The socket of an encrypted tunnel is
-   * in the WireGuard namespace.
+   * none, so a single-node cluster works without VXLAN support. The socket of an encrypted tunnel
+   * is in the WireGuard namespace.
    */
   private Optional<Link> currentTunnel(Segment desired) {
     return node.link(DeviceNames.tunnel(desired.vni()))
@@ -115,7 +115,8 @@ record NodePlan(
       operations.add(
           desired.overlay().encrypted()
               ? new KernelOperation.CreateEncryptedTunnel(name, desired.tunnel(), desired.mtu())
-              : KernelOperation.UpdateDevices.of(Links.createVxlan(name, desired.tunnel(), desired.mtu(), bridge.index())));
+              : KernelOperation.UpdateDevices.of(
+                  Links.createVxlan(name, desired.tunnel(), desired.mtu(), bridge.index())));
     }
   }
 
@@ -152,7 +153,9 @@ record NodePlan(
    * by one second.
    */
   List<KernelOperation> staleEntryRemovals(Segment desired) {
-    return currentTunnel(desired).map(tunnel -> entries(tunnel, desired).removals(true)).orElse(List.of());
+    return currentTunnel(desired)
+        .map(tunnel -> entries(tunnel, desired).removals(true))
+        .orElse(List.of());
   }
 
   /** Creates the load balancer, after removing any parts of an incomplete one. */
@@ -198,7 +201,8 @@ record NodePlan(
    * Returns the operations that remove the devices and namespaces of networks that are no longer
    * assigned to this node. A bridge remains as long as a container is attached to it.
    *
-   * @param prepared the VNIs of the bridges that were created for networks that are about to be added
+   * @param prepared the VNIs of the bridges that were created for networks that are about to be
+   *     added
    */
   List<KernelOperation> orphanRemovals(Collection<Segment> desired, Set<Integer> prepared) {
     List<KernelOperation> operations = new ArrayList<>();
@@ -207,7 +211,8 @@ record NodePlan(
               DeviceNames.parseVni(link.name()).stream(),
               DeviceNames.parseBridgeVni(link.name()).stream()
                   .filter(vni -> !prepared.contains(vni))
-                  .filter(_ -> containers.stream().noneMatch(port -> port.link().master() == link.index())))
+                  .filter(_ ->
+                      containers.stream().noneMatch(port -> port.link().master() == link.index())))
           .filter(vni -> Segment.isOrphaned(vni, desired))
           .forEach(vni -> operations.add(KernelOperation.UpdateDevices.of(Links.delete(link))));
     }

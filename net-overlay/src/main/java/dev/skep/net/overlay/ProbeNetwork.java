@@ -1,28 +1,29 @@
 package dev.skep.net.overlay;
 
-import dev.skep.net.netlink.NetlinkRequest;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Member;
+import dev.skep.net.TunnelPath;
+import dev.skep.net.netlink.InterfaceAddresses;
+import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
+import dev.skep.net.netlink.Link;
+import dev.skep.net.netlink.Links;
+import dev.skep.net.netlink.MacAddress;
+import dev.skep.net.netlink.NamespaceDirectory;
+import dev.skep.net.netlink.NetlinkRequest;
+import dev.skep.net.netlink.NetworkNamespace;
+import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import dev.skep.net.netlink.Link;
-import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.TunnelPath;
-import dev.skep.net.netlink.Links;
-import dev.skep.net.netlink.InterfaceAddresses;
-import dev.skep.net.netlink.NamespaceDirectory;
-import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
-import dev.skep.api.value.Ipv4;
-import java.net.InetAddress;
 import java.util.Map;
-import java.util.function.Supplier;
-import dev.skep.net.netlink.MacAddress;
-import java.util.ArrayList;
 import java.util.Optional;
-import dev.skep.api.wire.agent.NodeNetworks;
+import java.util.function.Supplier;
+
 /**
- * A VXLAN network that connects all nodes and has no containers. Nodes ping each other through it to
- * test the data path. Its device is in a namespace of its own, so that the kernel responds regardless
- * of the host's firewall.
+ * A VXLAN network that connects all nodes and has no containers. Nodes ping each other through it
+ * to test the data path. Its device is in a namespace of its own, so that the kernel responds
+ * regardless of the host's firewall.
  */
 final class ProbeNetwork {
   /** The highest VNI below the range from which networks are allocated. */
@@ -57,23 +58,38 @@ final class ProbeNetwork {
       directory.remove(NAMESPACE);
       return Optional.empty();
     }
-    NetworkNamespace namespace = directory.find(NAMESPACE).orElseGet(() -> directory.create(NAMESPACE));
+    NetworkNamespace namespace =
+        directory.find(NAMESPACE).orElseGet(() -> directory.create(NAMESPACE));
     Link.Tunnel tunnel = underlay.tunnel(VNI, desired.port());
     Map<Ipv4, InetAddress> peers = new HashMap<>();
-    desired.peers().forEach(peer -> underlay.parsePeer(peer.host()).ifPresent(host -> peers.put(peer.tunnelAddress(), host)));
+    desired
+        .peers()
+        .forEach(peer ->
+            underlay
+                .parsePeer(peer.host())
+                .ifPresent(host -> peers.put(peer.tunnelAddress(), host)));
     int mtu = underlay.vxlanMtu();
     Ipv4 address = self.get().tunnelAddress();
     if (!namespace.call(() -> configure(tunnel, mtu, address, peers, report))) {
       try (LocalKernel kernel = kernels.get();
           NetworkNamespace.Handle target = namespace.open()) {
-        report.run(kernel, List.of(KernelOperation.UpdateDevices.of(Links.createVxlan(DEVICE, tunnel, mtu, target))));
+        report.run(
+            kernel,
+            List.of(
+                KernelOperation.UpdateDevices.of(Links.createVxlan(DEVICE, tunnel, mtu, target))));
       }
     }
-    return Optional.of(new TunnelPath(namespace, false, desired.port(), mtu, underlay.pathMtu() - mtu));
+    return Optional.of(
+        new TunnelPath(namespace, false, desired.port(), mtu, underlay.pathMtu() - mtu));
   }
 
   /** Configures the device, and returns false if it must be created first. */
-  private boolean configure(Link.Tunnel tunnel, int mtu, Ipv4 address, Map<Ipv4, InetAddress> peers, RepairReport report) {
+  private boolean configure(
+      Link.Tunnel tunnel,
+      int mtu,
+      Ipv4 address,
+      Map<Ipv4, InetAddress> peers,
+      RepairReport report) {
     try (LocalKernel kernel = kernels.get()) {
       NamespaceState actual = kernel.readState(List.of(), true, Optional.empty());
       Optional<Link> device = actual.link(DEVICE).filter(link -> tunnel.equals(link.tunnel()));
@@ -86,7 +102,8 @@ final class ProbeNetwork {
       if (!MacAddress.of(address).equals(link.macAddress())) {
         requests.add(Links.setMacAddress(link, MacAddress.of(address)));
       }
-      List<KernelOperation> operations = new ArrayList<>(actual.routeRepairs(kernel.readRoutes(), DEVICE::equals));
+      List<KernelOperation> operations =
+          new ArrayList<>(actual.routeRepairs(kernel.readRoutes(), DEVICE::equals));
       LoadBalancerPlan.addRequests(operations, requests);
       TunnelEntries entries = TunnelEntries.of(link, actual, peers);
       operations.addAll(entries.additions());
@@ -97,10 +114,15 @@ final class ProbeNetwork {
   }
 
   /** Returns the requests that bring a device up with a tunnel address as its only address. */
-  static List<NetlinkRequest> deviceRepairs(NamespaceState actual, Link link, int mtu, Ipv4 address) {
-    InterfaceAddress desired = new InterfaceAddress(link.index(), address, Member.TUNNEL_RANGE.prefix());
+  static List<NetlinkRequest> deviceRepairs(
+      NamespaceState actual, Link link, int mtu, Ipv4 address) {
+    InterfaceAddress desired =
+        new InterfaceAddress(link.index(), address, Member.TUNNEL_RANGE.prefix());
     List<NetlinkRequest> requests = new ArrayList<>(NodePlan.linkRepairs(link, mtu, 0));
-    actual.addresses(link).stream().filter(found -> !found.equals(desired)).map(InterfaceAddresses::remove).forEach(requests::add);
+    actual.addresses(link).stream()
+        .filter(found -> !found.equals(desired))
+        .map(InterfaceAddresses::remove)
+        .forEach(requests::add);
     if (!actual.addresses(link).contains(desired)) {
       requests.add(InterfaceAddresses.add(desired));
     }
@@ -113,7 +135,8 @@ final class ProbeNetwork {
       kernel
           .readState(List.of(), false, Optional.empty())
           .link(DEVICE)
-          .ifPresent(link -> report.run(kernel, List.of(KernelOperation.UpdateDevices.of(Links.delete(link)))));
+          .ifPresent(link ->
+              report.run(kernel, List.of(KernelOperation.UpdateDevices.of(Links.delete(link)))));
     }
   }
 }

@@ -1,43 +1,44 @@
 package dev.skep.net.overlay;
 
-import dev.skep.net.DeviceNames;
-import java.util.Optional;
-import dev.skep.net.nftables.TableCache;
-import java.util.Set;
-import dev.skep.api.wire.agent.NodeNetworks.Member;
-import java.util.HashMap;
-import dev.skep.net.netlink.NetlinkSocket;
-import dev.skep.net.DataPlane.Drift;
-import dev.skep.net.nftables.Nftables;
-import java.util.stream.Stream;
-import java.util.List;
-import java.util.stream.Collectors;
-import dev.skep.net.TunnelPath;
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import dev.skep.net.netlink.NamespaceDirectory;
-import dev.skep.api.value.Ipv4;
 import dev.skep.api.model.NodeNetworkStatus;
-import java.net.InetAddress;
-import dev.skep.net.netlink.KernelEvent;
-import dev.skep.net.netlink.Routes;
-import java.util.HashSet;
-import java.util.Map;
-import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
-import java.util.function.Supplier;
-import java.util.ArrayList;
-import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.DataPlane.Drift;
+import dev.skep.net.DeviceNames;
+import dev.skep.net.TunnelPath;
+import dev.skep.net.netlink.KernelEvent;
+import dev.skep.net.netlink.NamespaceDirectory;
+import dev.skep.net.netlink.NetlinkSocket;
+import dev.skep.net.netlink.NetlinkSocket.Family;
+import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.netlink.Routes;
+import dev.skep.net.nftables.Nftables;
+import dev.skep.net.nftables.TableCache;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * Reads the kernel state, plans changes and applies them until the kernel matches the desired
  * state. Not thread-safe, except for the methods that return results.
  */
 final class Reconciler {
   /**
-   * Maximum number of passes per reconciliation. A new network needs four: one to create its bridge,
-   * one to create its other devices, one to configure them, and one to verify the result. Reaching
-   * the limit means that another process keeps changing the configuration. Any remaining work is left
-   * to the next reconciliation.
+   * Maximum number of passes per reconciliation. A new network needs four: one to create its
+   * bridge, one to create its other devices, one to configure them, and one to verify the result.
+   * Reaching the limit means that another process keeps changing the configuration. Any remaining
+   * work is left to the next reconciliation.
    */
   private static final int MAX_PASSES = 7;
 
@@ -96,7 +97,10 @@ final class Reconciler {
     HostStatus host =
         node.call(() -> {
           try (LocalKernel kernel = open(tables)) {
-            return new HostStatus(kernel.readState(List.of(), false, Optional.empty()), kernel.readRoutes(), nameServers.get());
+            return new HostStatus(
+                kernel.readState(List.of(), false, Optional.empty()),
+                kernel.readRoutes(),
+                nameServers.get());
           }
         });
     this.underlay = Underlay.of(local, host.node(), Set.of(), List.of());
@@ -146,8 +150,13 @@ final class Reconciler {
   Drift reconcile(NodeNetworks desired, Scope suspected) {
     Drift repaired = new Drift(0, 0, 0);
     for (int pass = 1; ; pass++) {
-      boolean sameNetworks = tunnels(desired.overlays().stream()).equals(tunnels(segments.stream().map(Segment::overlay)));
-      Scope scope = inSync && sameNetworks && desired.members().equals(members) ? suspected : Scope.EVERYTHING;
+      boolean sameNetworks =
+          tunnels(desired.overlays().stream())
+              .equals(tunnels(segments.stream().map(Segment::overlay)));
+      Scope scope =
+          inSync && sameNetworks && desired.members().equals(members)
+              ? suspected
+              : Scope.EVERYTHING;
       inSync = false;
       members = desired.members();
       RepairReport report = new RepairReport();
@@ -168,21 +177,30 @@ final class Reconciler {
 
   private void runPass(NodeNetworks desired, Scope scope, RepairReport report) {
     try (LocalKernel kernel = open(tables)) {
-      NamespaceState actual = kernel.readState(sysctlsToRead(desired), scope == Scope.EVERYTHING, Optional.empty());
+      NamespaceState actual =
+          kernel.readState(sysctlsToRead(desired), scope == Scope.EVERYTHING, Optional.empty());
       if (scope != Scope.DESIRED_STATE) {
         routes = kernel.readRoutes();
         peerDevices = kernel.readPeerDevices(desired.peers());
       }
       Map<Integer, Map<Ipv4, InetAddress>> applied =
-          scope == Scope.EVERYTHING ? Map.of() : segments.stream().collect(Collectors.toMap(Segment::vni, Segment::remoteHosts));
+          scope == Scope.EVERYTHING
+              ? Map.of()
+              : segments.stream().collect(Collectors.toMap(Segment::vni, Segment::remoteHosts));
       underlay = Underlay.of(local, actual, peerDevices, desired.peers());
       segments = Segment.of(desired, underlay, mode, segments);
-      NodePlan plan = new NodePlan(actual, loadBalancers.listVnis(), LocalKernel.readContainerPorts(actual.links()), applied);
+      NodePlan plan =
+          new NodePlan(
+              actual,
+              loadBalancers.listVnis(),
+              LocalKernel.readContainerPorts(actual.links()),
+              applied);
       HostStatus host = new HostStatus(actual, routes, nameServers.get());
       reconcileHost(kernel, desired, scope, plan, host, report);
       segments.forEach(segment -> reconcileLoadBalancer(segment, report));
       // The load balancers no longer send traffic to these addresses.
-      segments.forEach(segment -> report.attempt(segment, kernel, () -> plan.staleEntryRemovals(segment)));
+      segments.forEach(
+          segment -> report.attempt(segment, kernel, () -> plan.staleEntryRemovals(segment)));
       if (!report.needsAnotherPass() || report.hasFailures()) {
         status = status(host, report.conditions());
       }
@@ -190,14 +208,25 @@ final class Reconciler {
   }
 
   /** Installs the filters first, so that no device exists without them. */
-  private void reconcileHost(LocalKernel kernel, NodeNetworks desired, Scope scope, NodePlan plan, HostStatus host, RepairReport report) {
+  private void reconcileHost(
+      LocalKernel kernel,
+      NodeNetworks desired,
+      Scope scope,
+      NodePlan plan,
+      HostStatus host,
+      RepairReport report) {
     FirewallPlan rules = new FirewallPlan(desired, segments, plan.node(), kernel::readTable);
     report.attempt(RepairReport.FIREWALL, kernel, rules::filter);
     report.attempt(RepairReport.FIREWALL, kernel, () -> rules.bridge(plan.containers()));
-    report.attempt("cleanup of removed networks", kernel, () -> plan.orphanRemovals(segments, preparedBridges));
+    report.attempt(
+        "cleanup of removed networks",
+        kernel,
+        () -> plan.orphanRemovals(segments, preparedBridges));
     if (scope != Scope.DESIRED_STATE) {
       Set<String> devices =
-          segments.stream().flatMap(segment -> Stream.of(segment.bridge(), DeviceNames.ingress(segment.vni()))).collect(Collectors.toSet());
+          segments.stream()
+              .flatMap(segment -> Stream.of(segment.bridge(), DeviceNames.ingress(segment.vni())))
+              .collect(Collectors.toSet());
       report.attempt("routes", kernel, () -> plan.node().routeRepairs(routes, devices::contains));
       reconcilePaths(desired, report);
     }
@@ -209,7 +238,8 @@ final class Reconciler {
   private void reconcilePaths(NodeNetworks desired, RepairReport report) {
     List<TunnelPath> found = new ArrayList<>();
     // If all networks are encrypted, the VXLAN port does not have to be open.
-    boolean usesVxlanPort = segments.isEmpty() || segments.stream().anyMatch(segment -> !segment.overlay().encrypted());
+    boolean usesVxlanPort =
+        segments.isEmpty() || segments.stream().anyMatch(segment -> !segment.overlay().encrypted());
     try {
       probes.reconcile(desired, underlay, report).filter(_ -> usesVxlanPort).ifPresent(found::add);
     } catch (RuntimeException e) {
@@ -218,7 +248,9 @@ final class Reconciler {
     try {
       encryption.reconcile(desired, underlay, report).ifPresent(found::add);
     } catch (RuntimeException e) {
-      segments.stream().filter(segment -> segment.overlay().encrypted()).forEach(segment -> report.recordFailure(segment, e));
+      segments.stream()
+          .filter(segment -> segment.overlay().encrypted())
+          .forEach(segment -> report.recordFailure(segment, e));
     }
     paths = List.copyOf(found);
   }
@@ -232,19 +264,28 @@ final class Reconciler {
       hadEngineRules |= firewall.hasEngineRules() || firewall.engineChains().contains("DOCKER");
     }
     List<String> commands = firewall.commands(!segments.isEmpty());
-    return commands.isEmpty() ? List.of() : List.of(new KernelOperation.UpdateHostFirewall(commands));
+    return commands.isEmpty()
+        ? List.of()
+        : List.of(new KernelOperation.UpdateHostFirewall(commands));
   }
 
   private NodeNetworkStatus status(HostStatus host, List<Condition> failures) {
     List<Condition> conditions = new ArrayList<>(failures);
     conditions.addAll(host.conditions(segments, hadEngineRules && !firewall.hasEngineRules()));
-    return new NodeNetworkStatus(underlay.hostMtu(), host.usedRanges(), encryption.supportError(), encryption.publicKey(), conditions, List.of());
+    return new NodeNetworkStatus(
+        underlay.hostMtu(),
+        host.usedRanges(),
+        encryption.supportError(),
+        encryption.publicKey(),
+        conditions,
+        List.of());
   }
 
   private static Set<String> sysctlsToRead(NodeNetworks desired) {
     return Stream.concat(
             Stream.of(HostStatus.IP_FORWARD),
-            desired.overlays().stream().map(overlay -> FirewallPlan.routeLocalnetSysctl(overlay.vni())))
+            desired.overlays().stream()
+                .map(overlay -> FirewallPlan.routeLocalnetSysctl(overlay.vni())))
         .collect(Collectors.toSet());
   }
 
@@ -269,7 +310,9 @@ final class Reconciler {
 
   private List<KernelOperation> planLoadBalancer(LocalKernel kernel, Segment segment) {
     Optional<IpvsPlan.IpvsState> ipvs = kernel.ipvs(mode);
-    NamespaceState actual = kernel.readState(LoadBalancerPlan.SYSCTLS.keySet(), false, kernel.readTable(LoadBalancerRules.TABLE));
+    NamespaceState actual =
+        kernel.readState(
+            LoadBalancerPlan.SYSCTLS.keySet(), false, kernel.readTable(LoadBalancerRules.TABLE));
     return Stream.concat(
             actual.routeRepairs(kernel.readRoutes(), name -> !name.equals("lo")).stream(),
             new LoadBalancerPlan(actual, ipvs, segment).operations().stream())

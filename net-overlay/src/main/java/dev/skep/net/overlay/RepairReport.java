@@ -1,7 +1,7 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.Id;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.PartialSyncException;
 import java.util.ArrayList;
@@ -94,7 +94,9 @@ final class RepairReport {
     return failures.stream()
         .map(failure ->
             new Condition(
-                failure.component().equals(FIREWALL) ? Condition.Type.FIREWALL_BROKEN : Condition.Type.NETWORK_FAILED,
+                failure.component().equals(FIREWALL)
+                    ? Condition.Type.FIREWALL_BROKEN
+                    : Condition.Type.NETWORK_FAILED,
                 failure.message().lines().findFirst().orElse("")))
         .distinct()
         .toList();

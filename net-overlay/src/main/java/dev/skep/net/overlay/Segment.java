@@ -1,27 +1,27 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.wire.agent.NodeNetworks.Member;
-import dev.skep.api.wire.agent.NodeNetworks.Backend;
-import java.util.HashMap;
-import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
-import dev.skep.net.DeviceNames;
-import java.util.Comparator;
-import java.util.function.Function;
 import dev.skep.api.model.Network;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.nftables.Table;
 import java.net.InetAddress;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -35,7 +35,11 @@ import java.util.stream.Stream;
  * @param loadBalancerConfig the load balancer configuration, which is derived only from the overlay
  */
 record Segment(
-    Overlay overlay, Link.Tunnel tunnel, int mtu, Map<Ipv4, InetAddress> remoteHosts, LoadBalancerConfig loadBalancerConfig) {
+    Overlay overlay,
+    Link.Tunnel tunnel,
+    int mtu,
+    Map<Ipv4, InetAddress> remoteHosts,
+    LoadBalancerConfig loadBalancerConfig) {
 
   /**
    * Builds the desired configuration for all of a node's networks.
@@ -43,7 +47,10 @@ record Segment(
    * @param previous the previous result, from which unchanged load balancer configuration is reused
    */
   static List<Segment> of(
-      NodeNetworks networks, Underlay underlay, LoadBalancerMode mode, Collection<Segment> previous) {
+      NodeNetworks networks,
+      Underlay underlay,
+      LoadBalancerMode mode,
+      Collection<Segment> previous) {
     return networks.overlays().stream()
         .map(Segment::withoutIngressVirtualIps)
         .map(overlay ->
@@ -51,21 +58,31 @@ record Segment(
                 overlay,
                 tunnel(overlay, networks, underlay),
                 underlay.mtu(overlay),
-                remoteHosts(overlay, overlay.encrypted() ? host -> tunnelAddress(networks, host) : underlay::parsePeer),
+                remoteHosts(
+                    overlay,
+                    overlay.encrypted()
+                        ? host -> tunnelAddress(networks, host)
+                        : underlay::parsePeer),
                 loadBalancerConfig(overlay, mode, previous)))
         .toList();
   }
 
-  /** A virtual IP would expose all of a service's ports to the other tasks on the ingress network. */
+  /**
+   * A virtual IP would expose all of a service's ports to the other tasks on the ingress network.
+   */
   private static Overlay withoutIngressVirtualIps(Overlay overlay) {
     return overlay.isIngress()
-        ? overlay.withServices(overlay.services().stream().map(service -> service.withAddress(null)).toList())
+        ? overlay.withServices(
+            overlay.services().stream().map(service -> service.withAddress(null)).toList())
         : overlay;
   }
 
   private static Link.Tunnel tunnel(Overlay overlay, NodeNetworks networks, Underlay underlay) {
     return overlay.encrypted()
-        ? new Link.Tunnel(overlay.vni(), networks.self().map(Segment::tunnelAddress).orElse(null), networks.port())
+        ? new Link.Tunnel(
+            overlay.vni(),
+            networks.self().map(Segment::tunnelAddress).orElse(null),
+            networks.port())
         : underlay.tunnel(overlay.vni(), networks.port());
   }
 
@@ -81,11 +98,14 @@ record Segment(
     return InetAddress.ofLiteral(member.tunnelAddress().toString());
   }
 
-  private static Map<Ipv4, InetAddress> remoteHosts(Overlay overlay, Function<String, Optional<InetAddress>> destination) {
+  private static Map<Ipv4, InetAddress> remoteHosts(
+      Overlay overlay, Function<String, Optional<InetAddress>> destination) {
     Map<String, Optional<InetAddress>> destinations = new HashMap<>();
     Map<Ipv4, InetAddress> hosts = HashMap.newHashMap(overlay.endpoints().size());
     for (Endpoint endpoint : overlay.endpoints()) {
-      destinations.computeIfAbsent(endpoint.host(), destination).ifPresent(host -> hosts.put(endpoint.address(), host));
+      destinations
+          .computeIfAbsent(endpoint.host(), destination)
+          .ifPresent(host -> hosts.put(endpoint.address(), host));
     }
     return hosts;
   }
@@ -111,7 +131,9 @@ record Segment(
   /** Returns the addresses of the tasks and standalone containers on this node. */
   Stream<Ipv4> localAddresses() {
     return Stream.concat(
-            overlay.services().stream().flatMap(service -> service.tasks().stream()).map(Backend::address),
+            overlay.services().stream()
+                .flatMap(service -> service.tasks().stream())
+                .map(Backend::address),
             overlay.containers().stream().map(container -> container.attachment().address()))
         .filter(this::isLocal);
   }
@@ -122,7 +144,10 @@ record Segment(
 
   /** Returns the addresses of the other nodes' load balancers. */
   List<Ipv4> remoteLoadBalancers() {
-    return overlay.endpoints().stream().filter(Endpoint::loadBalancer).map(Endpoint::address).toList();
+    return overlay.endpoints().stream()
+        .filter(Endpoint::loadBalancer)
+        .map(Endpoint::address)
+        .toList();
   }
 
   /** Returns the routing mesh ports of all services on this network. */

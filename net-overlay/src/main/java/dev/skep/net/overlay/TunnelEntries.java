@@ -1,37 +1,45 @@
 package dev.skep.net.overlay;
 
-import dev.skep.net.netlink.NetlinkRequest;
-import java.util.Set;
-import dev.skep.net.netlink.Neighbors;
-import java.util.HashMap;
-import java.util.stream.Stream;
-import java.util.stream.Collectors;
-import java.util.List;
-import java.util.Map;
+import dev.skep.api.value.Ipv4;
 import dev.skep.net.netlink.Link;
+import dev.skep.net.netlink.MacAddress;
+import dev.skep.net.netlink.Neighbors;
 import dev.skep.net.netlink.Neighbors.FdbEntry;
 import dev.skep.net.netlink.Neighbors.Neighbor;
-import dev.skep.net.netlink.MacAddress;
-import java.util.ArrayList;
-import dev.skep.api.value.Ipv4;
+import dev.skep.net.netlink.NetlinkRequest;
 import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * Plans the changes to the FDB and neighbor entries of a VXLAN device.
  *
  * @param link the index of the device
  * @param desired the tunnel destination of each remote address
  */
-record TunnelEntries(int link, Set<FdbEntry> actualFdb, Set<Neighbor> actualNeighbors, Map<Ipv4, InetAddress> desired) {
+record TunnelEntries(
+    int link,
+    Set<FdbEntry> actualFdb,
+    Set<Neighbor> actualNeighbors,
+    Map<Ipv4, InetAddress> desired) {
   /** Compares the desired entries with those that were read from the kernel. */
   static TunnelEntries of(Link tunnel, NamespaceState actual, Map<Ipv4, InetAddress> desired) {
-    return new TunnelEntries(tunnel.index(), actual.fdbEntries(tunnel), actual.neighbors(tunnel), desired);
+    return new TunnelEntries(
+        tunnel.index(), actual.fdbEntries(tunnel), actual.neighbors(tunnel), desired);
   }
 
   /** Compares the desired entries with those that were applied before, which is much faster. */
-  static TunnelEntries between(Link tunnel, Map<Ipv4, InetAddress> applied, Map<Ipv4, InetAddress> desired) {
+  static TunnelEntries between(
+      Link tunnel, Map<Ipv4, InetAddress> applied, Map<Ipv4, InetAddress> desired) {
     Map<Ipv4, InetAddress> obsolete = difference(applied, desired);
     int link = tunnel.index();
-    return new TunnelEntries(link, fdbEntries(link, obsolete), neighbors(link, obsolete), difference(desired, applied));
+    return new TunnelEntries(
+        link, fdbEntries(link, obsolete), neighbors(link, obsolete), difference(desired, applied));
   }
 
   /**
@@ -42,8 +50,12 @@ record TunnelEntries(int link, Set<FdbEntry> actualFdb, Set<Neighbor> actualNeig
   List<KernelOperation> additions() {
     return toOperations(
         Stream.concat(
-                fdbEntries(link, desired).stream().filter(entry -> !actualFdb.contains(entry)).map(Neighbors::add),
-                neighbors(link, desired).stream().filter(entry -> !actualNeighbors.contains(entry)).map(Neighbors::add))
+                fdbEntries(link, desired).stream()
+                    .filter(entry -> !actualFdb.contains(entry))
+                    .map(Neighbors::add),
+                neighbors(link, desired).stream()
+                    .filter(entry -> !actualNeighbors.contains(entry))
+                    .map(Neighbors::add))
             .toList());
   }
 
@@ -53,7 +65,8 @@ record TunnelEntries(int link, Set<FdbEntry> actualFdb, Set<Neighbor> actualNeig
    * @param bridged whether the device is attached to a bridge
    */
   List<KernelOperation> removals(boolean bridged) {
-    Set<MacAddress> remaining = desired.keySet().stream().map(MacAddress::of).collect(Collectors.toSet());
+    Set<MacAddress> remaining =
+        desired.keySet().stream().map(MacAddress::of).collect(Collectors.toSet());
     Set<FdbEntry> desiredFdb = fdbEntries(link, desired);
     List<NetlinkRequest> requests = new ArrayList<>();
     actualNeighbors.stream()
@@ -87,7 +100,8 @@ record TunnelEntries(int link, Set<FdbEntry> actualFdb, Set<Neighbor> actualNeig
         .collect(Collectors.toSet());
   }
 
-  private static Map<Ipv4, InetAddress> difference(Map<Ipv4, InetAddress> hosts, Map<Ipv4, InetAddress> others) {
+  private static Map<Ipv4, InetAddress> difference(
+      Map<Ipv4, InetAddress> hosts, Map<Ipv4, InetAddress> others) {
     Map<Ipv4, InetAddress> different = new HashMap<>();
     hosts.forEach((address, host) -> {
       if (!host.equals(others.get(address))) {

@@ -1,15 +1,16 @@
 package dev.skep.net.overlay;
 
-import java.util.Optional;
-import java.util.Set;
 import dev.skep.api.wire.agent.NodeNetworks.Member;
-import java.util.stream.Collectors;
-import java.util.List;
-import dev.skep.net.netlink.Link;
-import java.net.Inet4Address;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
+import dev.skep.net.netlink.Link;
+import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
 /**
  * The network between nodes that carries the overlay traffic.
  *
@@ -38,14 +39,19 @@ record Underlay(InetAddress address, boolean assigned, int hostMtu, int pathMtu)
    *
    * @param peerDevices the indexes of the devices through which the other nodes are reached
    */
-  static Underlay of(InetAddress address, NamespaceState node, Set<Integer> peerDevices, List<Member> peers) {
+  static Underlay of(
+      InetAddress address, NamespaceState node, Set<Integer> peerDevices, List<Member> peers) {
     Set<Integer> ownDevices =
         node.addresses().stream()
             .filter(assigned -> assigned.address().toString().equals(address.getHostAddress()))
             .map(InterfaceAddress::link)
             .collect(Collectors.toSet());
     int hostMtu = minMtu(node, peerDevices).or(() -> minMtu(node, ownDevices)).orElse(ETHERNET_MTU);
-    int pathMtu = peers.stream().mapToInt(Member::mtu).filter(mtu -> mtu >= MIN_MTU).reduce(hostMtu, Math::min);
+    int pathMtu =
+        peers.stream()
+            .mapToInt(Member::mtu)
+            .filter(mtu -> mtu >= MIN_MTU)
+            .reduce(hostMtu, Math::min);
     return new Underlay(address, !ownDevices.isEmpty(), hostMtu, pathMtu);
   }
 
@@ -66,8 +72,8 @@ record Underlay(InetAddress address, boolean assigned, int hostMtu, int pathMtu)
   }
 
   /**
-   * Parses another node's data path address. The result is empty if the address is invalid or in the
-   * other family, so that one node's data cannot break the tunnels to the others.
+   * Parses another node's data path address. The result is empty if the address is invalid or in
+   * the other family, so that one node's data cannot break the tunnels to the others.
    */
   Optional<InetAddress> parsePeer(String host) {
     return parse(host).filter(peer -> peer instanceof Inet4Address == isIpv4());

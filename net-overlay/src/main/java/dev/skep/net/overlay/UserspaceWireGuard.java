@@ -1,50 +1,50 @@
 package dev.skep.net.overlay;
 
-import java.nio.file.Path;
-import java.util.Set;
-import java.io.BufferedReader;
 import dev.skep.api.value.Cidr;
-import java.util.HexFormat;
-import javax.crypto.KeyAgreement;
-import dev.skep.net.netlink.NetlinkSocket;
-import java.util.HashMap;
-import java.util.stream.Stream;
-import dev.skep.net.netlink.Link;
-import java.math.BigInteger;
-import java.time.Duration;
-import java.util.List;
-import dev.skep.net.netlink.NetworkNamespace;
-import java.nio.channels.Channels;
-import dev.skep.net.netlink.Links;
-import java.util.concurrent.TimeUnit;
-import java.security.spec.NamedParameterSpec;
-import java.nio.file.Files;
 import dev.skep.api.value.Ipv4;
+import dev.skep.net.netlink.Link;
+import dev.skep.net.netlink.Links;
+import dev.skep.net.netlink.NetlinkSocket;
+import dev.skep.net.netlink.NetlinkSocket.Family;
+import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.netlink.WireGuard;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigInteger;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.UnixDomainSocketAddress;
-import java.io.IOException;
-import java.util.Base64;
-import java.util.HashSet;
-import java.util.Map;
-import dev.skep.net.netlink.NetlinkSocket.Family;
-import java.security.KeyFactory;
+import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
-import java.net.Inet4Address;
-import java.security.spec.XECPrivateKeySpec;
-import java.io.UncheckedIOException;
-import java.util.ArrayList;
-import java.util.concurrent.CompletableFuture;
-import java.util.Optional;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.spec.NamedParameterSpec;
+import java.security.spec.XECPrivateKeySpec;
 import java.security.spec.XECPublicKeySpec;
-import dev.skep.net.netlink.WireGuard;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import javax.crypto.KeyAgreement;
 
 /**
  * Runs {@code wireguard-go} for kernels without WireGuard, and configures it through its control
- * socket (see "Cross-platform Userspace Implementation" on wireguard.com). The process exits when its
- * device is deleted, and keeps running while skepd restarts.
+ * socket (see "Cross-platform Userspace Implementation" on wireguard.com). The process exits when
+ * its device is deleted, and keeps running while skepd restarts.
  *
  * @param program the path of the executable
  */
@@ -129,7 +129,11 @@ record UserspaceWireGuard(Path program) implements WireGuard {
       switch (line.substring(0, line.indexOf('='))) {
         case "private_key" -> publicKey = publicKeyOf(HexFormat.of().parseHex(value));
         case "listen_port" -> port = Integer.parseInt(value);
-        case "public_key" -> allowed = peers.computeIfAbsent(Base64.getEncoder().encodeToString(HexFormat.of().parseHex(value)), _ -> new HashSet<>());
+        case "public_key" ->
+            allowed =
+                peers.computeIfAbsent(
+                    Base64.getEncoder().encodeToString(HexFormat.of().parseHex(value)),
+                    _ -> new HashSet<>());
         case "allowed_ip" -> Cidr.tryParse(value).map(Cidr::first).ifPresent(allowed::add);
         default -> {}
       }
@@ -141,8 +145,10 @@ record UserspaceWireGuard(Path program) implements WireGuard {
     try {
       KeyFactory keys = KeyFactory.getInstance("X25519");
       KeyAgreement agreement = KeyAgreement.getInstance("X25519");
-      agreement.init(keys.generatePrivate(new XECPrivateKeySpec(NamedParameterSpec.X25519, privateKey)));
-      agreement.doPhase(keys.generatePublic(new XECPublicKeySpec(NamedParameterSpec.X25519, BASE_POINT)), true);
+      agreement.init(
+          keys.generatePrivate(new XECPrivateKeySpec(NamedParameterSpec.X25519, privateKey)));
+      agreement.doPhase(
+          keys.generatePublic(new XECPublicKeySpec(NamedParameterSpec.X25519, BASE_POINT)), true);
       return Base64.getEncoder().encodeToString(agreement.generateSecret());
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("X25519 is not available", e);
@@ -165,7 +171,8 @@ record UserspaceWireGuard(Path program) implements WireGuard {
     removed.forEach(key -> lines.addAll(List.of(peerLine(key), "remove=true")));
     for (Peer peer : updated) {
       InetAddress host = peer.endpoint().getAddress();
-      String address = host instanceof Inet4Address ? host.getHostAddress() : "[" + host.getHostAddress() + "]";
+      String address =
+          host instanceof Inet4Address ? host.getHostAddress() : "[" + host.getHostAddress() + "]";
       lines.addAll(
           List.of(
               peerLine(peer.publicKey()),
@@ -183,11 +190,17 @@ record UserspaceWireGuard(Path program) implements WireGuard {
 
   /** Sends a request and returns the lines of the response. Errors never include the request. */
   private static List<String> request(String device, String request) {
-    try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(SOCKETS.resolve(device + ".sock")))) {
-      CompletableFuture.delayedExecutor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS, Runnable::run).execute(() -> close(channel));
-      Channels.newOutputStream(channel).write((request + "\n\n").getBytes(StandardCharsets.US_ASCII));
+    try (SocketChannel channel =
+        SocketChannel.open(UnixDomainSocketAddress.of(SOCKETS.resolve(device + ".sock")))) {
+      CompletableFuture.delayedExecutor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+          .execute(() -> close(channel));
+      Channels.newOutputStream(channel)
+          .write((request + "\n\n").getBytes(StandardCharsets.US_ASCII));
       List<String> response =
-          new BufferedReader(Channels.newReader(channel, StandardCharsets.US_ASCII)).lines().takeWhile(line -> !line.isEmpty()).toList();
+          new BufferedReader(Channels.newReader(channel, StandardCharsets.US_ASCII))
+              .lines()
+              .takeWhile(line -> !line.isEmpty())
+              .toList();
       if (response.isEmpty() || !response.getLast().equals("errno=0")) {
         throw failure("rejected the configuration; check that no other process uses the UDP port");
       }

@@ -1,6 +1,5 @@
 package dev.skep.net.dns;
 
-import dev.skep.net.DataPlane.Drift;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.SERVING;
 import static dev.skep.net.dns.DnsFixtures.network;
 import static dev.skep.net.dns.DnsFixtures.service;
@@ -12,6 +11,7 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.net.DataPlane;
+import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.DnsDataPlane;
 import dev.skep.net.sockets.ListeningSockets;
 import io.netty.channel.EventLoopGroup;
@@ -525,8 +525,7 @@ class DnsServerTest {
   /** The kernel rejects a network if, for example, another process on the host uses its VNI. */
   @Test
   void servesNamesEvenWhenKernelRejectsNetwork() throws IOException {
-    assertThat(
-            new DnsDataPlane(rejecting(), serverWithoutNetworks()).reconcile(NETWORKS))
+    assertThat(new DnsDataPlane(rejecting(), serverWithoutNetworks()).reconcile(NETWORKS))
         .failsWithin(Duration.ZERO)
         .withThrowableThat()
         .withMessageContaining("rejected");

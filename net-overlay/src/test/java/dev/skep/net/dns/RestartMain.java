@@ -1,12 +1,12 @@
 package dev.skep.net.dns;
 
-import dev.skep.net.DataPlane.Drift;
 import static dev.skep.api.value.Protocol.TCP;
 import static dev.skep.api.value.Protocol.UDP;
 
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.net.DataPlane;
+import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.DnsDataPlane;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.ports.PublishedPorts;

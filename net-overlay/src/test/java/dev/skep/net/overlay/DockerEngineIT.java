@@ -209,7 +209,8 @@ class DockerEngineIT {
   @Test
   void iptablesCanStillListEngineRules() {
     assertThat(testBed.host(1).exec("iptables", "-S", "FORWARD").orThrow().stdout())
-        .containsSubsequence("-j DOCKER-USER", "-A FORWARD -o skep+", "-j DOCKER", "-A FORWARD -i skep+");
+        .containsSubsequence(
+            "-j DOCKER-USER", "-A FORWARD -o skep+", "-j DOCKER", "-A FORWARD -i skep+");
   }
 
   @Test

@@ -1,26 +1,25 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.AfterEach;
-import java.nio.file.Path;
-import java.io.IOException;
-import dev.skep.net.netlink.NetworkNamespace;
-import org.junit.jupiter.api.io.TempDir;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
-import dev.skep.net.netlink.KernelWireGuard;
-import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
-import java.time.Duration;
-import dev.skep.net.TunnelPath;
-import dev.skep.testbed.process.Prerequisites;
-import dev.skep.api.wire.agent.NodeNetworks;
+import static dev.skep.net.overlay.TwoNodes.reaches;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static dev.skep.net.overlay.TwoNodes.awaitReachable;
-import static dev.skep.net.overlay.TwoNodes.awaitUnreachable;
-import static dev.skep.net.overlay.TwoNodes.reaches;
+
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.TunnelPath;
+import dev.skep.net.netlink.KernelWireGuard;
+import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.testbed.process.Prerequisites;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests encrypted networks with the kernel's WireGuard, or else with wireguard-go. */
 class EncryptionIT {
@@ -49,10 +48,13 @@ class EncryptionIT {
   }
 
   private void awaitTraffic() throws Exception {
-    await().atMost(TwoNodes.TIMEOUT).pollDelay(Duration.ZERO).until(() -> {
-      nodes.apply();
-      return reaches(in("front1"), nodes.address("front", 22), Lan.PORT);
-    });
+    await()
+        .atMost(TwoNodes.TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .until(() -> {
+          nodes.apply();
+          return reaches(in("front1"), nodes.address("front", 22), Lan.PORT);
+        });
   }
 
   /** Counts the IPv4 packets that reach the second node outside the WireGuard tunnel. */
@@ -67,12 +69,15 @@ class EncryptionIT {
     awaitTraffic();
 
     Lan.shell(in("front1"), "ip link set eth0 mtu 1390");
-    try (Lan.EchoConnection connection = Lan.EchoConnection.open(in("front1"), "10.0.0.12", Lan.PORT)) {
+    try (Lan.EchoConnection connection =
+        Lan.EchoConnection.open(in("front1"), "10.0.0.12", Lan.PORT)) {
       assertThat(connection.echo("x".repeat(5_000))).hasSize(5_000);
     }
     assertThat(TwoNodes.count(nodes.two.namespace)).isZero();
     assertThat(Lan.link(nodes.one.namespace, "skep-vx4096").mtu()).isEqualTo(1390);
-    assertThat(nodes.one.dataPlane.tunnelPaths()).extracting(TunnelPath::encrypted).containsExactly(true);
+    assertThat(nodes.one.dataPlane.tunnelPaths())
+        .extracting(TunnelPath::encrypted)
+        .containsExactly(true);
 
     nodes.apply(UnaryOperator.identity());
     awaitTraffic();
@@ -86,7 +91,9 @@ class EncryptionIT {
     startCountingClearText();
     awaitTraffic();
     NodeNetworks networks = nodes.networks(nodes.one);
-    NodeNetworks invalidKeys = networks.withMembers(networks.members().stream().map(member -> member.withPublicKey("invalid")).toList());
+    NodeNetworks invalidKeys =
+        networks.withMembers(
+            networks.members().stream().map(member -> member.withPublicKey("invalid")).toList());
 
     nodes.one.dataPlane.reconcile(invalidKeys).toCompletableFuture().get(60, TimeUnit.SECONDS);
     assertThat(reaches(in("front1"), "10.0.0.12", Lan.PORT)).isFalse();
@@ -106,10 +113,18 @@ class EncryptionIT {
     nodes.apply(ENCRYPTED);
     awaitTraffic();
 
-    try (Lan.EchoConnection connection = Lan.EchoConnection.open(in("front1"), "10.0.0.12", Lan.PORT);
+    try (Lan.EchoConnection connection =
+            Lan.EchoConnection.open(in("front1"), "10.0.0.12", Lan.PORT);
         KernelDataPlane next = nodes.one.newDataPlane()) {
-      assertThat(next.reconcile(nodes.networks(nodes.one)).toCompletableFuture().get(60, TimeUnit.SECONDS).isInSync()).isTrue();
-      assertThat(next.status().publicKey()).isNotEmpty().isEqualTo(nodes.one.dataPlane.status().publicKey());
+      assertThat(
+              next.reconcile(nodes.networks(nodes.one))
+                  .toCompletableFuture()
+                  .get(60, TimeUnit.SECONDS)
+                  .isInSync())
+          .isTrue();
+      assertThat(next.status().publicKey())
+          .isNotEmpty()
+          .isEqualTo(nodes.one.dataPlane.status().publicKey());
       assertThat(connection.echo("hello")).isEqualTo("hello");
     }
   }

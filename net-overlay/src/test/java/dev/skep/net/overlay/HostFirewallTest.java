@@ -1,14 +1,18 @@
 package dev.skep.net.overlay;
 
-import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import java.util.stream.IntStream;
-import static org.assertj.core.api.Assertions.assertThat;
+
 class HostFirewallTest {
-  private static final String TO = "oifname \"skep*\" counter accept comment \"skep: to containers\"";
-  private static final String FROM = "iifname \"skep*\" counter accept comment \"skep: from containers\"";
+  private static final String TO =
+      "oifname \"skep*\" counter accept comment \"skep: to containers\"";
+  private static final String FROM =
+      "iifname \"skep*\" counter accept comment \"skep: from containers\"";
   private static final String USER = "counter packets 0 bytes 0 jump DOCKER-USER";
   private static final String ENGINE = "counter packets 0 bytes 0 jump DOCKER-FORWARD";
   private static final String UFW = "counter packets 0 bytes 0 jump ufw-reject-forward";
@@ -18,8 +22,12 @@ class HostFirewallTest {
     String listing =
         "table %s {\n\tchain DOCKER-USER {\n\t}\n\tchain C {\n\t\ttype filter hook %s priority 0; policy %s;\n%s\t}\n}"
             .formatted(
-                table, hook, policy,
-                IntStream.range(0, rules.length).mapToObj(i -> "\t\t" + rules[i] + " # handle " + (i + 1) + "\n").collect(Collectors.joining()));
+                table,
+                hook,
+                policy,
+                IntStream.range(0, rules.length)
+                    .mapToObj(i -> "\t\t" + rules[i] + " # handle " + (i + 1) + "\n")
+                    .collect(Collectors.joining()));
     return HostFirewall.read(_ -> listing);
   }
 
@@ -30,40 +38,52 @@ class HostFirewallTest {
   @Test
   void surroundsTheEnginesRulesAfterTheOwnersRules() {
     assertThat(iptables(USER, ENGINE, UFW).commands(true))
-        .containsExactly("insert rule ip filter C position 2 " + TO, "insert rule ip filter C position 3 " + FROM);
+        .containsExactly(
+            "insert rule ip filter C position 2 " + TO,
+            "insert rule ip filter C position 3 " + FROM);
     assertThat(iptables(USER, TO, ENGINE, FROM, UFW).commands(true)).isEmpty();
   }
 
   @Test
   void movesOnlyARuleThatIsOutOfPlace() {
     assertThat(iptables(TO, USER, ENGINE, "ip saddr 10.1.1.1 drop", FROM).commands(true))
-        .containsExactly("delete rule ip filter C handle 1", "insert rule ip filter C position 3 " + TO);
+        .containsExactly(
+            "delete rule ip filter C handle 1", "insert rule ip filter C position 3 " + TO);
   }
 
   @Test
   void restoresTheJumpToTheOwnersChainAfterAFlush() {
     assertThat(iptables().commands(true))
-        .containsExactly("insert rule ip filter C counter jump DOCKER-USER", "add rule ip filter C " + TO, "add rule ip filter C " + FROM);
+        .containsExactly(
+            "insert rule ip filter C counter jump DOCKER-USER",
+            "add rule ip filter C " + TO,
+            "add rule ip filter C " + FROM);
     assertThat(iptables(USER, TO, FROM).hasEngineRules()).isFalse();
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"drop", "counter packets 1 bytes 2 reject with icmpx 3", "log prefix \"no\" drop"})
+  @ValueSource(
+      strings = {"drop", "counter packets 1 bytes 2 reject with icmpx 3", "log prefix \"no\" drop"})
   void treatsAFinalUnconditionalRuleAsThePolicy(String last) {
-    assertThat(firewall("inet own", "forward", "accept", "ip saddr 10.1.1.1 drop", last).commands(true))
-        .containsExactly("insert rule inet own C position 2 " + TO, "insert rule inet own C position 2 " + FROM);
+    assertThat(
+            firewall("inet own", "forward", "accept", "ip saddr 10.1.1.1 drop", last)
+                .commands(true))
+        .containsExactly(
+            "insert rule inet own C position 2 " + TO, "insert rule inet own C position 2 " + FROM);
   }
 
   @Test
   void leavesOpenChainsAndFirewalldAlone() {
-    assertThat(firewall("inet own", "forward", "accept", "ip saddr 10.1.1.1 drop").commands(true)).isEmpty();
+    assertThat(firewall("inet own", "forward", "accept", "ip saddr 10.1.1.1 drop").commands(true))
+        .isEmpty();
     assertThat(firewall("inet firewalld", "input", "accept", "reject").commands(true)).isEmpty();
     assertThat(firewall("ip6 filter", "input", "drop").commands(true)).isEmpty();
   }
 
   @Test
   void recognizesTheEnginesNftablesBackend() {
-    HostFirewall firewall = firewall("ip docker-bridges", "forward", "accept", "oifname vmap @filter-forward-in-jumps");
+    HostFirewall firewall =
+        firewall("ip docker-bridges", "forward", "accept", "oifname vmap @filter-forward-in-jumps");
 
     assertThat(firewall.hasEngineRules()).isTrue();
     assertThat(firewall.commands(true)).isEmpty();

@@ -1,27 +1,27 @@
 package dev.skep.net.overlay;
 
-import org.junit.jupiter.api.AfterEach;
-import java.nio.file.Path;
-import java.io.IOException;
-import dev.skep.net.dns.DnsEndpoint;
-import dev.skep.net.netlink.NetworkNamespace;
-import org.junit.jupiter.api.io.TempDir;
-import dev.skep.api.value.Ipv4;
-import java.net.InetAddress;
-import org.junit.jupiter.api.Test;
-import dev.skep.net.netlink.MacAddress;
-import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
-import java.net.ServerSocket;
-import dev.skep.testbed.process.Prerequisites;
-import java.util.HexFormat;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
+import static dev.skep.net.overlay.TwoNodes.awaitReachable;
+import static dev.skep.net.overlay.TwoNodes.reaches;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static dev.skep.net.overlay.TwoNodes.awaitReachable;
-import static dev.skep.net.overlay.TwoNodes.awaitUnreachable;
-import static dev.skep.net.overlay.TwoNodes.reaches;
+
+import dev.skep.api.value.Ipv4;
+import dev.skep.net.dns.DnsEndpoint;
+import dev.skep.net.netlink.MacAddress;
+import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.testbed.process.Prerequisites;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what containers and other hosts cannot reach. The hosts have no other firewall rules. */
 class IsolationIT {
@@ -52,7 +52,8 @@ class IsolationIT {
     assertThat(reaches(local, nodes.task("ingress1").address(), Lan.PORT)).isFalse();
     assertThat(reaches(in("ingress1"), nodes.task("ingress2").address(), Lan.PORT)).isFalse();
     assertThat(reaches(in("ingress1"), nodes.address("ingress", 22), Lan.PORT)).isFalse();
-    assertThat(Lan.request(nodes.outsider.namespace, nodes.one.address, 8081)).isEqualTo("ingress1");
+    assertThat(Lan.request(nodes.outsider.namespace, nodes.one.address, 8081))
+        .isEqualTo("ingress1");
     assertThat(Lan.request(in("ingress1"), nodes.one.address, 8082)).isEqualTo("ingress2");
   }
 
@@ -108,9 +109,15 @@ class IsolationIT {
   /** Sends an empty Ethernet frame for a task to a host's VXLAN port. */
   private void sendFrame(NetworkNamespace from, Ipv4 host) throws IOException {
     String destination = MacAddress.of(nodes.task("front1").address()).toString().replace(":", "");
-    byte[] packet = HexFormat.of().parseHex("08000000%06x00%s0200000000aa88b5%s".formatted(nodes.vni("front"), destination, "00".repeat(46)));
+    byte[] packet =
+        HexFormat.of()
+            .parseHex(
+                "08000000%06x00%s0200000000aa88b5%s"
+                    .formatted(nodes.vni("front"), destination, "00".repeat(46)));
     try (DatagramSocket socket = from.call(() -> new DatagramSocket())) {
-      socket.send(new DatagramPacket(packet, packet.length, InetAddress.ofLiteral(host.toString()), Overlays.PORT));
+      socket.send(
+          new DatagramPacket(
+              packet, packet.length, InetAddress.ofLiteral(host.toString()), Overlays.PORT));
     }
   }
 
@@ -119,12 +126,17 @@ class IsolationIT {
     Ipv4 target = nodes.task("front2").address();
     TwoNodes.startCounting(in("front2"), "udp dport 9");
     // This setting lets a process use a foreign address, as a raw socket would.
-    Lan.shell(in("front1"), "sysctl -qw net.ipv4.ip_nonlocal_bind=1; ip route add local 10.0.1.99 dev lo");
+    Lan.shell(
+        in("front1"),
+        "sysctl -qw net.ipv4.ip_nonlocal_bind=1; ip route add local 10.0.1.99 dev lo");
 
     for (Ipv4 source : List.of(nodes.address("front", 99), nodes.task("front1").address())) {
-      try (DatagramSocket socket = in("front1").call(() -> new DatagramSocket(0, InetAddress.ofLiteral(source.toString())))) {
+      try (DatagramSocket socket =
+          in("front1")
+              .call(() -> new DatagramSocket(0, InetAddress.ofLiteral(source.toString())))) {
         awaitReachable(in("front1"), target, Lan.PORT);
-        socket.send(new DatagramPacket(new byte[1], 1, InetAddress.ofLiteral(target.toString()), 9));
+        socket.send(
+            new DatagramPacket(new byte[1], 1, InetAddress.ofLiteral(target.toString()), 9));
       }
     }
 

@@ -268,7 +268,7 @@ class KernelDataPlaneIT {
     Host host = hosts.get(2);
     Overlay conflicting = networks(host, serving(a)).overlays().getFirst();
     Overlay other = Overlays.overlay(VNI + 1, balancer(host), conflicting.endpoints(), List.of());
-        host.createBridge(other.vni(), Ipv4.parse("10.1.0.1"), 1450);
+    host.createBridge(other.vni(), Ipv4.parse("10.1.0.1"), 1450);
     Lan.shell(host.namespace, "ip link add docker type vxlan id " + VNI + " dstport 4789");
 
     assertThatThrownBy(() -> reconcile(host, Overlays.networks(conflicting, other)))
@@ -460,7 +460,8 @@ class KernelDataPlaneIT {
     try (NetlinkSocket kernel = NetlinkSocket.open(host.namespace, Family.ROUTE)) {
       assertThat(kernel.query(Links.list()))
           .extracting(link -> link.name())
-          .containsExactlyInAnyOrder("lo", "eth0", DeviceNames.bridge(VNI), "veth-a", "veth-client");
+          .containsExactlyInAnyOrder(
+              "lo", "eth0", DeviceNames.bridge(VNI), "veth-a", "veth-client");
     }
     assertThat(directory.resolve("balancers-one")).isEmptyDirectory();
   }

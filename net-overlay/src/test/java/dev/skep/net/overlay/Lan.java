@@ -1,8 +1,8 @@
 package dev.skep.net.overlay;
 
-import java.time.Duration;
-import dev.skep.api.value.Cidr;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.InterfaceAddresses;
@@ -27,6 +27,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -58,9 +59,12 @@ final class Lan implements AutoCloseable {
   }
 
   /** Runs a shell command in a namespace, as an administrator would, and returns its output. */
-  static String shell(NetworkNamespace namespace, String command) throws IOException, InterruptedException {
+  static String shell(NetworkNamespace namespace, String command)
+      throws IOException, InterruptedException {
     Process process =
-        new ProcessBuilder("nsenter", "--net=" + namespace.path(), "sh", "-ec", command).redirectErrorStream(true).start();
+        new ProcessBuilder("nsenter", "--net=" + namespace.path(), "sh", "-ec", command)
+            .redirectErrorStream(true)
+            .start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as("%s: %s", command, output).isZero();
     return output;

@@ -1,7 +1,5 @@
 package dev.skep.net.overlay;
 
-import java.net.InetAddress;
-import dev.skep.net.netlink.Conntrack;
 import static org.assertj.core.api.Assertions.as;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
@@ -11,11 +9,13 @@ import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.netlink.Conntrack;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.MacAddress;
 import dev.skep.net.nftables.KernelTable;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.TableEdit;
+import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -53,8 +53,7 @@ class LoadBalancerPlanTest {
   }
 
   private static List<KernelOperation> rulesOf(NamespaceState found, Overlay desired) {
-    Segment segment =
-        Overlays.segment(desired, InetAddress.getLoopbackAddress());
+    Segment segment = Overlays.segment(desired, InetAddress.getLoopbackAddress());
     return new LoadBalancerPlan(found, Optional.empty(), segment)
         .operations().stream()
             .filter(operation -> !(operation instanceof KernelOperation.UpdateDevices))
@@ -83,8 +82,7 @@ class LoadBalancerPlanTest {
     Overlay before = overlay(Overlays.serving(A));
     Overlay after = overlay(Overlays.serving(B));
     Optional<Segment> previous =
-        Optional.of(
-            Overlays.segment(before, InetAddress.getLoopbackAddress()));
+        Optional.of(Overlays.segment(before, InetAddress.getLoopbackAddress()));
 
     assertThat(LoadBalancerRules.of(before, previous).elements("to-10.0.0.2"))
         .isSameAs(previous.orElseThrow().rules().elements("to-10.0.0.2"));
@@ -127,8 +125,7 @@ class LoadBalancerPlanTest {
                 assertThat(last.edit())
                     .isEqualTo(
                         new TableEdit(
-                            "delete element ip skep backends { 10.0.0.2 . 10.0.0.12 }\n",
-                            1)));
+                            "delete element ip skep backends { 10.0.0.2 . 10.0.0.12 }\n", 1)));
   }
 
   @ParameterizedTest

@@ -58,7 +58,8 @@ class NodePlanTest {
   }
 
   private static Segment segment(List<Endpoint> endpoints, Service... services) {
-    return Overlays.segment(Overlays.overlay(VNI, BALANCER, endpoints, List.of(services)), LOCAL_HOST);
+    return Overlays.segment(
+        Overlays.overlay(VNI, BALANCER, endpoints, List.of(services)), LOCAL_HOST);
   }
 
   private static NodePlan plan(NamespaceState node, Set<Integer> loadBalancers) {
@@ -73,7 +74,10 @@ class NodePlanTest {
       Set<FdbEntry> fdbEntries, Set<Neighbor> neighbors, Link... links) {
     return new NamespaceState(
         Arrays.asList(links),
-        Stream.of(links).filter(link -> link.name().equals("skep7")).map(link -> new InterfaceAddress(link.index(), Overlays.RANGE.first().plus(1), 16)).toList(),
+        Stream.of(links)
+            .filter(link -> link.name().equals("skep7"))
+            .map(link -> new InterfaceAddress(link.index(), Overlays.RANGE.first().plus(1), 16))
+            .toList(),
         List.of(),
         Map.of(VXLAN.index(), fdbEntries),
         Map.of(VXLAN.index(), neighbors),
@@ -97,13 +101,20 @@ class NodePlanTest {
 
   @Test
   void createsMissingBridgeFirst() {
-    assertThat(describe(plan(node(), Set.of()).operations(segment(REMOTE_ENDPOINTS)))).containsExactly("create bridge skep7");
+    assertThat(describe(plan(node(), Set.of()).operations(segment(REMOTE_ENDPOINTS))))
+        .containsExactly("create bridge skep7");
   }
 
   @Test
   void deletesUnencryptedTunnelOfEncryptedNetworkBeforeAnythingCanFail() {
     Segment clear = segment(REMOTE_ENDPOINTS);
-    Segment encrypted = new Segment(clear.overlay().withEncrypted(true), TUNNEL, MTU, clear.remoteHosts(), clear.loadBalancerConfig());
+    Segment encrypted =
+        new Segment(
+            clear.overlay().withEncrypted(true),
+            TUNNEL,
+            MTU,
+            clear.remoteHosts(),
+            clear.loadBalancerConfig());
 
     assertThat(describe(plan(node(BRIDGE, VXLAN), Set.of()).operations(encrypted)))
         .containsExactly("delete skep-vx7", "CreateLoadBalancer", "CreateEncryptedTunnel");
@@ -111,7 +122,12 @@ class NodePlanTest {
 
   @Test
   void ignoresEndpointsOnHostsWithInvalidAddressesOrAnotherFamily() {
-    Segment segment = segment(List.of(endpoint(OTHER), new Endpoint(TASK, "fd00::4"), new Endpoint(TASK.plus(1), "not an address")));
+    Segment segment =
+        segment(
+            List.of(
+                endpoint(OTHER),
+                new Endpoint(TASK, "fd00::4"),
+                new Endpoint(TASK.plus(1), "not an address")));
 
     assertThat(plan(node(BRIDGE, VXLAN, PORT), Set.of(VNI)).operations(segment)).isEmpty();
   }
@@ -119,12 +135,21 @@ class NodePlanTest {
   @Test
   void plansOnlyTheDifferenceToTheAppliedEntries() {
     Map<Ipv4, InetAddress> applied = Map.of(OTHER, REMOTE_HOST, TASK.plus(1), REMOTE_HOST);
-    NodePlan plan = new NodePlan(node(Set.of(), Set.of(), BRIDGE, VXLAN, PORT), Set.of(VNI), List.of(), Map.of(VNI, applied));
+    NodePlan plan =
+        new NodePlan(
+            node(Set.of(), Set.of(), BRIDGE, VXLAN, PORT),
+            Set.of(VNI),
+            List.of(),
+            Map.of(VNI, applied));
     Segment desired = segment(List.of(endpoint(OTHER), endpoint(TASK)));
 
     assertThat(describe(plan.operations(desired)))
-        .containsExactly("add the FDB entry for 02:42:0a:00:00:09 via 192.0.2.2", "add the neighbor entry for 10.0.0.9");
-    assertThat(describe(plan.staleEntryRemovals(desired))).hasSize(3).allMatch(removal -> removal.matches(".*(10.0.0.10|00:0a).*"));
+        .containsExactly(
+            "add the FDB entry for 02:42:0a:00:00:09 via 192.0.2.2",
+            "add the neighbor entry for 10.0.0.9");
+    assertThat(describe(plan.staleEntryRemovals(desired)))
+        .hasSize(3)
+        .allMatch(removal -> removal.matches(".*(10.0.0.10|00:0a).*"));
   }
 
   @Test
@@ -165,12 +190,12 @@ class NodePlanTest {
             MTU,
             true,
             null,
-            new Link.Tunnel(VNI, LOCAL_HOST, 8472), null);
+            new Link.Tunnel(VNI, LOCAL_HOST, 8472),
+            null);
 
     assertThat(
             describe(
-                plan(node(BRIDGE, old, PORT), Set.of(VNI))
-                    .operations(segment(REMOTE_ENDPOINTS))))
+                plan(node(BRIDGE, old, PORT), Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly(
             "delete skep-vx7", "create VXLAN device skep-vx7 with VNI 7 on UDP port 4789");
   }
@@ -179,13 +204,10 @@ class NodePlanTest {
   void recreatesIncompleteLoadBalancer() {
     assertThat(
             describe(
-                plan(node(BRIDGE, VXLAN, PORT), Set.of())
-                    .operations(segment(REMOTE_ENDPOINTS))))
+                plan(node(BRIDGE, VXLAN, PORT), Set.of()).operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly("delete skep-lb7", "CreateLoadBalancer");
     assertThat(
-            describe(
-                plan(node(BRIDGE, VXLAN), Set.of(VNI))
-                    .operations(segment(REMOTE_ENDPOINTS))))
+            describe(plan(node(BRIDGE, VXLAN), Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly("RemoveLoadBalancer", "CreateLoadBalancer");
   }
 
@@ -201,17 +223,13 @@ class NodePlanTest {
             PORT);
 
     assertThat(
-            describe(
-                plan(node(BRIDGE, VXLAN, PORT), Set.of(VNI))
-                    .operations(segment(endpoints))))
+            describe(plan(node(BRIDGE, VXLAN, PORT), Set.of(VNI)).operations(segment(endpoints))))
         .containsExactly(
             "add the FDB entry for 02:42:0a:00:00:09 via 192.0.2.2",
             "add the neighbor entry for 10.0.0.9");
     assertThat(plan(withEntries, Set.of(VNI)).operations(segment(endpoints))).isEmpty();
     assertThat(
-            describe(
-                plan(withEntries, Set.of(VNI))
-                    .staleEntryRemovals(segment(REMOTE_ENDPOINTS))))
+            describe(plan(withEntries, Set.of(VNI)).staleEntryRemovals(segment(REMOTE_ENDPOINTS))))
         .containsExactly(
             "remove the neighbor entry for 10.0.0.9",
             "remove the FDB entry for 02:42:0a:00:00:09 via 192.0.2.2",
@@ -241,9 +259,7 @@ class NodePlanTest {
                 plan(node(BRIDGE, VXLAN, PORT), Set.of(VNI))
                     .operations(segment(REMOTE_ENDPOINTS, published))))
         .containsExactly("CreateIngress");
-    assertThat(
-            describe(
-                plan(found, Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS, published))))
+    assertThat(describe(plan(found, Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS, published))))
         .containsExactly(
             "add address " + new InterfaceAddress(4, LoadBalancerPlan.HOST_ADDRESS, 30));
     assertThat(describe(plan(found, Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS))))
@@ -255,14 +271,19 @@ class NodePlanTest {
     NamespaceState found = node(BRIDGE, VXLAN, PORT, link(5, "eth0", 0), link(6, "skep-vpn", 0));
 
     assertThat(describe(plan(found, Set.of(VNI)).orphanRemovals(List.of(), Set.of())))
-        .containsExactly("delete skep7", "delete skep-vx7", "delete skep-lb7", "RemoveLoadBalancer");
+        .containsExactly(
+            "delete skep7", "delete skep-vx7", "delete skep-lb7", "RemoveLoadBalancer");
   }
 
   @Test
   void keepsBridgeThatHasAContainerOrWasJustPrepared() {
-    List<ContainerPort> attached = List.of(new ContainerPort(link(9, "veth1", BRIDGE.index()), List.of()));
+    List<ContainerPort> attached =
+        List.of(new ContainerPort(link(9, "veth1", BRIDGE.index()), List.of()));
 
-    assertThat(new NodePlan(node(BRIDGE), Set.of(), attached, Map.of()).orphanRemovals(List.of(), Set.of())).isEmpty();
+    assertThat(
+            new NodePlan(node(BRIDGE), Set.of(), attached, Map.of())
+                .orphanRemovals(List.of(), Set.of()))
+        .isEmpty();
     assertThat(plan(node(BRIDGE), Set.of()).orphanRemovals(List.of(), Set.of(VNI))).isEmpty();
   }
 }

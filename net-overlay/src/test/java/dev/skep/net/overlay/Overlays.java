@@ -1,8 +1,5 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.wire.agent.NodeNetworks.Member;
-import java.util.stream.Stream;
-import java.net.InetAddress;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.value.Cidr;
@@ -11,9 +8,12 @@ import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
+import java.net.InetAddress;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +34,17 @@ final class Overlays {
             .map(Endpoint::host)
             .distinct()
             .sorted()
-            .map(host -> new Member(new Id(0, host.hashCode()), host, host, List.of(), 0, Member.TUNNEL_RANGE.first(), "", 0, Member.State.UP))
+            .map(host ->
+                new Member(
+                    new Id(0, host.hashCode()),
+                    host,
+                    host,
+                    List.of(),
+                    0,
+                    Member.TUNNEL_RANGE.first(),
+                    "",
+                    0,
+                    Member.State.UP))
             .toList();
     return new NodeNetworks(1, PORT, peers, List.of(overlays));
   }
@@ -69,6 +79,11 @@ final class Overlays {
 
   /** Returns the configuration of an unencrypted network on a host that has the given address. */
   static Segment segment(Overlay overlay, InetAddress host) {
-    return Segment.of(networks(overlay), new Underlay(host, true, 1500, 1500), LoadBalancerMode.NFTABLES, List.of()).getFirst();
+    return Segment.of(
+            networks(overlay),
+            new Underlay(host, true, 1500, 1500),
+            LoadBalancerMode.NFTABLES,
+            List.of())
+        .getFirst();
   }
 }

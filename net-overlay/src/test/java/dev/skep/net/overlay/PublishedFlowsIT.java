@@ -1,30 +1,28 @@
 package dev.skep.net.overlay;
 
-import java.util.function.UnaryOperator;
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import org.junit.jupiter.api.AfterEach;
-import java.net.SocketTimeoutException;
-import java.nio.file.Path;
-import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
-import java.io.IOException;
-import dev.skep.net.netlink.NetworkNamespace;
-import org.junit.jupiter.api.io.TempDir;
-import dev.skep.api.wire.agent.NodeNetworks.Service;
-import org.junit.jupiter.api.Test;
-import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
-import java.time.Duration;
-import java.net.ServerSocket;
-import dev.skep.testbed.process.Prerequisites;
-import java.net.DatagramPacket;
-import java.net.InetAddress;
-import java.net.DatagramSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static dev.skep.net.overlay.TwoNodes.awaitReachable;
-import static dev.skep.net.overlay.TwoNodes.awaitUnreachable;
-import static dev.skep.net.overlay.TwoNodes.reaches;
+
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
+import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.testbed.process.Prerequisites;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.SocketTimeoutException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests UDP flows that outlive their backends, and ports that preserve the client's address. */
 class PublishedFlowsIT {
@@ -58,7 +56,9 @@ class PublishedFlowsIT {
   /** Sends a datagram to the first node's port 8081, and returns whether a task responds. */
   private boolean isAnswered(DatagramSocket client) throws IOException {
     client.setSoTimeout(200);
-    client.send(new DatagramPacket(new byte[1], 1, InetAddress.ofLiteral(nodes.one.address.toString()), 8081));
+    client.send(
+        new DatagramPacket(
+            new byte[1], 1, InetAddress.ofLiteral(nodes.one.address.toString()), 8081));
     try {
       client.receive(new DatagramPacket(new byte[64], 64));
       return true;
@@ -88,13 +88,16 @@ class PublishedFlowsIT {
 
   @Test
   void localTaskSeesTheClientsAddressAndOtherNodesRefuseTheConnection() throws Exception {
-    nodes.apply(ports(port -> new IngressPort(port.protocol(), port.published(), port.target(), true)));
+    nodes.apply(
+        ports(port -> new IngressPort(port.protocol(), port.published(), port.target(), true)));
     TwoNodes.startCounting(in("ingress1"), "ip saddr " + nodes.outsider.address);
 
-    assertThat(Lan.request(nodes.outsider.namespace, nodes.one.address, 8081)).isEqualTo("ingress1");
+    assertThat(Lan.request(nodes.outsider.namespace, nodes.one.address, 8081))
+        .isEqualTo("ingress1");
     assertThat(TwoNodes.count(in("ingress1"))).isPositive();
     try (ServerSocket _ = nodes.two.namespace.call(() -> new ServerSocket(8081))) {
-      assertThatThrownBy(() -> Lan.request(nodes.outsider.namespace, nodes.two.address, 8081)).hasMessageContaining("refused");
+      assertThatThrownBy(() -> Lan.request(nodes.outsider.namespace, nodes.two.address, 8081))
+          .hasMessageContaining("refused");
     }
     assertThat(Lan.request(nodes.two.namespace, "127.0.0.1", 8081)).isEqualTo("ingress1");
     assertThat(Lan.request(in("ingress2"), nodes.two.address, 8081)).isEqualTo("ingress1");

@@ -1,25 +1,26 @@
 package dev.skep.net.overlay;
 
-import org.junit.jupiter.api.AfterEach;
-import java.nio.file.Path;
-import java.io.IOException;
-import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.dns.DnsEndpoint;
-import org.junit.jupiter.api.io.TempDir;
-import dev.skep.api.model.NodeNetworkStatus.Condition;
-import dev.skep.api.value.Cidr;
-import dev.skep.net.TunnelPath;
-import org.junit.jupiter.api.Test;
-import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
-import java.net.ServerSocket;
-import dev.skep.testbed.process.Prerequisites;
-import java.net.InetAddress;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static dev.skep.net.overlay.TwoNodes.awaitReachable;
 import static dev.skep.net.overlay.TwoNodes.awaitUnreachable;
 import static dev.skep.net.overlay.TwoNodes.reaches;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.value.Cidr;
+import dev.skep.net.TunnelPath;
+import dev.skep.net.dns.DnsEndpoint;
+import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.testbed.process.Prerequisites;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a node follows changes to its host without a request from the agent. */
 class RepairIT {
@@ -67,7 +68,8 @@ class RepairIT {
       Lan.shell(nodes.one.namespace, command);
       awaitTrafficAndIsolation();
     }
-    for (String command : List.of("nft flush ruleset", "ip route flush all", "sysctl -qw net.ipv4.ip_forward=0")) {
+    for (String command :
+        List.of("nft flush ruleset", "ip route flush all", "sysctl -qw net.ipv4.ip_forward=0")) {
       Lan.shell(nodes.one.namespace("4096"), command);
       awaitTrafficAndIsolation();
     }
@@ -111,13 +113,17 @@ class RepairIT {
         nodes.one.namespace,
         "nft 'add table filter; add chain filter DOCKER'; sysctl -qw net.ipv4.ip_forward=0; ip route add 10.0.0.0/15 dev eth0");
 
-    await().atMost(TwoNodes.TIMEOUT).until(() -> nodes.one.dataPlane.status().conditions().size() == 4);
+    await()
+        .atMost(TwoNodes.TIMEOUT)
+        .until(() -> nodes.one.dataPlane.status().conditions().size() == 4);
     assertThat(nodes.one.dataPlane.status().conditions())
         .extracting(Condition::message)
         .anyMatch(message -> message.contains("restart the engine"))
         .anyMatch(message -> message.contains("IP forwarding is disabled"))
-        .anyMatch(message -> message.contains("subnet 10.0.1.0/24 of network front overlaps 10.0.0.0/15"));
-    assertThat(nodes.one.dataPlane.status().routes()).containsExactly(Cidr.parse("10.0.0.0/15"), Cidr.parse("10.99.0.0/24"));
+        .anyMatch(message ->
+            message.contains("subnet 10.0.1.0/24 of network front overlaps 10.0.0.0/15"));
+    assertThat(nodes.one.dataPlane.status().routes())
+        .containsExactly(Cidr.parse("10.0.0.0/15"), Cidr.parse("10.99.0.0/24"));
   }
 
   @Test
@@ -128,9 +134,15 @@ class RepairIT {
     nodes.apply();
 
     assertThat(List.of("skep4097", "skep-vx4097", "skep-lb4097", "skep-in4096", "veth-front1"))
-        .allSatisfy(device -> assertThat(Lan.link(nodes.one.namespace, device).mtu()).isEqualTo(1350));
+        .allSatisfy(
+            device -> assertThat(Lan.link(nodes.one.namespace, device).mtu()).isEqualTo(1350));
     TunnelPath probes = nodes.one.dataPlane.tunnelPaths().getFirst();
     assertThat(probes.mtu()).isEqualTo(1350);
-    assertThat(probes.namespace().<Boolean, IOException>call(() -> InetAddress.ofLiteral("240.0.0.2").isReachable(3000))).isTrue();
+    assertThat(
+            probes
+                .namespace()
+                .<Boolean, IOException>call(
+                    () -> InetAddress.ofLiteral("240.0.0.2").isReachable(3000)))
+        .isTrue();
   }
 }

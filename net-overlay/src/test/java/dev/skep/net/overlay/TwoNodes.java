@@ -1,38 +1,40 @@
 package dev.skep.net.overlay;
 
-import java.util.HashMap;
-import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
-import java.util.function.UnaryOperator;
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import java.nio.file.Path;
-import dev.skep.api.wire.agent.NodeNetworks.Member;
-import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
-import java.io.IOException;
-import dev.skep.api.wire.agent.NodeNetworks.Service;
-import dev.skep.api.Id;
-import java.util.concurrent.TimeUnit;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import dev.skep.api.value.Protocol;
-import java.util.stream.Stream;
-import java.util.List;
-import java.time.Duration;
-import java.util.Objects;
-import dev.skep.api.model.Network;
-import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.api.value.Ipv4;
-import dev.skep.api.value.Cidr;
-import dev.skep.api.wire.agent.NodeNetworks;
 import static org.awaitility.Awaitility.await;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Network;
+import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
+import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.overlay.Lan.Host;
 import dev.skep.net.overlay.Lan.Task;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
- * Two nodes and an outsider on a LAN, with the managers' part of the network state. The nodes repair
- * external changes on their own.
+ * Two nodes and an outsider on a LAN, with the managers' part of the network state. The nodes
+ * repair external changes on their own.
  *
- * <p>Each network has one task on each node, and each task is a service of its own. The tasks on the
- * ingress network publish port 80, on 8081 for the first node's task and on 8082 for the second's.
+ * <p>Each network has one task on each node, and each task is a service of its own. The tasks on
+ * the ingress network publish port 80, on 8081 for the first node's task and on 8082 for the
+ * second's.
  */
 final class TwoNodes implements AutoCloseable {
   static final int RAFT_PORT = 2378;
@@ -58,7 +60,9 @@ final class TwoNodes implements AutoCloseable {
       vnis.put(network, 4096 + vnis.size());
       for (Host host : List.of(one, two)) {
         host.createBridge(vni(network), address(network, 1), 1450);
-        tasks.put(network + number(host), host.start(network + number(host), vni(network), address(network, 10 + number(host))));
+        tasks.put(
+            network + number(host),
+            host.start(network + number(host), vni(network), address(network, 10 + number(host))));
       }
     }
     List.of(one, two).forEach(host -> host.dataPlane.watch(() -> {}));
@@ -100,7 +104,11 @@ final class TwoNodes implements AutoCloseable {
   }
 
   NodeNetworks networks(Host host) {
-    return new NodeNetworks(1, Overlays.PORT, members(host), vnis.keySet().stream().map(name -> customizer.apply(overlay(name, host))).toList());
+    return new NodeNetworks(
+        1,
+        Overlays.PORT,
+        members(host),
+        vnis.keySet().stream().map(name -> customizer.apply(overlay(name, host))).toList());
   }
 
   private List<Member> members(Host receiver) {
@@ -141,10 +149,17 @@ final class TwoNodes implements AutoCloseable {
   private Service service(String network, int number) {
     List<IngressPort> ports =
         network.equals(Network.INGRESS)
-            ? List.of(new IngressPort(Protocol.TCP, 8080 + number, Lan.PORT), new IngressPort(Protocol.UDP, 8080 + number, Lan.PORT))
+            ? List.of(
+                new IngressPort(Protocol.TCP, 8080 + number, Lan.PORT),
+                new IngressPort(Protocol.UDP, 8080 + number, Lan.PORT))
             : List.of();
     return new Service(
-        new Id(vni(network), number), network + number, List.of(), address(network, 20 + number), ports, List.of(Overlays.serving(address(network, 10 + number))));
+        new Id(vni(network), number),
+        network + number,
+        List.of(),
+        address(network, 20 + number),
+        ports,
+        List.of(Overlays.serving(address(network, 10 + number))));
   }
 
   static boolean reaches(NetworkNamespace from, Object address, int port) {
@@ -153,12 +168,18 @@ final class TwoNodes implements AutoCloseable {
 
   /** Waits until a connection succeeds. */
   static void awaitReachable(NetworkNamespace from, Object address, int port) {
-    await(address + ":" + port).atMost(TIMEOUT).pollDelay(Duration.ZERO).until(() -> reaches(from, address, port));
+    await(address + ":" + port)
+        .atMost(TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .until(() -> reaches(from, address, port));
   }
 
   /** Waits until no connection succeeds any longer. */
   static void awaitUnreachable(NetworkNamespace from, Object address, int port) {
-    await(address + ":" + port).atMost(TIMEOUT).pollDelay(Duration.ZERO).until(() -> !reaches(from, address, port));
+    await(address + ":" + port)
+        .atMost(TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .until(() -> !reaches(from, address, port));
   }
 
   /** Starts counting the matching packets that arrive at a namespace's devices. */
@@ -166,12 +187,16 @@ final class TwoNodes implements AutoCloseable {
     Lan.shell(
         namespace,
         "nft 'add table netdev capture; flush table netdev capture; add chain netdev capture in { type filter hook ingress device eth0 priority 0; };"
-            + " add rule netdev capture in " + match + " counter'");
+            + " add rule netdev capture in "
+            + match
+            + " counter'");
   }
 
   /** Returns the number of packets since {@link #startCounting}. */
   static int count(NetworkNamespace namespace) throws Exception {
-    return Integer.parseInt(Lan.shell(namespace, "nft list table netdev capture").replaceAll("(?s).*packets (\\d+).*", "$1"));
+    return Integer.parseInt(
+        Lan.shell(namespace, "nft list table netdev capture")
+            .replaceAll("(?s).*packets (\\d+).*", "$1"));
   }
 
   @Override

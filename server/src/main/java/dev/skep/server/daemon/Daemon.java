@@ -105,7 +105,8 @@ final class Daemon implements AutoCloseable {
       resources.push(runtime.images());
       EngineAddress daemonAddress =
           EngineAddress.parse("unix://" + settings.socket().toAbsolutePath());
-      EngineMonitor engineMonitor = new EngineMonitor(runtime.probe(), networks, HostRuntime.unknownHost());
+      EngineMonitor engineMonitor =
+          new EngineMonitor(runtime.probe(), networks, HostRuntime.unknownHost());
       resources.push(engineMonitor);
       NodeDaemon node =
           new NodeDaemon(

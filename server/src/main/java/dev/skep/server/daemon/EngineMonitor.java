@@ -35,8 +35,9 @@ final class EngineMonitor implements LocalHost, AutoCloseable {
    * @param runtime the runtime that provides the node description
    * @param initialDescription the description to report until the runtime first responds
    */
-  EngineMonitor(ContainerRuntime runtime, HostNetwork.Factory networks, Node.Description initialDescription) {
-this.networks = networks;
+  EngineMonitor(
+      ContainerRuntime runtime, HostNetwork.Factory networks, Node.Description initialDescription) {
+    this.networks = networks;
     this.runtime = runtime;
     this.description = initialDescription;
     poll();

@@ -1,13 +1,11 @@
 package dev.skep.server.daemon;
 
-import dev.skep.net.Bridges;
-import java.util.Optional;
-import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.agent.docker.DockerRuntime;
 import dev.skep.agent.runtime.SimulatedDataPlane;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.value.Ipv4;
-import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.Bridges;
 import dev.skep.net.DataPlane;
 import dev.skep.net.DnsDataPlane;
 import dev.skep.net.ServiceConnectionCount;
@@ -23,10 +21,10 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * @param connections returns the connections to services that were opened through this host; may
  *     block briefly
  * @param tunnelPaths returns the paths to other nodes that are in use; returns quickly
- * @param status returns the state of the kernel's networking, or empty if skep does not configure it;
- *     returns quickly
+ * @param status returns the state of the kernel's networking, or empty if skep does not configure
+ *     it; returns quickly
  * @param watch starts reacting to kernel events, and accepts the listener for changes of the status
  */
 record HostNetwork(
@@ -57,8 +55,8 @@ record HostNetwork(
     Consumer<Predicate<Ipv4>> nameservers,
     Supplier<List<ServiceConnectionCount>> connections,
     Supplier<List<TunnelPath>> tunnelPaths,
-Supplier<Optional<NodeNetworkStatus>> status,
-Consumer<Runnable> watch) {
+    Supplier<Optional<NodeNetworkStatus>> status,
+    Consumer<Runnable> watch) {
   private static final Logger LOG = LoggerFactory.getLogger(HostNetwork.class);
 
   /** Creates the host network when this host joins a cluster. */
@@ -102,17 +100,16 @@ Consumer<Runnable> watch) {
   }
 
   /** Opens the networking of this process's own host. */
-  private record KernelFactory(Path namespaces, Path sockets, LoadBalancerMode loadBalancerMode) implements Factory {
-@Override
-public HostNetwork open(String address) {
+  private record KernelFactory(Path namespaces, Path sockets, LoadBalancerMode loadBalancerMode)
+      implements Factory {
+    @Override
+    public HostNetwork open(String address) {
       KernelDataPlane kernel =
           new KernelDataPlane(
               NetworkNamespace.CURRENT, namespaces, resolve(address), loadBalancerMode);
       PublishedPorts ports =
           new PublishedPorts(
-              NetworkNamespace.CURRENT,
-              new ListeningSockets(sockets.resolve("ports")),
-              kernel);
+              NetworkNamespace.CURRENT, new ListeningSockets(sockets.resolve("ports")), kernel);
       DnsServer dnsServer =
           new DnsServer(
               DnsServer.Settings.forLocalHost(), new ListeningSockets(sockets.resolve("dns")));
@@ -123,17 +120,22 @@ public HostNetwork open(String address) {
           true,
           dnsServer::disableForwardingFor,
           kernel::connectionCounts,
-kernel::tunnelPaths,
-() -> Optional.of(kernel.status()),
-kernel::watch);
-}
+          kernel::tunnelPaths,
+          () -> Optional.of(kernel.status()),
+          kernel::watch);
+    }
 
-@Override
-public Optional<NodeNetworkStatus> inspect() {
-try (KernelDataPlane kernel = new KernelDataPlane(NetworkNamespace.CURRENT, namespaces, InetAddress.getLoopbackAddress(), loadBalancerMode)) {
-return Optional.of(kernel.status().withMtu(0));
-}
-}
+    @Override
+    public Optional<NodeNetworkStatus> inspect() {
+      try (KernelDataPlane kernel =
+          new KernelDataPlane(
+              NetworkNamespace.CURRENT,
+              namespaces,
+              InetAddress.getLoopbackAddress(),
+              loadBalancerMode)) {
+        return Optional.of(kernel.status().withMtu(0));
+      }
+    }
   }
 
   private static InetAddress resolve(String address) {
@@ -156,6 +158,14 @@ return Optional.of(kernel.status().withMtu(0));
 
   private static HostNetwork withoutKernel(boolean enabled) {
     return new HostNetwork(
-        new SimulatedDataPlane(), DockerRuntime::defaultMtu, List::of, enabled, _ -> {}, List::of, List::of, Optional::empty, _ -> {});
+        new SimulatedDataPlane(),
+        DockerRuntime::defaultMtu,
+        List::of,
+        enabled,
+        _ -> {},
+        List::of,
+        List::of,
+        Optional::empty,
+        _ -> {});
   }
 }

@@ -1,6 +1,5 @@
 package dev.skep.server.daemon;
 
-import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.agent.Agent;
 import dev.skep.agent.AssignmentCache;
 import dev.skep.agent.EngineProbe;
@@ -11,6 +10,7 @@ import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.usage.CgroupUsageSource;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
@@ -67,7 +67,7 @@ final class LocalAgent implements NodeAgent {
   private final Agent agent;
   private final UsageMeter usage;
   private final EngineProbe engineProbe;
-  private final NetworkStatusReporter networkStatus = new NetworkStatusReporter(this::currentNetworkStatus, System::nanoTime);
+  private final NetworkStatusReporter networkStatus;
   private final ScheduledExecutorService timers =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("skep-agent-timers").daemon().factory());
@@ -98,6 +98,9 @@ final class LocalAgent implements NodeAgent {
     this.network = network;
     this.dataPlane =
         new PeerProbingDataPlane(metrics.instrument(network.dataPlane()), network.tunnelPaths());
+    this.networkStatus =
+        new NetworkStatusReporter(
+            this::currentNetworkStatus, dataPlane::conditions, System::nanoTime);
     this.dataPath = dataPath;
     this.runtime = runtime;
     this.ownsRuntime = ownsRuntime;
@@ -173,7 +176,10 @@ final class LocalAgent implements NodeAgent {
         .map(kernel ->
             kernel
                 .withAttachments(engine.attachments())
-                .withConditions(Stream.of(kernel.conditions(), engine.conditions()).flatMap(List::stream).toList()));
+                .withConditions(
+                    Stream.of(kernel.conditions(), engine.conditions())
+                        .flatMap(List::stream)
+                        .toList()));
   }
 
   @Override
@@ -225,7 +231,10 @@ final class LocalAgent implements NodeAgent {
   @Override
   public List<SessionMessage> pendingRequests(boolean due) {
     return Stream.<Optional<? extends SessionMessage>>of(
-            agent.pollLeaseRequest(due), agent.pollImageUsageQuery(), agent.pollVolumeReport(), networkStatus.poll())
+            agent.pollLeaseRequest(due),
+            agent.pollImageUsageQuery(),
+            agent.pollVolumeReport(),
+            networkStatus.poll())
         .<SessionMessage>flatMap(Optional::stream)
         .toList();
   }

@@ -1,29 +1,31 @@
 package dev.skep.server.daemon;
 
-import org.slf4j.LoggerFactory;
-import java.util.Map;
+import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.wire.agent.SessionMessage.NetworkReport;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.Optional;
-import dev.skep.api.model.NodeNetworkStatus.Condition;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
-import java.util.List;
-import dev.skep.api.model.NodeNetworkStatus;
-import dev.skep.api.wire.agent.SessionMessage.NetworkReport;
+import org.slf4j.LoggerFactory;
 
 /** Reports the node's network status once per session and after each change. Thread-safe. */
 final class NetworkStatusReporter {
   /**
-   * Time for which a condition must last before it is reported. Each report is a Raft write, and most
-   * failures are repaired by the next attempt.
+   * Time for which a condition must last before it is reported. Each report is a Raft write, and
+   * most failures are repaired by the next attempt.
    */
   static final Duration MIN_CONDITION_AGE = Duration.ofSeconds(3);
 
   private static final Logger LOG = LoggerFactory.getLogger(NetworkStatusReporter.class);
 
   private final Supplier<Optional<NodeNetworkStatus>> source;
+  private final Supplier<List<Condition>> pathConditions;
   private final LongSupplier nanoTime;
   private final Map<Condition, Long> firstSeen = new HashMap<>();
   private List<Condition> logged = List.of();
@@ -33,23 +35,38 @@ final class NetworkStatusReporter {
    * Creates a reporter.
    *
    * @param source returns the current status, or empty if the node has none; must not block
+   * @param pathConditions returns the problems that the probes have already confirmed and logged
    */
-  NetworkStatusReporter(Supplier<Optional<NodeNetworkStatus>> source, LongSupplier nanoTime) {
+  NetworkStatusReporter(
+      Supplier<Optional<NodeNetworkStatus>> source,
+      Supplier<List<Condition>> pathConditions,
+      LongSupplier nanoTime) {
+    this.pathConditions = pathConditions;
     this.source = source;
     this.nanoTime = nanoTime;
   }
 
   /** Returns the current status, without the conditions that have only just appeared. */
   synchronized Optional<NodeNetworkStatus> status() {
-    return source.get().map(status -> status.withConditions(lasting(status.conditions())));
+    return source
+        .get()
+        .map(status ->
+            status.withConditions(
+                Stream.concat(pathConditions.get().stream(), lasting(status.conditions()).stream())
+                    .toList()));
   }
 
   private List<Condition> lasting(List<Condition> conditions) {
     long now = nanoTime.getAsLong();
     firstSeen.keySet().retainAll(conditions);
     List<Condition> lasting =
-        conditions.stream().filter(condition -> now - firstSeen.computeIfAbsent(condition, _ -> now) >= MIN_CONDITION_AGE.toNanos()).toList();
-    lasting.stream().filter(condition -> !logged.contains(condition)).forEach(condition -> LOG.warn("{}", condition.message()));
+        conditions.stream()
+            .filter(condition ->
+                now - firstSeen.computeIfAbsent(condition, _ -> now) >= MIN_CONDITION_AGE.toNanos())
+            .toList();
+    lasting.stream()
+        .filter(condition -> !logged.contains(condition))
+        .forEach(condition -> LOG.warn("{}", condition.message()));
     logged = lasting;
     return lasting;
   }

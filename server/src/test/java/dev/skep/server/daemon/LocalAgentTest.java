@@ -1,7 +1,5 @@
 package dev.skep.server.daemon;
 
-import java.util.Optional;
-import dev.skep.net.DataPlane.Drift;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.Agent;
@@ -18,12 +16,14 @@ import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.net.DataPlane;
+import dev.skep.net.DataPlane.Drift;
 import dev.skep.server.cluster.membership.NodeAgent.DataPath;
 import dev.skep.server.metrics.AgentMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -82,7 +82,15 @@ class LocalAgentTest {
             directory.resolve("assignments"),
             LeaseManager.withoutWatchdog(() -> 0),
             new HostNetwork(
-                dataPlane, DockerRuntime::defaultMtu, List::of, true, any -> {}, List::of, List::of, Optional::empty, _ -> {}),
+                dataPlane,
+                DockerRuntime::defaultMtu,
+                List::of,
+                true,
+                any -> {},
+                List::of,
+                List::of,
+                Optional::empty,
+                _ -> {}),
             new DataPath("10.0.0.1", false),
             new AgentMetrics(new PrometheusRegistry()),
             () -> {});

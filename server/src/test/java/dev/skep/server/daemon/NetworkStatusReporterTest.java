@@ -1,12 +1,13 @@
 package dev.skep.server.daemon;
 
-import java.util.List;
-import dev.skep.api.model.NodeNetworkStatus.Condition;
-import org.junit.jupiter.api.Test;
-import java.util.Optional;
-import dev.skep.api.model.NodeNetworkStatus;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.wire.agent.SessionMessage.NetworkReport;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
 
 class NetworkStatusReporterTest {
   private static final NodeNetworkStatus HEALTHY = NodeNetworkStatus.healthy(1500);
@@ -15,7 +16,8 @@ class NetworkStatusReporterTest {
 
   private NodeNetworkStatus status = HEALTHY;
   private long nanos;
-  private final NetworkStatusReporter reporter = new NetworkStatusReporter(() -> Optional.of(status), () -> nanos);
+  private final NetworkStatusReporter reporter =
+      new NetworkStatusReporter(() -> Optional.of(status), List::of, () -> nanos);
 
   @Test
   void reportsOncePerSessionAndChange() {

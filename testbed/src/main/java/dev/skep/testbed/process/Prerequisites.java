@@ -138,7 +138,10 @@ public final class Prerequisites {
 
   /** Installs the tools for network tests: a userspace WireGuard implementation and a firewall. */
   public static void ensureForNetworks() {
-    ensure("the network tests", () -> findMissing(List.of(new Tool("wireguard-go", "wireguard-go"), new Tool("ufw", "ufw"))));
+    ensure(
+        "the network tests",
+        () ->
+            findMissing(List.of(new Tool("wireguard-go", "wireguard-go"), new Tool("ufw", "ufw"))));
   }
 
   /** Installs docker-py, Ansible with its Docker modules, and npm. */

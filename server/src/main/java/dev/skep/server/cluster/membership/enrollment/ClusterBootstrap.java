@@ -82,7 +82,9 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
 
   private void checkEncryption(InitRequest request) {
     String error =
-        request.spec().encryptNetworks() ? environment.host().descriptionWithNetwork().encryptionError() : "";
+        request.spec().encryptNetworks()
+            ? environment.host().descriptionWithNetwork().encryptionError()
+            : "";
     if (!error.isEmpty()) {
       throw Rejection.failedPrecondition(
           "cannot encrypt all networks, because this node does not support encryption: " + error);
