@@ -106,7 +106,23 @@ public final class RestartController implements Controller<SlotId, SlotView> {
         ? Optional.empty()
         : SlotView.forRestart(state, observations, slot)
             .filter(view -> view.newestDesired().isPresent())
-            .filter(view -> isNodeEligible(state, slot));
+            .filter(view -> isNodeEligible(state, slot))
+            .filter(view -> !awaitsSingletonScaleDown(state, slot.service()));
+  }
+
+  /**
+   * Returns whether a service has become a singleton but still has several slots. Replacing their
+   * tasks would create several singleton tasks, none of which holds a lease yet.
+   */
+  private static boolean awaitsSingletonScaleDown(ClusterState state, Id service) {
+    return state.spec(service).filter(spec -> spec.task().isolation().lease() != null).isPresent()
+        && state
+                .tasksOfService(service)
+                .filter(Task::shouldRun)
+                .map(Task::slotKey)
+                .distinct()
+                .count()
+            > 1;
   }
 
   /** Returns whether a slot needs no action. This is a cheap check for the common case. */

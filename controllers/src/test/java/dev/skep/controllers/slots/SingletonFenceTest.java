@@ -81,6 +81,15 @@ class SingletonFenceTest {
   }
 
   @Test
+  void serviceThatBecomesASingletonIsScaledDownBeforeTasksAreReplaced() {
+    fixture.service("web", 2).tasks("web", "1 failed@a", "2 failed@a");
+    fixture.updateService("web", SpecModifier.replicas(1), SINGLETON);
+
+    fixture.assertSettled(restart, new SlotId(Samples.id("web"), 1));
+    fixture.assertSettled(restart, new SlotId(Samples.id("web"), 2));
+  }
+
+  @Test
   void orphanedTaskDoesNotCountAsStopped() {
     fixture.node("a", Node.State.DOWN);
     createReplacement();
