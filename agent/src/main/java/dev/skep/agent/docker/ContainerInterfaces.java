@@ -3,9 +3,10 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.Network;
 import com.github.dockerjava.api.model.Network.ContainerNetworkConfig;
+import dev.skep.agent.docker.EngineModel.InspectedEndpoint;
+import dev.skep.agent.docker.EngineModel.InspectedNetworks;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
@@ -97,7 +98,9 @@ final class ContainerInterfaces {
 
   /** Sets the networks that currently exist in the engine. */
   void setNetworks(List<EngineNetwork> current) {
-    if (failed || !current.equals(networks)) {
+    if (failed
+        || !current.equals(networks)
+        || current.stream().anyMatch(EngineNetwork::attachable)) {
       networks = List.copyOf(current);
       sync.request();
     }
@@ -169,13 +172,18 @@ final class ContainerInterfaces {
       InspectContainerResponse container, EngineNetwork network, Ipv4 address)
       throws RuntimeFailure {
     String id = container.getId().substring(0, SHORT_ID_LENGTH);
-    Map<String, ContainerNetwork> endpoints =
-        new TreeMap<>(orEmpty(container.getNetworkSettings().getNetworks()));
+    Map<String, InspectedEndpoint> endpoints =
+        new TreeMap<>(
+            engine
+                .find("/containers/" + id + "/json", InspectedNetworks.class)
+                .map(InspectedNetworks::settings)
+                .map(InspectedNetworks.Settings::networks)
+                .orElse(Map.of()));
     List<String> names =
         Stream.concat(
                 Stream.of(nameOf(container), orEmpty(container.getConfig().getHostName())),
                 Stream.ofNullable(endpoints.get(network.name()))
-                    .flatMap(endpoint -> orEmpty(endpoint.getAliases()).stream()))
+                    .flatMap(endpoint -> orEmpty(endpoint.aliases()).stream()))
             .filter(name -> !name.isEmpty() && !name.equals(id))
             .distinct()
             .limit(MAX_NAMES)
@@ -187,7 +195,7 @@ final class ContainerInterfaces {
       if (inspectNetwork(other.getKey())
           .filter(found -> !Boolean.TRUE.equals(found.getInternal()))
           .isPresent()) {
-        Ipv4.tryParse(orEmpty(other.getValue().getIpAddress())).ifPresent(otherAddresses::add);
+        Ipv4.tryParse(orEmpty(other.getValue().address())).ifPresent(otherAddresses::add);
       }
     }
     return new Attachment(network.id(), id, address, names, otherAddresses);

@@ -85,6 +85,15 @@ final class EngineModel {
     @Nullable String stopSignal;
   }
 
+  /** The part of an inspected container that {@link UnreadFields} omits from its networks. */
+  record InspectedNetworks(@JsonProperty("NetworkSettings") @Nullable Settings settings) {
+    record Settings(@JsonProperty("Networks") @Nullable Map<String, InspectedEndpoint> networks) {}
+  }
+
+  record InspectedEndpoint(
+      @JsonProperty("Aliases") @Nullable List<String> aliases,
+      @JsonProperty("IPAddress") @Nullable String address) {}
+
   /** A create command with any number of endpoints, for {@link DockerEngine#createContainer}. */
   static final class CreateContainer extends CreateContainerCmdImpl {
     final Map<String, EndpointSettings> endpoints = new LinkedHashMap<>();

@@ -21,12 +21,10 @@ sealed interface KernelOperation {
       case CreateLoadBalancer _, RemoveLoadBalancer _, CreateIngress _, CreateEncryptedTunnel _ ->
           new Drift(1, 0, 0);
       case SetSysctls settings -> new Drift(settings.values().size(), 0, 0);
-      // The bridge table changes whenever a container starts or stops, which is not drift.
+      // The filter tables change with the engine's containers and networks, which is not drift.
       case UpdateRules rules ->
           new Drift(
-              0,
-              0,
-              rules.desired().name().equals(BridgeRules.TABLE) ? 0 : rules.edit().differences());
+              0, 0, rules.desired().name().equals(NatRules.TABLE) ? rules.edit().differences() : 0);
       case RemoveRules _ -> new Drift(0, 0, 1);
       case UpdateHostFirewall firewall -> new Drift(0, 0, firewall.commands().size());
       case UpdateIpvs virtualServices -> new Drift(0, 0, virtualServices.requests().size());

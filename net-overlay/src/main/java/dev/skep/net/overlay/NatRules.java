@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  *     containers
  */
 record NatRules(List<Segment> segments, List<LocalPort> localPorts, List<Ipv4> nameServers) {
-  static final String TABLE = "skep";
+  static final String TABLE = LoadBalancerRules.TABLE;
   private static final String PUBLISHED = "published";
 
   /** Chain priorities, chosen to run before the Docker Engine's chains at -100 and 100. */

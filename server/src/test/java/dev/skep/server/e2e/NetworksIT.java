@@ -280,7 +280,15 @@ public class NetworksIT {
             "node.hostname==node-1",
             image)
         .orThrow();
-    String[] run = {"run", "-d", "--name=plain", "--network=yard", "--dns=10.20.0.1", image};
+    String[] run = {
+      "run",
+      "-d",
+      "--name=plain",
+      "--network=yard",
+      "--network-alias=shed",
+      "--dns=10.20.0.1",
+      image
+    };
     cluster()
         .await(
             "the network to be created on a host without tasks",
@@ -298,6 +306,8 @@ public class NetworksIT {
     String address = containerAddress(third, "plain");
     assertThat(address).startsWith("10.20.255.");
     cluster().await("the standalone container to respond", () -> responds(first, task, address));
+    cluster().await("its alias to resolve on another node", () -> responds(first, task, "shed"));
+    assertThat(responds(third, "plain", task.substring(0, 12))).isTrue();
 
     third.docker("rm", "-f", "plain").orThrow();
     skep(first, "service", "rm", "web").orThrow();
