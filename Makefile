@@ -99,7 +99,7 @@ soak-engine-installed: require-root ## Run all agent and server integration test
 soak-engine-newest: require-root ## Run the same tests on the latest Docker Engine
 	@$(INTEGRATION_TESTS) $(ENGINE_TESTS) -Dskep.testbed.engines=newest
 
-soak-scenarios: require-root ## Run PostgreSQL, Traefik, and node failure scenarios, and compare placement with Swarm
+soak-scenarios: require-root ## Run PostgreSQL, Traefik, node failure, and network scenarios, and compare placement with Swarm
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=scenario
 
 soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IPVS

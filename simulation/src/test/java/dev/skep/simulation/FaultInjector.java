@@ -19,7 +19,7 @@ final class FaultInjector {
           new Fault(1, this::shrink),
           new Fault(2, this::crashHost),
           new Fault(2, this::stopEngine),
-new Fault(1, this::pruneVolumes),
+          new Fault(1, this::pruneVolumes),
           new Fault(2, this::crashManager),
           new Fault(2, this::freeze),
           new Fault(2, this::changeLeader),

@@ -1,8 +1,7 @@
 package dev.skep.simulation;
 
-import dev.skep.api.model.ContainerSpec.Mount;
-import java.util.TreeSet;
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -203,7 +203,8 @@ final class SimEngine {
   }
 
   private static Optional<String> volumeOf(AssignedTask task) {
-    return VolumeInvariant.mountOf(task.spec().container().mounts(), task.slot()).map(Mount::source);
+    return VolumeInvariant.mountOf(task.spec().container().mounts(), task.slot())
+        .map(Mount::source);
   }
 
   boolean hasVolume(String name) {

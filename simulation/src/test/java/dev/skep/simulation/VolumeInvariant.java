@@ -1,8 +1,8 @@
 package dev.skep.simulation;
 
-import dev.skep.api.model.Node;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
@@ -99,7 +99,12 @@ final class VolumeInvariant implements Invariant {
     // A release, a move or a takeover ends the wait.
     deletedVolumes
         .entrySet()
-        .removeIf(deleted -> !commit.after().volumeByName(deleted.getKey()).map(Volume::node).equals(Optional.of(deleted.getValue())));
+        .removeIf(deleted ->
+            !commit
+                .after()
+                .volumeByName(deleted.getKey())
+                .map(Volume::node)
+                .equals(Optional.of(deleted.getValue())));
   }
 
   private void onAssigned(Task task, Mount mount) {

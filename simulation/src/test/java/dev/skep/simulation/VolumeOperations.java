@@ -70,7 +70,10 @@ final class VolumeOperations {
         .isEmpty()) {
       return new TransactionBuilder(request, MoveAdmission.OPERATION).build();
     }
-    if (world.hostOf(volume.node()).filter(host -> !host.engine().hasVolume(volume.name())).isPresent()) {
+    if (world
+        .hostOf(volume.node())
+        .filter(host -> !host.engine().hasVolume(volume.name()))
+        .isPresent()) {
       return MoveAdmission.abort(state, request, volume.name(), move, "the volume does not exist");
     }
     world.hostOf(move.target()).ifPresent(host -> host.engine().createVolume(volume.name()));

@@ -113,7 +113,9 @@ final class VolumePlacement {
               .filter(node -> located.values().stream().allMatch(n -> n.id().equals(node.id())))
               .toList();
       if (possible.size() != 1) {
-        String reason = VolumeWaitReasons.severalCopies(copies.getKey(), copies.getValue(), VolumeCopies.released(state, copies.getKey()));
+        String reason =
+            VolumeWaitReasons.severalCopies(
+                copies.getKey(), copies.getValue(), VolumeCopies.released(state, copies.getKey()));
         return Optional.of(new Blocked(reason));
       }
       located.put(copies.getKey(), possible.getFirst());

@@ -61,7 +61,9 @@ public final class VolumeWaitReasons {
         .formatted(
             volume,
             hostnames(nodes),
-            released.isEmpty() ? "" : " (and as a released copy, which may be newer, on " + hostnames(released) + ")",
+            released.isEmpty()
+                ? ""
+                : " (and as a released copy, which may be newer, on " + hostnames(released) + ")",
             volume);
   }
 

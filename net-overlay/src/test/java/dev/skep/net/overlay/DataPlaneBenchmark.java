@@ -17,12 +17,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Measures how long a node takes to reconcile its kernel state for a network with 1,000 remote
- * addresses and 100 services of 10 tasks each. Requires root.
+ * Measures how long a node takes to reconcile its kernel state for a network with 5,000 remote
+ * addresses and 500 services of 10 tasks each. Requires root.
  */
 final class DataPlaneBenchmark {
-  private static final int ENDPOINTS = 1000;
-  private static final int SERVICES = 100;
+  private static final int ENDPOINTS = 5_000;
+  private static final int SERVICES = 500;
   private static final int TASKS = ENDPOINTS / SERVICES;
   private static final int ROUNDS = 21;
   private static final int VNI = 4097;
@@ -47,8 +47,7 @@ final class DataPlaneBenchmark {
       measure("initial setup", host, round -> List.of(Overlays.networks(), networks(0)));
       measure("no changes", host, round -> List.of(networks(0)));
       measure("one backend replaced", host, round -> List.of(networks(1 + round)));
-      measure(
-          "100 backends replaced, one per service", host, round -> List.of(networks(100 * round)));
+      measure("100 backends replaced", host, round -> List.of(networks(100 * round)));
     }
   }
 

@@ -70,7 +70,7 @@ public record NodeNetworks(long revision, int port, List<Member> members, List<O
       Ipv4 tunnelAddress,
       String publicKey,
       int mtu,
-      State state)
+      Member.State state)
       implements NetworkStateLine, NodeNetworksMemberBuilder.With {
     /** The range of all tunnel addresses. It is reserved (RFC 1112), so no real host uses it. */
     public static final Cidr TUNNEL_RANGE = Cidr.parse("240.0.0.0/8");
@@ -212,11 +212,11 @@ public record NodeNetworks(long revision, int port, List<Member> members, List<O
    */
   @Withers
   public record Backend(
-      Id id, String name, String hostname, Ipv4 address, State state, String container)
+      Id id, String name, String hostname, Ipv4 address, Backend.State state, String container)
       implements NetworkStateLine, NodeNetworksBackendBuilder.With {
     /** Returns whether the load balancers keep the connections to this task. */
     public boolean hasConnections() {
-      return state == State.SERVING || state == State.DRAINING;
+      return state == Backend.State.SERVING || state == Backend.State.DRAINING;
     }
 
     /** The load-balancing state of a backend. */
