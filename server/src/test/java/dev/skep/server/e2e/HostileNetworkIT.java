@@ -11,7 +11,6 @@ import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.image.Image;
 import dev.skep.testbed.process.ExecResult;
-import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -27,6 +26,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -105,15 +107,8 @@ class HostileNetworkIT {
 
   @BeforeAll
   static void deploy() throws IOException {
-    Prerequisites.ensureForNetworks();
     cluster().setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
-    shell(
-        firewalled(),
-        """
-        cp -a /etc/ufw %1$s; mount --bind %1$s /etc/ufw
-        ufw allow 2377:2378/tcp; ufw allow 4789:4790/udp; ufw logging off; ufw --force enable
-        """
-            .formatted(firewalled().directory().resolve("ufw")));
+    RealCluster.enableUfw(firewalled());
     apply("app", STACK, Map.of("IMAGE", cluster().image("skep/web:1")));
   }
 
@@ -239,7 +234,8 @@ class HostileNetworkIT {
   }
 
   /** One host and the checks that show whether its traffic and isolation are intact. */
-  private record Victim(Host host, List<String> commands, BooleanSupplier isIntact) {
+  private record Victim(
+      Host host, List<String> commands, BooleanSupplier isIntact, Runnable sendEncrypted) {
     static Victim of(Host host) {
       NetworkNamespace client = namespace(host, "app_client");
       String clear = address(firewalled(), "app_server", "app_front");
@@ -267,22 +263,51 @@ class HostileNetworkIT {
               connects(NetworkNamespace.CURRENT, host.address(), 8080)
                   && connects(client, clear, 80)
                   && connects(client, encrypted, 80)
-                  && !connects(client, neighbor, 80));
+                  && !connects(client, neighbor, 80),
+          () -> connects(client, encrypted, 80));
     }
+  }
+
+  /** Counts the unencrypted VXLAN frames of a network that arrive at the third host. */
+  private static void startCapture(String network) {
+    shell(
+        firewalled(),
+        """
+        nft 'add table netdev %1$s
+             add chain netdev %1$s in { type filter hook ingress device eth0 priority 0; }
+             add rule netdev %1$s in udp dport 4789 @th,96,24 %2$s counter'
+        """
+            .formatted(network, vni(firewalled(), network)));
   }
 
   @Test
   @Order(5)
   void trafficAndIsolationReturnAfterRandomSabotageWithoutClearText() {
-    shell(
-        firewalled(),
-        ("nft 'add table netdev capture; add chain netdev capture in { type filter hook ingress device eth0 priority 0; };"
-                + " add rule netdev capture in udp dport 4789 @th,96,24 %s counter'")
-            .formatted(vni(firewalled(), "app_secret")));
+    startCapture("app_front");
+    startCapture("app_secret");
     List<Victim> victims = List.of(Victim.of(cluster().host(1)), Victim.of(cluster().host(2)));
+
+    try (ScheduledExecutorService load = Executors.newScheduledThreadPool(victims.size())) {
+      for (Victim victim : victims) {
+        var _ = load.scheduleWithFixedDelay(victim.sendEncrypted(), 0, 10, TimeUnit.MILLISECONDS);
+      }
+      sabotage(victims)
+          .forEach((command, millis) ->
+              System.out.printf("slowest recovery: %5d ms  %s%n", millis, command));
+    }
+
+    assertThat(shell(firewalled(), "nft list table netdev app_front")).doesNotContain("packets 0 ");
+    assertThat(shell(firewalled(), "nft list table netdev app_secret")).contains("packets 0 ");
+    cluster()
+        .await(
+            "both nodes to report the engine's rules",
+            () -> countNodes(cluster().host(1), "firewall rules were deleted") == 2);
+  }
+
+  /** Runs random commands, and returns the slowest recovery from each in milliseconds. */
+  private static Map<String, Long> sabotage(List<Victim> victims) {
     Random random = new Random(1);
     Map<String, Long> slowest = new TreeMap<>();
-
     for (long start = System.nanoTime();
         System.nanoTime() - start < SABOTAGE_DURATION.toNanos(); ) {
       Victim victim = victims.get(random.nextInt(victims.size()));
@@ -296,14 +321,7 @@ class HostileNetworkIT {
           (System.nanoTime() - broken) / 1_000_000 - CONNECT_TIMEOUT_MILLIS,
           Math::max);
     }
-
-    slowest.forEach(
-        (command, millis) -> System.out.printf("slowest recovery: %5d ms  %s%n", millis, command));
-    assertThat(shell(firewalled(), "nft list table netdev capture")).contains("packets 0 ");
-    cluster()
-        .await(
-            "both nodes to report the engine's rules",
-            () -> countNodes(cluster().host(1), "firewall rules were deleted") == 2);
+    return slowest;
   }
 
   @Test

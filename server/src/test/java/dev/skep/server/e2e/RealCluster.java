@@ -8,6 +8,7 @@ import dev.skep.testbed.HostProcess;
 import dev.skep.testbed.Registry;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.ExecResult;
+import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.ProcessSpec;
 import dev.skep.testbed.process.Wait;
 import java.io.ByteArrayInputStream;
@@ -121,6 +122,20 @@ public final class RealCluster implements AutoCloseable {
             """
                 .formatted(number));
     skep(host(1), "apply", "-f", manifest.toString()).orThrow();
+  }
+
+  /**
+   * Enables ufw on a host and opens only the documented ports. The host gets its own copy of the
+   * ufw configuration.
+   */
+  static void enableUfw(Host host) {
+    Prerequisites.ensureForNetworks();
+    String script =
+        """
+        cp -a /etc/ufw %1$s; mount --bind %1$s /etc/ufw
+        ufw allow 2377:2378/tcp; ufw allow 4789:4790/udp; ufw logging off; ufw --force enable
+        """;
+    host.exec("sh", "-ec", script.formatted(host.directory().resolve("ufw"))).orThrow();
   }
 
   /**

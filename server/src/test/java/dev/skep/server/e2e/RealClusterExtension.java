@@ -42,7 +42,7 @@ public final class RealClusterExtension implements BeforeAllCallback {
 
   /**
    * Creates the extension for the shared cluster, which has three hosts with different engine
-   * versions. The cluster is {@linkplain RealCluster#reset reset} before each class uses it.
+   * versions. The third host runs ufw. The cluster is {@linkplain RealCluster#reset reset} before each class uses it.
    */
   static RealClusterExtension shared() {
     return new RealClusterExtension(3, Engines.configuredOr(Engines.MIXED), true);
@@ -72,7 +72,16 @@ public final class RealClusterExtension implements BeforeAllCallback {
     Prerequisites.requireRoot("a test bed");
     try {
       Path directory = Files.createTempDirectory("skep");
-      return new Running(directory, RealCluster.start(directory.resolve("bed"), hosts, engines));
+      RealCluster started = RealCluster.start(directory.resolve("bed"), hosts, engines);
+      try {
+        if (shared) {
+          RealCluster.enableUfw(started.host(3));
+        }
+      } catch (RuntimeException | AssertionError e) {
+        started.close();
+        throw e;
+      }
+      return new Running(directory, started);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
