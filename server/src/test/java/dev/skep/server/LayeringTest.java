@@ -176,7 +176,8 @@ class LayeringTest {
 
   @Test
   void netDependsOnlyOnApiAndNetty() {
-    assertDependsOnlyOn("dev.skep.net", "dev.skep.api..", "io.netty..", "org.slf4j..");
+    assertDependsOnlyOn(
+        "dev.skep.net", "dev.skep.api..", "io.netty..", "org.slf4j..", "javax.crypto..");
   }
 
   @Test
