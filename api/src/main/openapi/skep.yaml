@@ -3040,7 +3040,7 @@ components:
     NetworkView:
       description: A network and its address allocation.
       type: object
-      required: [id, name, driver, attachable, internal, ipv6, options, subnets, labels, stack, version, createdAt, updatedAt, vni, pools, used, capacity, loadBalancers, waitingOn]
+      required: [id, name, driver, attachable, internal, ipv6, encrypted, options, subnets, labels, stack, version, createdAt, updatedAt, vni, pools, used, capacity, loadBalancers, waitingOn]
       properties:
         id:
           type: string
@@ -3060,6 +3060,9 @@ components:
         ipv6:
           type: boolean
           description: Whether IPv6 is enabled.
+        encrypted:
+          type: boolean
+          description: Whether traffic between nodes is encrypted, by an option or the cluster setting.
         options:
           type: object
           additionalProperties:

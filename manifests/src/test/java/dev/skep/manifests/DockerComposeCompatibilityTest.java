@@ -190,12 +190,24 @@ class DockerComposeCompatibilityTest {
         "environment: [\"A: b\", A: b] | so use '=' instead",
         "\u00A0user: a | starts with a non-ASCII space",
         "exclude_from_hc: true | rename it to 'x-exclude_from_hc' if another tool reads it",
+        "ports: [{target: 80, preserve_client_ip: true}] | move it under 'x-skep'",
       })
   void suggestsFixesForCommonMistakes(String line, String message) {
     assertThat(TestManifests.errors(TestManifests.read(service(line))))
         .singleElement()
         .asString()
         .contains(message);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"{encrypted: true}", "{x-skep: {encrypted: true}}"})
+  void rejectsMisplacedEncryptionOption(String network) {
+    String file = "services: {a: {image: a, networks: [n]}}\nnetworks: {n: " + network + "}";
+
+    assertThat(TestManifests.errors(TestManifests.read(file)))
+        .singleElement()
+        .asString()
+        .contains("under 'driver_opts'");
   }
 
   @Test

@@ -48,19 +48,20 @@ public final class PortTransfers {
 
   /**
    * Rejects the transaction if two services would publish the same port after it is committed, or
-   * if a service publishes a tunnel port. Then sorts its mutations into an order that the state
-   * machine accepts.
+   * if a service publishes a port that the cluster needs. Then sorts its mutations into an order
+   * that the state machine accepts.
    */
   public static void checkAndReorder(ClusterState state, TransactionBuilder tx) {
     // No conflict is possible if the transaction publishes no ports, so skip scanning the services.
     if (tx.written(ServiceRevision.class).anyMatch(PortTransfers::publishes)) {
+      Set<String> managerPorts = PortRules.managerPorts(state);
       tx.written(ServiceRevision.class)
           .map(ServiceRevision::spec)
           .forEach(spec ->
               attributeTo(
                   Kind.SERVICE,
                   spec.name(),
-                  () -> PortRules.checkTunnelPorts(state.settings(), spec)));
+                  () -> PortRules.checkReservedPorts(state.settings(), managerPorts, spec)));
       PortRules ports = new PortRules(tx.servicesAfter(state));
       tx.written(Service.class).map(Service::id).forEach(ports::check);
     }

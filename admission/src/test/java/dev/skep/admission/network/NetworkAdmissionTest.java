@@ -267,13 +267,27 @@ class NetworkAdmissionTest {
     "UDP, 4789, INGRESS, false",
     "UDP, 4790, HOST, false",
     "UDP, 4791, HOST, true",
-    "TCP, 4789, INGRESS, true"
+    "TCP, 4789, INGRESS, true",
+    "TCP, 2377, INGRESS, false",
+    "TCP, 2378, HOST, false",
+    "TCP, 2380, INGRESS, false",
+    "UDP, 2377, INGRESS, true"
   })
-  void rejectsPublishedTunnelPort(
+  void rejectsPublishedPortThatTheClusterNeeds(
       Protocol protocol, int published, PublishedPort.PublishMode mode, boolean admitted) {
     ServiceSpec app =
         Samples.spec("app", 1).withPorts(List.of(new PublishedPort(protocol, 53, published, mode)));
-    assertThat(cluster(1).admits((state, request) -> ServiceAdmission.create(state, request, app)))
+    AdmissionFixture fixture =
+        AdmissionFixture.with(
+            new Mutation.Put(Samples.cluster()),
+            new Mutation.Put(
+                Samples.node("manager")
+                    .withRole(Node.Role.MANAGER)
+                    .withManager(new Node.Manager("10.0.0.1:2377", "10.0.0.1:2378"))),
+            new Mutation.Put(
+                Samples.node("worker")
+                    .withStandby(new Node.Manager("[fd00::2]:2379", "[fd00::2]:2380"))));
+    assertThat(fixture.admits((state, request) -> ServiceAdmission.create(state, request, app)))
         .isEqualTo(admitted);
   }
 

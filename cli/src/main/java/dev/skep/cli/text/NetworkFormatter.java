@@ -13,6 +13,7 @@ public final class NetworkFormatter {
     out.add("Name:\t\t" + network.name());
     out.addLabels("Labels:", network.labels());
     out.add("Driver:\t\t" + network.driver());
+    out.add("Encrypted:\t" + network.encrypted());
     for (NetworkView.Pool pool : network.pools()) {
       out.add("Subnet:\t\t" + pool.subnet());
       out.add("Gateway:\t" + pool.gateway());

@@ -58,6 +58,7 @@ public final class SupportCheck {
                 entry.key(),
                 "'x-skep' is not supported at the top level of a file in this version; set it on"
                     + " each service that it applies to"));
+    file.at("networks").fields().values().forEach(this::checkNetworkExtension);
     file.at("secrets").fields().values().forEach(this::checkTemplateDriver);
     file.at("configs").fields().values().forEach(this::checkTemplateDriver);
     ComposeSpecKeys.check(file, dialect, problems);
@@ -84,6 +85,19 @@ public final class SupportCheck {
             IgnoredKeys.warn(name, service, problems);
           }
         });
+  }
+
+  /** Rejects settings that would otherwise be ignored, which could leave a network unencrypted. */
+  private void checkNetworkExtension(Tree network) {
+    if (network instanceof Mapping definition) {
+      definition
+          .entry("x-skep")
+          .ifPresent(entry ->
+              problems.error(
+                  entry.key(),
+                  "networks have no 'x-skep' settings; to encrypt a network, set 'encrypted' under"
+                      + " 'driver_opts'"));
+    }
   }
 
   /**

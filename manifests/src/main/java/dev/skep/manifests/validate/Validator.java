@@ -233,6 +233,15 @@ public final class Validator {
     if (name.equals("kind") && keyed.keys().containsKey("services")) {
       return "; if this is a skep document, add 'apiVersion: " + Schemas.API_VERSION + "'";
     }
+    if (name.equals("encrypted") && keyed.keys().containsKey("ipam")) {
+      return "; move it under 'driver_opts'";
+    }
+    Key extension = keyed.keys().get("x-skep");
+    if (extension != null
+        && extension.value() instanceof ObjectSchema settings
+        && settings.keys().containsKey(name)) {
+      return "; move it under 'x-skep'";
+    }
     String suggestion = Suggestion.forKey(name, keyed.keyNames(version));
     if (suggestion.isEmpty() && version >= ValueSchema.COMPOSE_SPEC) {
       return "; remove it, or rename it to 'x-" + abbreviate(name) + "' if another tool reads it";

@@ -78,7 +78,8 @@ class CliNetworksTest {
             "\"Id\": \"" + id + "\"",
             "\"Scope\": \"swarm\"",
             "\"Attachable\": true");
-    assertThat(cli.runOk("network", "inspect", "--pretty", "web")).contains("Name:\t\tweb");
+    assertThat(cli.runOk("network", "inspect", "--pretty", "web"))
+        .contains("Name:\t\tweb", "Encrypted:\tfalse");
     assertThat(cli.runOk("network", "rm", "web")).isEqualTo("web\n");
     assertThat(cli.runOk("network", "ls", "-q")).isEmpty();
   }
@@ -112,6 +113,8 @@ class CliNetworksTest {
   @Test
   void swarmUpdateTurnsEncryptionOnAndOff() {
     cli.runOk("swarm", "update", "--encrypt-networks");
+    cli.runOk("network", "create", "web");
+    assertThat(cli.runOk("network", "inspect", "--pretty", "web")).contains("Encrypted:\ttrue");
     assertThat(state().settings().encryptNetworks()).isTrue();
     assertThat(cli.skep("get", "cluster", "-o", "yaml").out()).contains("encryptNetworks: true");
 

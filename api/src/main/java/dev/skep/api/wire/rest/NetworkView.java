@@ -15,6 +15,7 @@ import java.util.Map;
  * @param attachable whether standalone containers can attach to the network
  * @param internal whether external access is disabled
  * @param ipv6 whether IPv6 is enabled
+ * @param encrypted whether traffic between nodes is encrypted, by an option or the cluster setting
  * @param options the driver options
  * @param subnets the user-specified subnets, or empty if the subnet is allocated automatically
  * @param labels the network's labels
@@ -36,6 +37,7 @@ public record NetworkView(
     boolean attachable,
     boolean internal,
     boolean ipv6,
+    boolean encrypted,
     Map<String, String> options,
     List<String> subnets,
     Map<String, String> labels,

@@ -99,6 +99,7 @@ public final class ObjectViews {
         spec.attachable(),
         spec.internal(),
         spec.ipv6(),
+        spec.requestsEncryption() || state.settings().encryptNetworks(),
         spec.options(),
         spec.subnets(),
         network.meta().labels(),
