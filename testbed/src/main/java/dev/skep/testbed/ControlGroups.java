@@ -25,7 +25,8 @@ final class ControlGroups {
   /**
    * Removes the named cgroup and its descendants, which must not contain any running processes.
    *
-   * @param name the path relative to the root of each hierarchy, such as "skep0" or "skep0/node-1"
+   * @param name the path relative to the root of each hierarchy, such as "testbed0" or
+   *     "testbed0/node-1"
    */
   static void remove(String name) {
     for (Path tree : existing(name)) {

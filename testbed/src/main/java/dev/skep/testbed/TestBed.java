@@ -130,8 +130,8 @@ public final class TestBed implements AutoCloseable {
   }
 
   /**
-   * Returns the test bed's name, such as "skep0". It is unique among running test beds and is also
-   * the name of its network interface on this machine.
+   * Returns the test bed's name, such as "testbed0". It is unique among running test beds and is
+   * also the name of its network interface on this machine.
    */
   public String name() {
     return addresses.name();

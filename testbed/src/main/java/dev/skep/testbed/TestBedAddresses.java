@@ -21,10 +21,11 @@ record TestBedAddresses(int number) {
 
   /**
    * Returns the name of the test bed, which is also used for its cgroups and for its network
-   * interface in the outer namespace.
+   * interface in the outer namespace. It must not start with "skep", because a daemon in that
+   * namespace manages such devices.
    */
   String name() {
-    return "skep" + number;
+    return "testbed" + number;
   }
 
   String host(int index) {

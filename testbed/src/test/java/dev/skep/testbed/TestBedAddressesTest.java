@@ -10,7 +10,7 @@ class TestBedAddressesTest {
 
   @Test
   void derivesNameAndAddressesFromTestBedNumber() {
-    assertThat(addresses.name()).isEqualTo("skep7");
+    assertThat(addresses.name()).isEqualTo("testbed7");
     assertThat(addresses.host(3)).isEqualTo("10.87.7.3");
     assertThat(addresses.registry()).isEqualTo("10.87.7.250");
     assertThat(addresses.gateway()).isEqualTo("10.87.7.254");

@@ -60,7 +60,7 @@ final class ContainerResolvConf {
 
   /**
    * Returns the service's search domains, or else those of the host, as the engine does. The last
-   * {@code search} or {@code domain} line applies, and the root domain stands for an empty list.
+   * {@code search} or {@code domain} line applies, and the root domain represents an empty list.
    */
   private static List<String> searchDomains(Dns dns, String hostFile) {
     List<String> domains =

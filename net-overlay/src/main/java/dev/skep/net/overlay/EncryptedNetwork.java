@@ -34,7 +34,7 @@ import java.util.regex.Pattern;
  * The WireGuard tunnel that carries the VXLAN traffic of encrypted networks.
  *
  * <p>The WireGuard device and the sockets of those VXLAN devices are in a namespace that has no
- * other way out. If the device, its key or a peer is missing, packets are dropped and never sent
+ * other route. If the device, its key or a peer is missing, packets are dropped and never sent
  * unencrypted. The private key is generated with the device and exists only in that device.
  */
 final class EncryptedNetwork {

@@ -210,7 +210,7 @@ record NodePlan(
       IntStream.concat(
               DeviceNames.parseVni(link.name()).stream(),
               DeviceNames.parseBridgeVni(link.name()).stream()
-                  .filter(vni -> !prepared.contains(vni))
+                  .filter(vni -> link.kind().equals("bridge") && !prepared.contains(vni))
                   .filter(_ ->
                       containers.stream().noneMatch(port -> port.link().master() == link.index())))
           .filter(vni -> Segment.isOrphaned(vni, desired))

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 
 /**
  * A VXLAN network that connects all nodes and has no containers. Nodes ping each other through it
- * to test the data path. Its device is in a namespace of its own, so that the kernel responds
+ * to test the data path. Its device is in a separate namespace, so that the kernel responds
  * regardless of the host's firewall.
  */
 final class ProbeNetwork {

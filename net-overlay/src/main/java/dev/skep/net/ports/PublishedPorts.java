@@ -188,9 +188,16 @@ public final class PublishedPorts implements DataPlane {
    * connection attempts are queued for the next process.
    */
   @Override
-  public synchronized void close() {
-    closed = true;
+  public void close() {
+    synchronized (this) {
+      closed = true;
+    }
+    // This waits for the kernel's thread, whose callbacks can call reconcile and need the lock.
     kernel.close();
+    closeRelays();
+  }
+
+  private synchronized void closeRelays() {
     relays.values().forEach(Relay::stopReading);
     GracePeriod.await(() -> relays.values().stream().noneMatch(Relay::isBusy));
     relays.values().forEach(Relay::close);

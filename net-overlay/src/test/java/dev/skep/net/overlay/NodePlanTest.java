@@ -54,7 +54,8 @@ class NodePlanTest {
   }
 
   private static Link link(int index, String name, int master) {
-    return new Link(index, name, "", master, MTU, true, null, null, null);
+    String kind = name.matches("skep\\d+") ? "bridge" : "";
+    return new Link(index, name, kind, master, MTU, true, null, null, null);
   }
 
   private static Segment segment(List<Endpoint> endpoints, Service... services) {

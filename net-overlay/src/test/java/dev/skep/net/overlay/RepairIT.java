@@ -76,6 +76,17 @@ class RepairIT {
   }
 
   @Test
+  void deletesAnUnusedBridgeButNoOtherDeviceWithASimilarName() throws Exception {
+    Lan.shell(
+        nodes.one.namespace,
+        "ip link add skep1 type veth peer name owner1; ip link add skep5000 type bridge");
+
+    nodes.apply();
+
+    Lan.shell(nodes.one.namespace, "ip link show skep1 && ! ip link show skep5000");
+  }
+
+  @Test
   void worksBehindAnNftablesFirewallAfterTheOwnersRules() throws Exception {
     String firewall =
         """

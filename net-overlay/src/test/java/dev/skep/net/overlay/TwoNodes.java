@@ -32,9 +32,8 @@ import java.util.stream.Stream;
  * Two nodes and an outsider on a LAN, with the managers' part of the network state. The nodes
  * repair external changes on their own.
  *
- * <p>Each network has one task on each node, and each task is a service of its own. The tasks on
- * the ingress network publish port 80, on 8081 for the first node's task and on 8082 for the
- * second's.
+ * <p>Each network has one task on each node, and each task is a separate service. The tasks on the
+ * ingress network publish port 80, on 8081 for the first node's task and on 8082 for the second's.
  */
 final class TwoNodes implements AutoCloseable {
   static final int RAFT_PORT = 2378;

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PublishedPortsIT {
   private NodeNetworks forwarded = new NodeNetworks(0, 0, List.of());
+
+  private Runnable onKernelClose = () -> {};
 
   private PublishedPorts ports;
 
@@ -47,7 +50,9 @@ class PublishedPortsIT {
               }
 
               @Override
-              public void close() {}
+              public void close() {
+                onKernelClose.run();
+              }
             });
   }
 
@@ -87,6 +92,19 @@ class PublishedPortsIT {
     try (ServerSocket any = new ServerSocket(0)) {
       return any.getLocalPort();
     }
+  }
+
+  /** The kernel's data plane waits for its thread, whose callbacks can request a reconciliation. */
+  @Test
+  void closesWhileAnotherThreadReconciles() {
+    onKernelClose =
+        () ->
+            assertThat(CompletableFuture.supplyAsync(() -> ports.reconcile(publishing())))
+                .succeedsWithin(Duration.ofSeconds(10));
+
+    ports.close();
+
+    onKernelClose = () -> {};
   }
 
   @Test

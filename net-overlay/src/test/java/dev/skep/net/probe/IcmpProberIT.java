@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Probes through a veth pair between two network namespaces, which stands in for a tunnel. */
+/** Probes through a veth pair between two network namespaces, which simulates a tunnel. */
 class IcmpProberIT {
   private static final Member PEER =
       new Member(
