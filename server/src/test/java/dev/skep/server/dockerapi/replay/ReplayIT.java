@@ -56,6 +56,8 @@ class ReplayIT {
 
   @BeforeAll
   static void start() throws IOException {
+    // The captures include encrypted networks, which need WireGuard.
+    Prerequisites.ensureForNetworks();
     assumeTrue(
         Engines.configuredOr(Engines.NEWEST) == Engines.NEWEST,
         "older versions of the docker CLI do not print what the captures contain");
