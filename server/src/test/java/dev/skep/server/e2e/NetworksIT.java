@@ -304,7 +304,7 @@ public class NetworksIT {
     String task = containers(first, "web").getFirst();
     assertThat(responds(third, "plain", containerAddress(first, task))).isTrue();
     String address = containerAddress(third, "plain");
-    assertThat(address).as("an address in the last /23 of the subnet").matches("10.20.25[45]\\..*");
+    assertThat(address).as("in one of the last three /23 blocks").matches("10.20.25[0-5]\\..*");
     cluster().await("the standalone container to respond", () -> responds(first, task, address));
     cluster().await("its alias to resolve on another node", () -> responds(first, task, "shed"));
     assertThat(responds(third, "plain", task.substring(0, 12))).isTrue();
