@@ -124,11 +124,10 @@ class HostileNetworkIT {
   }
 
   private static NetworkNamespace namespace(Host host, String service) {
-    return new NetworkNamespace(
-        Path.of(
-            "/proc/%s/root/proc/%s/ns/net"
-                .formatted(
-                    cluster().daemon(host).pid(), inspect(host, service, "{{.State.Pid}}"))));
+    // The container's PID is valid only in the host's PID namespace, so use the daemon's view.
+    Path hostRoot = Path.of("/proc", String.valueOf(cluster().daemon(host).pid()), "root");
+    String pid = inspect(host, service, "{{.State.Pid}}");
+    return new NetworkNamespace(hostRoot.resolve("proc", pid, "ns", "net"));
   }
 
   private static String vni(Host host, String network) {
