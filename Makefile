@@ -111,7 +111,7 @@ soak-simulation: ## Run the simulations with 10,000 seeds
 require-root:
 	@[ "$$(id -u)" = 0 ] || { echo 'these tests create network namespaces and mounts: run make as root' >&2; exit 2; }
 
-bench: dist ## Run the benchmarks and report regressions (ONLY=store,scale selects suites; RECORD=1 updates the baseline)
+bench: dist ## Run the benchmarks and report regressions (ONLY=store,scale selects suites; BASE=DIR compares builds; RECORD=1 updates the baseline)
 	@$(JDK) && bench/run
 
 dist: ## Build the distribution in target/dist as a directory and a tarball, with a bundled Java runtime

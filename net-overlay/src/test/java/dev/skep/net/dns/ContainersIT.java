@@ -63,7 +63,7 @@ class ContainersIT {
         .until(() -> server.logTail(5).contains(DnsServerMain.READY_MESSAGE));
     run(ON_SHOP, "shop", "10.77.0.21", "10.77.0.1");
     run(ON_VAULT, "vault", "10.78.0.11", "10.78.0.1");
-    run(STANDALONE, "shop", "10.77.0.241", "192.0.2.53");
+    run(STANDALONE, "shop", "10.77.0.241", "172.31.0.53");
   }
 
   /** Redirects the queries to the gateways and to the host's DNS server, like the data plane. */
@@ -74,7 +74,7 @@ class ContainersIT {
             """
             add table ip test
             add chain ip test dns { type nat hook prerouting priority -102; }
-            add rule ip test dns ip daddr { 10.77.0.1, 10.78.0.1, 192.0.2.53 } \
+            add rule ip test dns ip daddr { 10.77.0.1, 10.78.0.1, 172.31.0.53 } \
             meta l4proto { tcp, udp } th dport 53 dnat to %s:%d
             """
                 .formatted(DnsEndpoint.ADDRESS, DnsEndpoint.PORT))

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests netlink requests against the real kernel, in dedicated network namespaces. */
 class NetlinkIT {
-  private static final InetAddress LOCAL_ADDRESS = InetAddress.ofLiteral("192.0.2.1");
-  private static final InetAddress REMOTE_ADDRESS = InetAddress.ofLiteral("192.0.2.2");
+  private static final InetAddress LOCAL_ADDRESS = InetAddress.ofLiteral("172.31.0.1");
+  private static final InetAddress REMOTE_ADDRESS = InetAddress.ofLiteral("172.31.0.2");
   private static final Ipv4 TASK = Ipv4.parse("10.0.0.5");
 
   @TempDir Path directory;

@@ -62,9 +62,9 @@ final class BalancingBenchmark {
     int seconds = Integer.parseInt(arguments[1]);
     Path directory = Files.createTempDirectory("skep-bench");
     try (Lan lan = new Lan(directory)) {
-      Lan.Host near = lan.host("near", "192.0.2.1");
-      Lan.Host far = lan.host("far", "192.0.2.2");
-      Lan.Host external = lan.host("external", "192.0.2.9");
+      Lan.Host near = lan.host("near", "172.31.0.1");
+      Lan.Host far = lan.host("far", "172.31.0.2");
+      Lan.Host external = lan.host("external", "172.31.0.9");
       for (Lan.Host host : List.of(near, far)) {
         host.createBridge(VNI, GATEWAY, 1450);
       }
@@ -143,7 +143,7 @@ final class BalancingBenchmark {
         new Target(
             "published port (external client)",
             outside,
-            Ipv4.parse("192.0.2.1"),
+            Ipv4.parse("172.31.0.1"),
             PUBLISHED,
             PUBLISHED + 1);
     List<Target> targets = List.of(task, virtual, published);
@@ -165,6 +165,8 @@ final class BalancingBenchmark {
       MeasurementLog.cost(
           "load balancing: time per connection, " + target.name + " / " + task.name,
           (double) task.connections / target.connections);
+      MeasurementLog.recordTime(
+          "load balancing: time per gigabyte, " + target.name, rounds * 1e18 / target.bytes);
     }
     int before = Lan.synRetransmits(client);
     long completed = virtual.connections(seconds * 1_000);

@@ -42,7 +42,7 @@ final class DataPlaneBenchmark {
 
   private static void measureIn(Path directory) throws Exception {
     try (Lan lan = new Lan(directory)) {
-      Lan.Host host = lan.host("bench", "192.0.2.1");
+      Lan.Host host = lan.host("bench", "172.31.0.1");
       host.createBridge(VNI, Overlays.RANGE.first().plus(1), 1450);
       measure("initial setup", host, round -> List.of(Overlays.networks(), networks(0)));
       measure("no changes", host, round -> List.of(networks(0)));
@@ -92,7 +92,7 @@ final class DataPlaneBenchmark {
         int number = slot * SERVICES + service;
         int generation = (replaced + ENDPOINTS - 1 - number) / ENDPOINTS;
         Ipv4 address = Overlays.RANGE.first().plus(1000 + number + generation * ENDPOINTS);
-        endpoints.add(new Endpoint(address, "192.0.2." + (2 + number % 50)));
+        endpoints.add(new Endpoint(address, "172.31.0." + (2 + number % 50)));
         tasks.add(Overlays.serving(address));
       }
       services.add(Overlays.service(Overlays.RANGE.first().plus(10 + service), List.of(), tasks));

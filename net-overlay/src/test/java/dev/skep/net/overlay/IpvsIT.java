@@ -64,7 +64,7 @@ class IpvsIT {
   @BeforeEach
   void startTasks() throws IOException {
     lan = new Lan(directory);
-    host = lan.host("one", "192.0.2.1");
+    host = lan.host("one", "172.31.0.1");
     host.createBridge(VNI, Ipv4.parse("10.0.0.1"), 1450);
     a = host.start("a", VNI, Ipv4.parse("10.0.0.11"));
     b = host.start("b", VNI, Ipv4.parse("10.0.0.12"));
@@ -172,7 +172,7 @@ class IpvsIT {
     try (SctpServerChannel _ = serveSctp(a);
         SctpServerChannel _ = serveSctp(b)) {
       reconcile(host.dataPlane, networks(a, b));
-      Host outside = lan.host("two", "192.0.2.2");
+      Host outside = lan.host("two", "172.31.0.2");
 
       assertThat("abab").contains(requestSctp(client.namespace(), VIRTUAL, Lan.PORT, 3));
       assertThat("abab").contains(requestSctp(outside.namespace, host.address, SCTP, 3));

@@ -77,9 +77,9 @@ class KernelDataPlaneIT {
     lan = new Lan(directory);
     hosts =
         List.of(
-            lan.host("one", "192.0.2.1"),
-            lan.host("two", "192.0.2.2"),
-            lan.host("three", "192.0.2.3"));
+            lan.host("one", "172.31.0.1"),
+            lan.host("two", "172.31.0.2"),
+            lan.host("three", "172.31.0.3"));
     hosts.forEach(host -> host.createBridge(VNI, GATEWAY, 1450));
     a = start(0, "a", "10.0.0.11");
     b = start(1, "b", "10.0.0.12");

@@ -30,7 +30,7 @@ class IcmpProberIT {
       new Member(
           new Id(1, 2),
           "far",
-          "192.0.2.2",
+          "172.31.0.2",
           List.of(),
           0,
           Ipv4.parse("240.0.0.2"),
