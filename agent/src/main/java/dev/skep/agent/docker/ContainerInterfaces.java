@@ -54,18 +54,17 @@ import org.slf4j.LoggerFactory;
 final class ContainerInterfaces {
   private static final int SHORT_ID_LENGTH = 12;
 
-  /** Maximum number of names per container, which bounds the size of the node's status. */
-  private static final int MAX_NAMES = 16;
-
   private static final Logger LOG = LoggerFactory.getLogger(ContainerInterfaces.class);
 
   private final DockerEngine engine;
   private final Path procRoot;
   private final Runnable onAttachmentsChanged;
-  private final CoalescingTask sync = new CoalescingTask(Thread::startVirtualThread, this::sync);
+  private final CoalescingTask sync = new CoalescingTask(Thread::startVirtualThread, this::check);
   private volatile List<EngineNetwork> networks = List.of();
   private volatile List<Attachment> attachments = List.of();
   private volatile boolean failed;
+  private volatile boolean hasNetworks;
+  private volatile boolean checkedOnce;
 
   /** The networks whose containers have all been checked since the settings last changed. */
   private Set<EngineNetwork> checked = Set.of();
@@ -99,9 +98,11 @@ final class ContainerInterfaces {
   /** Sets the networks that currently exist in the engine. */
   void setNetworks(List<EngineNetwork> current) {
     if (failed
+        || !hasNetworks
         || !current.equals(networks)
         || current.stream().anyMatch(EngineNetwork::attachable)) {
       networks = List.copyOf(current);
+      hasNetworks = true;
       sync.request();
     }
   }
@@ -114,6 +115,18 @@ final class ContainerInterfaces {
   /** Returns the standalone containers that the latest check found. */
   List<Attachment> attachments() {
     return attachments;
+  }
+
+  /** Returns whether a check has finished since the networks became known. */
+  boolean isChecked() {
+    return checkedOnce;
+  }
+
+  private void check() {
+    if (hasNetworks) {
+      sync();
+      checkedOnce = true;
+    }
   }
 
   private void sync() {
@@ -186,7 +199,6 @@ final class ContainerInterfaces {
                     .flatMap(endpoint -> orEmpty(endpoint.aliases()).stream()))
             .filter(name -> !name.isEmpty() && !name.equals(id))
             .distinct()
-            .limit(MAX_NAMES)
             .toList();
     networks.forEach(other -> endpoints.remove(other.name()));
     List<Ipv4> otherAddresses = new ArrayList<>();

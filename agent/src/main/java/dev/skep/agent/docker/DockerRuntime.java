@@ -204,7 +204,7 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   @Override
-  public NetworkStatus networkStatus() {
+  public Optional<NetworkStatus> networkStatus() {
     return networks.status();
   }
 

@@ -101,8 +101,10 @@ final class OverlayNetworks {
   }
 
   /** See {@link ContainerRuntime#networkStatus}. */
-  ContainerRuntime.NetworkStatus status() {
-    return new ContainerRuntime.NetworkStatus(containers.attachments(), conditions);
+  Optional<ContainerRuntime.NetworkStatus> status() {
+    return containers.isChecked()
+        ? Optional.of(new ContainerRuntime.NetworkStatus(containers.attachments(), conditions))
+        : Optional.empty();
   }
 
   /** Returns a condition for each standalone container that has an address of something else. */
@@ -119,7 +121,10 @@ final class OverlayNetworks {
             new Condition(
                 Condition.Type.ADDRESS_CONFLICT,
                 "address %s of container %s is in use or reserved on network %s; run the container with another --ip"
-                    .formatted(container.address(), container.names().getFirst(), overlay.name())));
+                    .formatted(
+                        container.address(),
+                        container.names().stream().findFirst().orElse(container.container()),
+                        overlay.name())));
   }
 
   /**

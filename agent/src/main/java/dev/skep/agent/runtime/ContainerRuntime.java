@@ -71,9 +71,12 @@ public interface ContainerRuntime extends AutoCloseable {
     return () -> {};
   }
 
-  /** Returns the last known state of the cluster networks in the runtime, without blocking. */
-  default NetworkStatus networkStatus() {
-    return new NetworkStatus(List.of(), List.of());
+  /**
+   * Returns the last known state of the cluster networks in the runtime, without blocking. The
+   * result is empty until the runtime has been checked for the first time.
+   */
+  default Optional<NetworkStatus> networkStatus() {
+    return Optional.of(new NetworkStatus(List.of(), List.of()));
   }
 
   /**

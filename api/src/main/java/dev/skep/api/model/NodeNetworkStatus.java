@@ -6,6 +6,7 @@ import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The state of a node's networking, as reported by its agent.
@@ -63,6 +64,11 @@ public record NodeNetworkStatus(
    * @param message what is wrong and how to fix it
    */
   public record Condition(Type type, String message) {
+    public Condition {
+      Objects.requireNonNull(type, "type");
+      message = Immutable.string(message);
+    }
+
     /** Returns the conditions that have appeared or whose message has changed. */
     public static List<Condition> added(List<Condition> before, List<Condition> after) {
       return after.stream().filter(condition -> !before.contains(condition)).toList();
@@ -107,9 +113,22 @@ public record NodeNetworkStatus(
   public record Attachment(
       Id network, String container, Ipv4 address, List<String> names, List<Ipv4> otherAddresses)
       implements NodeNetworkStatusAttachmentBuilder.With {
+    /** Maximum number of names, and of other addresses. */
+    private static final int MAX_ENTRIES = 16;
+
+    /** Maximum length of a DNS name (RFC 1035). */
+    private static final int MAX_NAME_LENGTH = 253;
+
     public Attachment {
-      names = Immutable.list(names);
-      otherAddresses = Immutable.list(otherAddresses);
+      Objects.requireNonNull(network, "network");
+      Objects.requireNonNull(address, "address");
+      container = Immutable.string(container);
+      names =
+          Immutable.list(names).stream()
+              .filter(name -> name.length() <= MAX_NAME_LENGTH)
+              .limit(MAX_ENTRIES)
+              .toList();
+      otherAddresses = limit(otherAddresses, MAX_ENTRIES);
     }
   }
 }

@@ -57,6 +57,17 @@ public record Ipv4(int bits) implements Comparable<Ipv4> {
     return new Ipv4(bits + offset);
   }
 
+  // Without the optimizing compiler, the generated equals and hashCode are several times slower.
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Ipv4 address && bits == address.bits;
+  }
+
+  @Override
+  public int hashCode() {
+    return bits;
+  }
+
   @Override
   public int compareTo(Ipv4 other) {
     return Integer.compareUnsigned(bits, other.bits);

@@ -2,6 +2,7 @@ package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -102,7 +104,9 @@ public final class NodeAvailabilityController
     Duration lease = state.settings().lease();
     Optional<HostProbe> probe = observations.probe(key);
     Optional<NodeObservation> observation =
-        observations.node(key).map(seen -> endLeaseIfUnreachable(seen, probe, lease));
+        observations
+            .node(key)
+            .map(seen -> withoutForeignKey(endLeaseIfUnreachable(seen, probe, lease), state, key));
     return state
         .node(key)
         .map(node ->
@@ -121,6 +125,27 @@ public final class NodeAvailabilityController
         .filter(expiry -> expiry.isBefore(observation.leaseExpiry()))
         .map(observation::withLeaseExpiry)
         .orElse(observation);
+  }
+
+  /**
+   * Ignores a new WireGuard key that another live node already has, as a cloned virtual machine
+   * does. Otherwise the peers could send that node's traffic to this one.
+   */
+  private static NodeObservation withoutForeignKey(
+      NodeObservation observation, ClusterState state, Id id) {
+    @Nullable NodeNetworkStatus status = observation.description().network();
+    if (status == null || status.publicKey().isEmpty()) {
+      return observation;
+    }
+    Predicate<Node> hasKey =
+        node ->
+            node.description().network() instanceof NodeNetworkStatus stored
+                && stored.publicKey().equals(status.publicKey());
+    return state.node(id).filter(hasKey).isEmpty()
+            && state.nodes().filter(node -> !node.isDown()).anyMatch(hasKey)
+        ? observation.withDescription(
+            observation.description().withNetwork(status.withPublicKey("")))
+        : observation;
   }
 
   @Override

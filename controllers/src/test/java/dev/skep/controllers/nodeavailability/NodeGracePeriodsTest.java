@@ -142,6 +142,20 @@ class NodeGracePeriodsTest {
   }
 
   @Test
+  void ignoresAPublicKeyWhileAnotherLiveNodeHasIt() {
+    fixture.node("b", node -> node).reportNetwork("b", status -> status.withPublicKey("key"));
+    NodeNetworkStatus copy = NodeNetworkStatus.healthy(1500).withPublicKey("key");
+    observation = observation.withDescription(observation.description().withNetwork(copy));
+
+    heartbeatAt(0, "");
+    assertThat(fixture.node("a").description().network()).isEqualTo(copy.withPublicKey(""));
+
+    fixture.node("b", Node.State.DOWN);
+    heartbeatAt(1, "");
+    assertThat(fixture.node("a").description().network()).isEqualTo(copy);
+  }
+
+  @Test
   void keepsNetworkConditionsUntilNewSessionReportsAndHidesThemWhileDown() {
     Condition condition = new Condition(Condition.Type.MTU_TOO_LARGE, "set the MTU to 1400");
     reportNetwork(0, condition);

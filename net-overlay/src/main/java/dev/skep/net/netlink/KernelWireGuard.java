@@ -65,6 +65,11 @@ public final class KernelWireGuard implements WireGuard {
   }
 
   @Override
+  public boolean canReuse(Link device, int mtuBytes) {
+    return device.kind().equals("wireguard");
+  }
+
+  @Override
   public Device read(String device) {
     List<Attributes> parts;
     try (NetlinkSocket socket = NetlinkSocket.open(Family.GENERIC)) {

@@ -147,28 +147,48 @@ public final class NetlinkSocket implements AutoCloseable {
     }
   }
 
+  /**
+   * Executes nftables requests atomically.
+   *
+   * @param requests at most {@link NftablesNetlink#MAX_TRANSACTION_SIZE} requests
+   * @throws KernelException if a request fails, in which case none is applied
+   */
+  public void runTransaction(List<NetlinkRequest> requests) {
+    List<NetlinkRequest> batch = new ArrayList<>(List.of(NftablesNetlink.BEGIN));
+    batch.addAll(requests);
+    batch.add(NftablesNetlink.END);
+    runBatch(batch);
+  }
+
+  /** Kernels before 6.10 acknowledge the delimiters of a transaction only if it fails. */
+  private static boolean isAcknowledged(NetlinkRequest request) {
+    return !NftablesNetlink.isDelimiter(request);
+  }
+
   private void runBatch(List<NetlinkRequest> batch) {
     int firstSequence = sequence;
     int size = batch.stream().mapToInt(request -> NetlinkMessage.totalLength(request.body())).sum();
     ByteBuffer message = ByteBuffer.allocate(size).order(ByteOrder.nativeOrder());
+    int pending = 0;
     for (NetlinkRequest request : batch) {
+      int acknowledge = isAcknowledged(request) ? ACKNOWLEDGE : 0;
+      pending += acknowledge == 0 ? 0 : 1;
       NetlinkMessage.write(
           message,
           request.type(),
-          REQUEST | ACKNOWLEDGE | request.flags(),
+          REQUEST | acknowledge | request.flags(),
           sequence++,
           request.body());
     }
     send(batch.getFirst().operation(), message);
     List<KernelException> errors = new ArrayList<>();
-    int pending = batch.size();
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment buffer = arena.allocate(READ_BUFFER_BYTES, ALIGNMENT);
       while (pending > 0) {
         for (NetlinkMessage response : receive(batch.getLast().operation(), buffer)) {
           int index = response.sequence() - firstSequence;
           if (index >= 0 && index < batch.size() && response.isAck()) {
-            pending--;
+            pending = isAcknowledged(batch.get(index)) ? pending - 1 : 0;
             toException(batch.get(index), response).ifPresent(errors::add);
           } // Any other message is a late response to an earlier, abandoned request.
         }

@@ -39,6 +39,9 @@ public interface WireGuard {
    */
   void create(String device, int mtuBytes, NetworkNamespace target);
 
+  /** Returns whether this implementation can use an existing device with the given MTU. */
+  boolean canReuse(Link device, int mtuBytes);
+
   /** Returns the configuration of a device. */
   Device read(String device);
 

@@ -2,11 +2,11 @@ package dev.skep.net.nftables;
 
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -45,7 +45,12 @@ public record KernelTable(
   public record Rule(String comment, long handle, String text) {}
 
   private KernelTable() {
-    this(new TreeSet<>(), new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
+    this(
+        new LinkedHashSet<>(),
+        new LinkedHashMap<>(),
+        new LinkedHashMap<>(),
+        new LinkedHashMap<>(),
+        new LinkedHashMap<>());
   }
 
   /** Returns the kind of a collection, either {@code set} or {@code map}. */
@@ -54,7 +59,7 @@ public record KernelTable(
   }
 
   /** Returns the kernel state that results from applying the given table. */
-  static KernelTable of(Table table) {
+  public static KernelTable of(Table table) {
     KernelTable listing = new KernelTable();
     listing.counters.addAll(table.counters());
     table
@@ -99,7 +104,7 @@ public record KernelTable(
 
   /** Parses the output of {@code nft list} and returns the tables by {@link Table#name}. */
   public static Map<String, KernelTable> parse(String output) {
-    Map<String, KernelTable> tables = new TreeMap<>();
+    Map<String, KernelTable> tables = new LinkedHashMap<>();
     // This initial table absorbs content that precedes the first table, and is discarded.
     KernelTable table = new KernelTable();
     List<String> block = new ArrayList<>();

@@ -1,12 +1,10 @@
 package dev.skep.net.nftables;
 
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * The desired state of an nftables table. Names must start with a letter, followed by letters,
@@ -20,9 +18,9 @@ import java.util.TreeSet;
  */
 public record Table(
     String name,
-    SortedSet<String> counters,
-    SortedMap<String, NamedSet> collections,
-    SortedMap<String, Chain> chains) {
+    Set<String> counters,
+    Map<String, NamedSet> collections,
+    Map<String, Chain> chains) {
   /**
    * A named nftables set or map. Rules refer to it by name, so its elements can change without
    * replacing the rules. This preserves the round-robin position when backends change.
@@ -34,9 +32,9 @@ public record Table(
    *     on each side of {@code :} and {@code .}
    */
   public record NamedSet(boolean map, String declaration, Set<String> elements) {
-    /** Creates a named set. */
+    /** Creates a named set. The caller must not change the elements afterward. */
     public static NamedSet set(String declaration, Set<String> elements) {
-      return new NamedSet(false, declaration, new LinkedHashSet<>(elements));
+      return new NamedSet(false, declaration, elements);
     }
 
     /** Creates a named map. */
@@ -87,7 +85,7 @@ public record Table(
 
   /** Creates an empty table. */
   public static Table empty(String name) {
-    return new Table(name, new TreeSet<>(), new TreeMap<>(), new TreeMap<>());
+    return new Table(name, new LinkedHashSet<>(), new LinkedHashMap<>(), new LinkedHashMap<>());
   }
 
   /** Returns the elements of a set or map, or an empty set if it does not exist. */
@@ -98,7 +96,7 @@ public record Table(
 
   /** Returns a copy of this table with one set replaced. */
   public Table withReplacedSet(String set, NamedSet content) {
-    SortedMap<String, NamedSet> changed = new TreeMap<>(collections);
+    Map<String, NamedSet> changed = new LinkedHashMap<>(collections);
     changed.put(set, content);
     return new Table(name, counters, changed, chains);
   }

@@ -1,5 +1,6 @@
 package dev.skep.net.nftables;
 
+import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NftablesNetlink;
@@ -53,17 +54,23 @@ public final class TableCache {
    *
    * @param edit the changes relative to the state that was last {@linkplain #read read}. If they
    *     fail because the table was modified externally, the whole table is recreated.
+   * @param kernel a socket of the {@link Family#NETFILTER} family. Closing one after a transaction
+   *     takes about 10 ms, so callers should use it for all their changes.
    */
-  public void apply(TableEdit edit, Table desired) {
+  public void apply(TableEdit edit, Table desired, NetlinkSocket kernel) {
     try {
-      String ignored = nftables.run(edit.commands());
+      if (edit.requests().isEmpty()) {
+        String ignored = nftables.run(edit.commands());
+      } else {
+        kernel.runTransaction(edit.requests());
+      }
       if (generation != UNKNOWN) {
         // Count only this transaction. If there was another one, the kernel's generation is higher
         // and the table is reread.
         generation++;
       }
       cached = Optional.of(KernelTable.of(desired));
-    } catch (NftablesException e) {
+    } catch (NftablesException | KernelException e) {
       generation = UNKNOWN;
       String ignored = nftables.run(TableEdit.replaceCommands(desired));
     }

@@ -1,9 +1,11 @@
 package dev.skep.net.nftables;
 
+import dev.skep.net.netlink.NetlinkRequest;
 import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.Table.NamedSet;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -15,8 +17,10 @@ import java.util.TreeSet;
  * @param commands the script for {@link Nftables#run}; empty if the table is up to date
  * @param differences the number of counters, sets, maps and chains that differ from the desired
  *     state, counted by distinct name
+ * @param requests the same transaction as netlink requests, which are faster; empty unless the edit
+ *     changes only elements
  */
-public record TableEdit(String commands, int differences) {
+public record TableEdit(String commands, int differences, List<NetlinkRequest> requests) {
   /**
    * Computes the transaction that turns the actual table into the desired one. Existing sets and
    * maps are updated in place, so rules that use them are not disrupted. A chain's hook cannot be
@@ -27,9 +31,9 @@ public record TableEdit(String commands, int differences) {
   public static TableEdit between(Optional<KernelTable> actual, Table desired) {
     int hookMismatches = actual.map(table -> hookMismatches(table, desired)).orElse(0);
     if (hookMismatches > 0) {
-      return new TableEdit(replaceCommands(desired), hookMismatches);
+      return new TableEdit(replaceCommands(desired), hookMismatches, List.of());
     }
-    ScriptBuilder writer = new ScriptBuilder(Table.qualify(desired.name()));
+    ScriptBuilder writer = new ScriptBuilder(desired.name());
     if (actual.isEmpty()) {
       writer.append("add table " + Table.qualify(desired.name()));
     }
@@ -45,9 +49,11 @@ public record TableEdit(String commands, int differences) {
             .count();
   }
 
-  /** Computes the transaction that updates a previously applied table to the desired state. */
-  public static TableEdit between(Table previous, Table desired) {
-    return between(Optional.of(KernelTable.of(previous)), desired);
+  /** Returns the transaction that deletes elements from one of a table's sets. */
+  public static TableEdit deleting(Table table, String set, List<String> elements) {
+    ScriptBuilder writer = new ScriptBuilder(table.name());
+    writer.update(set, Objects.requireNonNull(table.collections().get(set)), elements, List.of());
+    return writer.toEdit();
   }
 
   /** Returns commands that recreate the whole table, regardless of its current state. */
@@ -70,11 +76,15 @@ public record TableEdit(String commands, int differences) {
     private final StringBuilder commands = new StringBuilder();
     private final SortedSet<String> changedNames = new TreeSet<>();
 
-    ScriptBuilder(String table) {
-      this.table = table;
+    private final ElementTransaction elements;
+
+    ScriptBuilder(String name) {
+      this.table = Table.qualify(name);
+      this.elements = new ElementTransaction(name);
     }
 
     void append(String command) {
+      elements.markUnsupported();
       commands.append(command).append('\n');
     }
 
@@ -93,7 +103,11 @@ public record TableEdit(String commands, int differences) {
           .collections()
           .forEach((name, content) -> syncContent(name, content, actual.elements(name)));
       deleteObsolete(actual, desired);
-      return new TableEdit(commands.toString(), changedNames.size());
+      return toEdit();
+    }
+
+    TableEdit toEdit() {
+      return new TableEdit(commands.toString(), changedNames.size(), elements.requests());
     }
 
     private void addMissing(KernelTable actual, Table desired) {
@@ -131,18 +145,32 @@ public record TableEdit(String commands, int differences) {
         return;
       }
       if (desired.map()) {
-        // The value of an existing key cannot be changed.
-        append("flush", desired.kind(), name, "");
-        appendElements("add", name, desired.elements());
+        update(name, desired, List.of(), desired.elements());
       } else {
-        appendElements("delete", name, difference(actual, desired.elements()));
-        appendElements("add", name, difference(desired.elements(), actual));
+        update(
+            name,
+            desired,
+            difference(actual, desired.elements()),
+            difference(desired.elements(), actual));
       }
     }
 
-    private void appendElements(String verb, String name, Collection<String> elements) {
-      if (!elements.isEmpty()) {
-        append(verb, "element", name, " { " + String.join(", ", elements) + " }");
+    /** A map is flushed first, because the value of an existing key cannot be changed. */
+    void update(
+        String name, NamedSet desired, Collection<String> deleted, Collection<String> added) {
+      if (desired.map()) {
+        commands.append("flush map %s %s\n".formatted(table, name));
+      }
+      appendElements("delete", name, deleted);
+      appendElements("add", name, added);
+      changedNames.add(name);
+      elements.update(name, desired, deleted, added);
+    }
+
+    private void appendElements(String verb, String name, Collection<String> items) {
+      if (!items.isEmpty()) {
+        commands.append(
+            "%s element %s %s { %s }\n".formatted(verb, table, name, String.join(", ", items)));
       }
     }
 

@@ -8,7 +8,9 @@ import dev.skep.net.nftables.Table;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Builds the rules for frames on skep's bridges. A container may only send IPv4 and ARP with its
@@ -25,6 +27,7 @@ final class BridgeRules {
     List<String> ports = new ArrayList<>();
     List<String> sources = new ArrayList<>();
     ChainBuilder check = new ChainBuilder();
+    ChainBuilder prerouting = new ChainBuilder();
     ChainBuilder forward = new ChainBuilder();
     for (Segment segment : segments) {
       int bridge = node.link(segment.bridge()).map(Link::index).orElse(-1);
@@ -41,6 +44,7 @@ final class BridgeRules {
             .forEach(address -> sources.add(name(port) + " . " + address));
       }
       if (segment.overlay().isIngress()) {
+        protectIngress(segment, node.link(segment.bridge()), reserved, prerouting);
         isolateIngress(segment, attached, check, forward);
       }
     }
@@ -52,10 +56,35 @@ final class BridgeRules {
         .with("check-source", check.toChain())
         .with(
             "prerouting",
-            new ChainBuilder()
+            prerouting
                 .add("iifname %s jump check-source", ports)
                 .toChain("filter", "prerouting", PRIORITY))
         .with("forward", forward.toChain("filter", "forward", PRIORITY));
+  }
+
+  /**
+   * Adds the rules that do not depend on a container's addresses, and therefore also apply while it
+   * has none. A container cannot act as a load balancer, or reach other tasks through the gateway.
+   */
+  private static void protectIngress(
+      Segment segment, Optional<Link> bridge, Set<Ipv4> reserved, ChainBuilder prerouting) {
+    prerouting
+        .add("iifname %s ip saddr %s drop", CONTAINERS, reserved)
+        .add("iifname %s arp saddr ip %s drop", CONTAINERS, reserved)
+        .add(
+            "iifname %s ether saddr %s drop",
+            CONTAINERS,
+            Stream.concat(
+                    Stream.of(segment.overlay().loadBalancer()),
+                    segment.remoteLoadBalancers().stream())
+                .map(MacAddress::of)
+                .toList())
+        .add(
+            "iifname %s ether daddr %s ip daddr %s ip daddr != %s drop",
+            CONTAINERS,
+            bridge.map(Link::macAddress).stream().toList(),
+            segment.subnet().range(),
+            segment.subnet().gateway());
   }
 
   private static void isolateIngress(

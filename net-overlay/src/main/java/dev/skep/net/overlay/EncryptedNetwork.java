@@ -114,8 +114,8 @@ final class EncryptedNetwork {
     NetworkNamespace namespace =
         directory.find(NAMESPACE).orElseGet(() -> directory.create(NAMESPACE));
     int mtu = underlay.wireGuardMtu();
-    // wireguard-go does not notice a change of the MTU, so the device is replaced instead.
-    Optional<Link> device = namespace.call(() -> keepDevice(link -> link.mtu() == mtu, report));
+    Optional<Link> device =
+        namespace.call(() -> keepDevice(link -> wireGuard.canReuse(link, mtu), report));
     int port = Cluster.Spec.encryptionPort(desired.port());
     if (device.isEmpty()) {
       wireGuard.create(

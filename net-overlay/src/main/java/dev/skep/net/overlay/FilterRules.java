@@ -42,6 +42,11 @@ record FilterRules(
   /** Matches the VNI in the VXLAN header, which follows the UDP header (RFC 7348). */
   private static final String VNI = "@th,96,24";
 
+  /** Returns whether the node has a network or a tunnel to protect. */
+  boolean isNeeded() {
+    return !bridges(_ -> true).isEmpty() || !networks.peers().isEmpty();
+  }
+
   Table toTable() {
     return Table.empty(TABLE).with("input", input()).with("forward", forward());
   }
@@ -135,12 +140,27 @@ record FilterRules(
         .toList();
   }
 
+  /**
+   * Returns the bridges of the matching networks, and all bridges whose network is unknown. Such a
+   * bridge remains while a container is attached to it, and is treated as internal.
+   */
   private List<String> bridges(Predicate<Overlay> condition) {
-    return segments.stream()
-        .filter(segment -> condition.test(segment.overlay()))
-        .map(Segment::bridge)
+    return Stream.concat(
+            segments.stream()
+                .filter(segment -> condition.test(segment.overlay()))
+                .map(Segment::bridge),
+            unknownBridges())
         .map(ChainBuilder::quote)
         .toList();
+  }
+
+  private Stream<String> unknownBridges() {
+    return links.stream()
+        .filter(link -> link.kind().equals("bridge"))
+        .map(Link::name)
+        .filter(name ->
+            DeviceNames.parseBridgeVni(name).stream()
+                .anyMatch(vni -> Segment.isOrphaned(vni, segments)));
   }
 
   private List<String> engineBridges() {

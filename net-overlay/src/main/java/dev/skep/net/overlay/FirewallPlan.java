@@ -39,11 +39,8 @@ record FirewallPlan(
 
   /** Returns the operations for the packet filter, which also protects the probe network. */
   List<KernelOperation> filter() {
-    boolean needed = !segments.isEmpty() || !networks.peers().isEmpty();
-    return update(
-        FilterRules.TABLE,
-        needed,
-        new FilterRules(networks, segments, LocalPort.of(segments), node.links())::toTable);
+    FilterRules rules = new FilterRules(networks, segments, LocalPort.of(segments), node.links());
+    return update(FilterRules.TABLE, rules.isNeeded(), rules::toTable);
   }
 
   /** Returns the operations for the rules that check the frames of containers. */

@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 
 /**
@@ -45,7 +46,7 @@ final class FwmarkRules {
    * Builds the load balancer configuration for a network. A service without tasks gets no firewall
    * mark, so connections to it are refused by the load balancer namespace.
    */
-  static LoadBalancerConfig buildConfig(Overlay overlay) {
+  static LoadBalancerConfig buildConfig(Overlay overlay, Optional<Segment> previous) {
     List<String> addresses = new ArrayList<>();
     List<String> published = new ArrayList<>();
     Map<Integer, SequencedMap<Destination, Integer>> services = new LinkedHashMap<>();
@@ -73,7 +74,7 @@ final class FwmarkRules {
             .with(PUBLISHED, NamedSet.map("type inet_proto . inet_service : mark", published))
             .with(
                 LoadBalancerRules.BACKENDS,
-                LoadBalancerRules.backendSet(LoadBalancerRules.backends(overlay)))
+                LoadBalancerRules.backendSet(LoadBalancerRules.backends(overlay, previous)))
             .with("mark-packets", markChain())
             .with("input", LoadBalancerRules.inputChain())
             .with("forward", LoadBalancerRules.forwardChain())

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -44,7 +45,8 @@ public final class KernelDataPlane implements DataPlane, Bridges {
   private static final Duration MIN_REPAIR_DELAY = Duration.ofMillis(20);
 
   /**
-   * After a slow repair, the next one waits longer, so that constant events cannot occupy a CPU.
+   * After a slow or failed repair, the next one waits longer, so that constant events cannot occupy
+   * a CPU.
    */
   private static final Duration MAX_REPAIR_DELAY = Duration.ofMillis(500);
 
@@ -67,6 +69,7 @@ public final class KernelDataPlane implements DataPlane, Bridges {
   private Drift unreported = new Drift(0, 0, 0);
 
   private boolean portChecked;
+  private volatile boolean reconciled;
   private final NamespaceDirectory loadBalancerNamespaces;
   private @Nullable Request pending;
 
@@ -158,15 +161,17 @@ public final class KernelDataPlane implements DataPlane, Bridges {
       return;
     }
     long start = System.nanoTime();
+    long delay;
     try {
       unreported = unreported.plus(apply(scope));
+      delay = System.nanoTime() - start;
     } catch (RuntimeException e) {
       // The failure is part of the status, and the agent's next reconciliation retries it.
       LOG.debug("cannot repair the networks after a kernel event", e);
+      // A failed attempt to create a device causes events itself.
+      delay = 2 * repairDelayNanos;
     }
-    repairDelayNanos =
-        Math.clamp(
-            System.nanoTime() - start, MIN_REPAIR_DELAY.toNanos(), MAX_REPAIR_DELAY.toNanos());
+    repairDelayNanos = Math.clamp(delay, MIN_REPAIR_DELAY.toNanos(), MAX_REPAIR_DELAY.toNanos());
   }
 
   private Drift apply(Scope scope) {
@@ -175,6 +180,7 @@ public final class KernelDataPlane implements DataPlane, Bridges {
     try {
       return reconciler.reconcile(lastDesired, scope);
     } finally {
+      reconciled = true;
       if (!status.equals(reconciler.status()) || !underlay.equals(reconciler.underlay())) {
         statusListener.run();
       }
@@ -186,6 +192,14 @@ public final class KernelDataPlane implements DataPlane, Bridges {
    */
   public NodeNetworkStatus status() {
     return reconciler.status();
+  }
+
+  /**
+   * Returns the {@link #status}, or empty before the first reconciliation, which finds the key and
+   * the MTU that the previous process used. This method is thread-safe.
+   */
+  public Optional<NodeNetworkStatus> reconciledStatus() {
+    return reconciled ? Optional.of(status()) : Optional.empty();
   }
 
   @Override

@@ -32,7 +32,7 @@ public enum LoadBalancerMode {
    */
   LoadBalancerConfig buildConfig(Overlay overlay, Optional<Segment> previous) {
     return switch (this) {
-      case IPVS -> FwmarkRules.buildConfig(overlay);
+      case IPVS -> FwmarkRules.buildConfig(overlay, previous);
       case NFTABLES -> new LoadBalancerConfig(LoadBalancerRules.of(overlay, previous), Map.of());
     };
   }

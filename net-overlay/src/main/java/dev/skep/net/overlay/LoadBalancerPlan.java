@@ -142,11 +142,11 @@ final class LoadBalancerPlan {
     ipvsPlan.map(IpvsPlan::additions).ifPresent(requests -> addIpvsRequests(operations, requests));
     Table rules = desired.rules();
     Set<String> backends = rules.elements(LoadBalancerRules.BACKENDS);
-    Set<String> removedBackends = new LinkedHashSet<>();
-    actualState
-        .rules()
-        .ifPresent(actual -> removedBackends.addAll(actual.elements(LoadBalancerRules.BACKENDS)));
-    removedBackends.removeAll(backends);
+    List<String> removedBackends =
+        actualState.rules().stream()
+            .flatMap(actual -> actual.elements(LoadBalancerRules.BACKENDS).stream())
+            .filter(backend -> !backends.contains(backend))
+            .toList();
     Set<String> allBackends = new LinkedHashSet<>(backends);
     allBackends.addAll(removedBackends);
     Table interimRules =
@@ -158,7 +158,10 @@ final class LoadBalancerPlan {
       Set<Ipv4> tasks =
           removedBackends.stream().map(LoadBalancerRules::task).collect(Collectors.toSet());
       operations.add(new KernelOperation.FlushConntrack(flow -> tasks.contains(flow.backend())));
-      addRules(operations, TableEdit.between(interimRules, rules), rules);
+      addRules(
+          operations,
+          TableEdit.deleting(rules, LoadBalancerRules.BACKENDS, removedBackends),
+          rules);
     }
     desired
         .ports()

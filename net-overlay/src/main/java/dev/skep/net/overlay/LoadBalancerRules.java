@@ -1,5 +1,6 @@
 package dev.skep.net.overlay;
 
+import dev.skep.api.Id;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
@@ -10,11 +11,14 @@ import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.Table.NamedSet;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Builds the nftables rules for a network's load balancer. Each service has a map from round-robin
@@ -49,26 +53,28 @@ final class LoadBalancerRules {
    *     reused from it, because they have many elements.
    */
   static Table of(Overlay overlay, Optional<Segment> previous) {
-    Set<Service> unchangedServices =
+    Map<Id, Service> previousServices =
         previous
             .map(Segment::overlay)
             .filter(before -> before.loadBalancer().equals(overlay.loadBalancer()))
-            .map(before -> Set.copyOf(before.services()))
-            .orElse(Set.of());
+            .map(LoadBalancerRules::servicesById)
+            .orElse(Map.of());
     Table table = Table.empty(TABLE);
     List<String> virtual = new ArrayList<>();
     List<String> published = new ArrayList<>();
     for (Service service : overlay.services()) {
       String name = name(service);
-      List<Ipv4> servingAddresses = servingAddresses(service);
-      int slots = Math.max(ROUND_ROBIN_SLOTS, servingAddresses.size());
+      int slots =
+          service.tasks().size() > ROUND_ROBIN_SLOTS
+              ? Math.max(ROUND_ROBIN_SLOTS, servingAddresses(service).size())
+              : ROUND_ROBIN_SLOTS;
       String roundRobin = "numgen inc mod " + slots + " map @" + name;
       table.with(
           name,
           previous
-              .filter(before -> unchangedServices.contains(service))
+              .filter(_ -> service.equals(previousServices.get(service.id())))
               .map(before -> before.rules().collections().get(name))
-              .orElseGet(() -> slots(servingAddresses, slots, overlay.loadBalancer())));
+              .orElseGet(() -> slots(servingAddresses(service), slots, overlay.loadBalancer())));
       if (service.address() != null) {
         table.with(name, Chain.of("dnat to " + roundRobin));
         virtual.add(service.address() + " : jump " + name);
@@ -86,7 +92,7 @@ final class LoadBalancerRules {
     return ConnectionCounters.addTo(table, overlay)
         .with(VIRTUAL, NamedSet.map("type ipv4_addr : verdict", virtual))
         .with(PUBLISHED, NamedSet.map("type inet_proto . inet_service : verdict", published))
-        .with(BACKENDS, backendSet(backends(overlay)))
+        .with(BACKENDS, backendSet(backends(overlay, previous)))
         .with("prerouting", preroutingChain())
         .with("input", inputChain())
         .with("forward", forwardChain())
@@ -142,19 +148,41 @@ final class LoadBalancerRules {
     return NamedSet.set("type ipv4_addr . ipv4_addr", backends);
   }
 
-  /** Returns the elements of {@link #BACKENDS} for all serving and draining tasks. */
-  static Set<String> backends(Overlay overlay) {
+  /**
+   * Returns the elements of {@link #BACKENDS} for all serving and draining tasks.
+   *
+   * @param previous the previous state of the network, from which the elements of unchanged
+   *     services are reused
+   */
+  static Set<String> backends(Overlay overlay, Optional<Segment> previous) {
+    Map<Id, Service> obsolete = new HashMap<>();
     Set<String> backends = new LinkedHashSet<>();
+    previous.ifPresent(before -> {
+      obsolete.putAll(servicesById(before.overlay()));
+      backends.addAll(before.rules().elements(BACKENDS));
+    });
+    List<Service> changed = new ArrayList<>();
     for (Service service : overlay.services()) {
-      service.tasks().stream()
-          .filter(Backend::hasConnections)
-          .forEach(task -> backends.add(backend(service, task.address())));
+      if (!obsolete.remove(service.id(), service)) {
+        changed.add(service);
+      }
     }
+    obsolete.values().stream().flatMap(LoadBalancerRules::backends).forEach(backends::remove);
+    changed.stream().flatMap(LoadBalancerRules::backends).forEach(backends::add);
     return backends;
   }
 
-  private static String backend(Service service, Ipv4 task) {
-    return (service.address() == null ? new Ipv4(0) : service.address()) + " . " + task;
+  private static Stream<String> backends(Service service) {
+    String prefix = (service.address() == null ? new Ipv4(0) : service.address()) + " . ";
+    return service.tasks().stream()
+        .filter(Backend::hasConnections)
+        .map(task -> prefix + task.address());
+  }
+
+  private static Map<Id, Service> servicesById(Overlay overlay) {
+    Map<Id, Service> services = HashMap.newHashMap(overlay.services().size());
+    overlay.services().forEach(service -> services.put(service.id(), service));
+    return services;
   }
 
   /** Extracts the task address from an element of {@link #BACKENDS}. */

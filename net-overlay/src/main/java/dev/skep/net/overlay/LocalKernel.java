@@ -52,6 +52,7 @@ final class LocalKernel implements AutoCloseable {
   private final Nftables nftables;
   private final Map<String, TableCache> tables;
   private final NetlinkSocket routeSocket = NetlinkSocket.open(Family.ROUTE);
+  private @Nullable NetlinkSocket netfilterSocket;
 
   /**
    * Creates an instance for the calling thread's namespace.
@@ -199,12 +200,12 @@ final class LocalKernel implements AutoCloseable {
       case KernelOperation.UpdateContainerPort port -> update(port);
       case KernelOperation.CreateEncryptedTunnel create -> create(create);
       case KernelOperation.UpdateRules update ->
-          table(update.desired().name()).apply(update.edit(), update.desired());
+          table(update.desired().name()).apply(update.edit(), update.desired(), netfilter());
       case KernelOperation.RemoveRules remove -> table(remove.table()).remove();
       case KernelOperation.UpdateHostFirewall update ->
           nftables.run(String.join("\n", update.commands()));
       case KernelOperation.UpdateIpvs services -> update(services);
-      case KernelOperation.FlushConntrack flushConntrack -> flushConntrack(flushConntrack);
+      case KernelOperation.FlushConntrack flush -> Conntrack.deleteIf(netfilter(), flush.isStale());
     }
   }
 
@@ -272,14 +273,18 @@ final class LocalKernel implements AutoCloseable {
     }
   }
 
-  private static void flushConntrack(KernelOperation.FlushConntrack flushConntrack) {
-    try (NetlinkSocket socket = NetlinkSocket.open(Family.NETFILTER)) {
-      Conntrack.deleteIf(socket, flushConntrack.isStale());
+  private NetlinkSocket netfilter() {
+    if (netfilterSocket == null) {
+      netfilterSocket = NetlinkSocket.open(Family.NETFILTER);
     }
+    return netfilterSocket;
   }
 
   @Override
   public void close() {
     routeSocket.close();
+    if (netfilterSocket != null) {
+      netfilterSocket.close();
+    }
   }
 }

@@ -197,7 +197,7 @@ final class Reconciler {
               applied);
       HostStatus host = new HostStatus(actual, routes, nameServers.get());
       reconcileHost(kernel, desired, scope, plan, host, report);
-      segments.forEach(segment -> reconcileLoadBalancer(segment, report));
+      segments.forEach(segment -> reconcileLoadBalancer(segment, scope, report));
       // The load balancers no longer send traffic to these addresses.
       segments.forEach(
           segment -> report.attempt(segment, kernel, () -> plan.staleEntryRemovals(segment)));
@@ -289,7 +289,7 @@ final class Reconciler {
         .collect(Collectors.toSet());
   }
 
-  private void reconcileLoadBalancer(Segment segment, RepairReport report) {
+  private void reconcileLoadBalancer(Segment segment, Scope scope, RepairReport report) {
     try {
       loadBalancers
           .find(segment.vni())
@@ -298,7 +298,8 @@ final class Reconciler {
                   .namespace()
                   .run(() -> {
                     try (LocalKernel kernel = open(loadBalancer.tables())) {
-                      report.attempt(segment, kernel, () -> planLoadBalancer(kernel, segment));
+                      report.attempt(
+                          segment, kernel, () -> planLoadBalancer(kernel, segment, scope));
                     }
                   }));
     } catch (RuntimeException e) {
@@ -308,13 +309,17 @@ final class Reconciler {
     }
   }
 
-  private List<KernelOperation> planLoadBalancer(LocalKernel kernel, Segment segment) {
+  private List<KernelOperation> planLoadBalancer(LocalKernel kernel, Segment segment, Scope scope) {
     Optional<IpvsPlan.IpvsState> ipvs = kernel.ipvs(mode);
     NamespaceState actual =
         kernel.readState(
             LoadBalancerPlan.SYSCTLS.keySet(), false, kernel.readTable(LoadBalancerRules.TABLE));
+    List<KernelOperation> routeRepairs =
+        scope == Scope.DESIRED_STATE
+            ? List.of()
+            : actual.routeRepairs(kernel.readRoutes(), name -> !name.equals("lo"));
     return Stream.concat(
-            actual.routeRepairs(kernel.readRoutes(), name -> !name.equals("lo")).stream(),
+            routeRepairs.stream(),
             new LoadBalancerPlan(actual, ipvs, segment).operations().stream())
         .toList();
   }

@@ -98,11 +98,11 @@ record Underlay(InetAddress address, boolean assigned, int hostMtu, int pathMtu)
     return pathMtu - VXLAN_OVERHEAD - (isIpv4() ? 0 : IPV6_EXTRA);
   }
 
-  /** Returns the configured MTU of a network, or else the largest that all nodes support. */
+  /**
+   * Returns the largest MTU that all nodes support for a network, or its smaller configured MTU.
+   */
   int mtu(Overlay overlay) {
-    if (overlay.mtu() != 0) {
-      return overlay.mtu();
-    }
-    return overlay.encrypted() ? wireGuardMtu() - VXLAN_OVERHEAD : vxlanMtu();
+    int largest = overlay.encrypted() ? wireGuardMtu() - VXLAN_OVERHEAD : vxlanMtu();
+    return overlay.mtu() == 0 ? largest : Math.min(overlay.mtu(), largest);
   }
 }

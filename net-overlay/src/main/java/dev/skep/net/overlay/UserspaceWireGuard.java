@@ -118,6 +118,12 @@ record UserspaceWireGuard(Path program) implements WireGuard {
     }
   }
 
+  /** The process does not notice a change of the MTU. */
+  @Override
+  public boolean canReuse(Link device, int mtuBytes) {
+    return device.kind().equals("tun") && device.mtu() == mtuBytes;
+  }
+
   @Override
   public Device read(String device) {
     String publicKey = "";

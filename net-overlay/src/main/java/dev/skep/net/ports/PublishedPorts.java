@@ -7,6 +7,7 @@ import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DataPlane;
+import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.sockets.GracePeriod;
 import dev.skep.net.sockets.ListeningSockets;
@@ -43,6 +44,7 @@ public final class PublishedPorts implements DataPlane {
   private final ListeningSockets sockets;
   private final DataPlane kernel;
   private final Map<Node.Port, Relay> relays = new HashMap<>();
+  private final Set<Node.Port> reservedPorts = new HashSet<>();
   private volatile List<Node.Port> conflictingPorts = List.of();
   private boolean closed;
 
@@ -57,6 +59,11 @@ public final class PublishedPorts implements DataPlane {
     this.sockets = sockets;
     this.node = node;
     this.kernel = kernel;
+  }
+
+  /** Treats a port as in use, because another part of this process will listen on it. */
+  public synchronized void reserve(Node.Port port) {
+    reservedPorts.add(port);
   }
 
   /**
@@ -129,6 +136,9 @@ public final class PublishedPorts implements DataPlane {
    * needs a native library on the host for SCTP sockets.
    */
   private boolean tryBind(Node.Port port) {
+    if (reservedPorts.contains(port)) {
+      return false;
+    }
     if (port.protocol() == Protocol.SCTP) {
       return true;
     }

@@ -122,7 +122,7 @@ record PathTable(List<PeerPath> paths) {
         conditions.add(
             new Condition(
                 Condition.Type.PEER_UNREACHABLE,
-                "cannot reach %s; open UDP port %d between the hosts in both directions"
+                "cannot reach %s; if the hosts are up, open UDP port %d between them in both directions"
                     .formatted(describe(silent, tunnel), tunnel.port())));
       }
       if (!limited.isEmpty()) {

@@ -3,7 +3,10 @@ package dev.skep.net.nftables;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.NamespaceDirectory;
+import dev.skep.net.netlink.NetlinkSocket;
+import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.Table.NamedSet;
@@ -11,6 +14,7 @@ import dev.skep.testbed.process.Prerequisites;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -85,7 +89,7 @@ class NftablesIT {
   private TableEdit reconcile(Table desired) {
     TableEdit edit = TableEdit.between(readTable(), desired);
     run(edit.commands());
-    assertThat(TableEdit.between(readTable(), desired)).isEqualTo(new TableEdit("", 0));
+    assertThat(TableEdit.between(readTable(), desired)).isEqualTo(new TableEdit("", 0, List.of()));
     return edit;
   }
 
@@ -96,6 +100,29 @@ class NftablesIT {
     reconcile(table(5, "10.0.0.3"));
     reconcile(table(1));
     reconcile(Table.empty("t"));
+  }
+
+  private static Table withPairs(Table table, String... pairs) {
+    return table.with("pairs", NamedSet.set("type ipv4_addr . ipv4_addr", Set.of(pairs)));
+  }
+
+  @Test
+  void netlinkRequestsApplyElementChangesAtomically() {
+    reconcile(withPairs(table(2, "10.0.0.1", "10.0.0.2"), "10.0.1.0 . 10.0.0.2"));
+    Table desired = withPairs(table(2, "10.0.0.1", "10.0.0.3"), "10.0.1.0 . 10.0.0.3");
+    TableEdit edit = TableEdit.between(readTable(), desired);
+    assertThat(edit.requests()).isNotEmpty();
+
+    try (NetlinkSocket kernel = NetlinkSocket.open(namespace, Family.NETFILTER)) {
+      kernel.runTransaction(edit.requests());
+      assertThat(TableEdit.between(readTable(), desired).differences()).isZero();
+
+      // The second run flushes the maps, and then fails because the old pair is gone.
+      assertThatThrownBy(() -> kernel.runTransaction(edit.requests()))
+          .isInstanceOf(KernelException.class);
+      assertThat(TableEdit.between(readTable(), desired).differences()).isZero();
+    }
+    assertThat(TableEdit.between(readTable(), table(3, "10.0.0.1")).requests()).isEmpty();
   }
 
   @Test
@@ -138,7 +165,9 @@ class NftablesIT {
     Table desired = table(2, "10.0.0.1");
 
     namespace.run(() -> {
-      cache.apply(TableEdit.between(cache.read(), desired), desired);
+      try (NetlinkSocket kernel = NetlinkSocket.open(Family.NETFILTER)) {
+        cache.apply(TableEdit.between(cache.read(), desired), desired, kernel);
+      }
       assertThat(TableEdit.between(cache.read(), desired).differences()).isZero();
       assertThat(cache.read()).as("the table is cached").isSameAs(cache.read());
 

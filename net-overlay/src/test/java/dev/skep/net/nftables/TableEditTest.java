@@ -33,7 +33,8 @@ class TableEditTest {
 
   @Test
   void upToDateTableNeedsNoEdit() {
-    assertThat(editToDesired("\t\t" + HOOK + "; policy accept;\n")).isEqualTo(new TableEdit("", 0));
+    assertThat(editToDesired("\t\t" + HOOK + "; policy accept;\n"))
+        .isEqualTo(new TableEdit("", 0, List.of()));
   }
 
   @ParameterizedTest
@@ -45,6 +46,6 @@ class TableEditTest {
       })
   void replacesTableWhenHookDiffersButRulesMatch(String hookLine) {
     assertThat(editToDesired(hookLine))
-        .isEqualTo(new TableEdit(TableEdit.replaceCommands(DESIRED), 1));
+        .isEqualTo(new TableEdit(TableEdit.replaceCommands(DESIRED), 1, List.of()));
   }
 }

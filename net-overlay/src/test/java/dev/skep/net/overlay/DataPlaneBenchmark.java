@@ -12,7 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -26,6 +28,11 @@ final class DataPlaneBenchmark {
   private static final int TASKS = ENDPOINTS / SERVICES;
   private static final int ROUNDS = 21;
   private static final int VNI = 4097;
+
+  /** An agent receives diffs, so it keeps the objects of the lines that have not changed. */
+  private static final Map<Ipv4, Endpoint> ENDPOINT_LINES = new HashMap<>();
+
+  private static final Map<Ipv4, Backend> TASK_LINES = new HashMap<>();
 
   private DataPlaneBenchmark() {}
 
@@ -92,8 +99,9 @@ final class DataPlaneBenchmark {
         int number = slot * SERVICES + service;
         int generation = (replaced + ENDPOINTS - 1 - number) / ENDPOINTS;
         Ipv4 address = Overlays.RANGE.first().plus(1000 + number + generation * ENDPOINTS);
-        endpoints.add(new Endpoint(address, "172.31.0." + (2 + number % 50)));
-        tasks.add(Overlays.serving(address));
+        String host = "172.31.0." + (2 + number % 50);
+        endpoints.add(ENDPOINT_LINES.computeIfAbsent(address, _ -> new Endpoint(address, host)));
+        tasks.add(TASK_LINES.computeIfAbsent(address, Overlays::serving));
       }
       services.add(Overlays.service(Overlays.RANGE.first().plus(10 + service), List.of(), tasks));
     }

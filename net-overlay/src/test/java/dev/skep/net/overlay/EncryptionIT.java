@@ -116,6 +116,7 @@ class EncryptionIT {
     try (Lan.EchoConnection connection =
             Lan.EchoConnection.open(in("front1"), "10.0.0.12", Lan.PORT);
         KernelDataPlane next = nodes.one.newDataPlane()) {
+      assertThat(next.reconciledStatus()).as("the status before the key is known").isEmpty();
       assertThat(
               next.reconcile(nodes.networks(nodes.one))
                   .toCompletableFuture()
@@ -127,5 +128,18 @@ class EncryptionIT {
           .isEqualTo(nodes.one.dataPlane.status().publicKey());
       assertThat(connection.echo("hello")).isEqualTo("hello");
     }
+  }
+
+  @Test
+  void followsAnMtuChangeAndKeepsTheKeyOfAKernelDevice() throws Exception {
+    nodes.apply(ENCRYPTED);
+    String key = nodes.one.dataPlane.status().publicKey();
+
+    Lan.shell(nodes.two.namespace, "ip link set eth0 mtu 1400");
+    awaitTraffic();
+
+    assertThat(Lan.link(nodes.one.namespace, "skep-vx4096").mtu()).isEqualTo(1290);
+    assertThat(nodes.one.dataPlane.status().publicKey().equals(key))
+        .isEqualTo(KernelWireGuard.detect().isPresent());
   }
 }

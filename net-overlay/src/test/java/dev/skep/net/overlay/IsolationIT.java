@@ -18,6 +18,7 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -142,5 +143,48 @@ class IsolationIT {
 
     await().atMost(TwoNodes.TIMEOUT).until(() -> TwoNodes.count(in("front2")) > 0);
     assertThat(TwoNodes.count(in("front2"))).isOne();
+  }
+
+  @Test
+  void gatewayDoesNotRouteBetweenTasksOnTheIngressNetwork() throws Exception {
+    Ipv4 neighbor = nodes.address("ingress", 50);
+    NetworkNamespace local = nodes.one.start("local", nodes.vni("ingress"), neighbor).namespace();
+    Ipv4 target = nodes.task("ingress1").address();
+    Lan.shell(local, "ip route add " + target + " via " + nodes.address("ingress", 1));
+    nodes.apply();
+    TwoNodes.startCounting(in("ingress1"), "ip saddr " + neighbor);
+
+    assertThat(reaches(local, target, Lan.PORT)).isFalse();
+    assertThat(TwoNodes.count(in("ingress1"))).isZero();
+  }
+
+  @Test
+  void containerWithoutAnAddressCannotActAsTheLoadBalancer() throws Exception {
+    Ipv4 loadBalancer = nodes.address("ingress", 3);
+    Ipv4 target = nodes.task("ingress2").address();
+    Lan.shell(
+        in("ingress1"),
+        "ip address flush dev eth0; ip address add %s/32 dev lo; ip route add %s dev eth0; ip neigh add %2$s lladdr %s dev eth0"
+            .formatted(loadBalancer, target, MacAddress.of(target)));
+    nodes.apply();
+    TwoNodes.startCounting(in("ingress2"), "tcp dport 9");
+
+    assertThat(reaches(in("ingress1"), target, 9)).isFalse();
+    assertThat(TwoNodes.count(in("ingress2"))).isZero();
+  }
+
+  @Test
+  void containerOnARemovedNetworkReachesNothing() throws Exception {
+    nodes
+        .one
+        .dataPlane
+        .reconcile(Overlays.networks())
+        .toCompletableFuture()
+        .get(60, TimeUnit.SECONDS);
+
+    try (ServerSocket _ = nodes.one.namespace.call(() -> new ServerSocket(9377))) {
+      assertThat(reaches(in("vault1"), nodes.address("vault", 1), 9377)).isFalse();
+      assertThat(reaches(in("front1"), nodes.task("vault1").address(), Lan.PORT)).isFalse();
+    }
   }
 }

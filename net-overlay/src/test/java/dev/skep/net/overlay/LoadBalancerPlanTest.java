@@ -122,10 +122,8 @@ class LoadBalancerPlanTest {
         .isInstanceOfSatisfying(
             KernelOperation.UpdateRules.class,
             last ->
-                assertThat(last.edit())
-                    .isEqualTo(
-                        new TableEdit(
-                            "delete element ip skep backends { 10.0.0.2 . 10.0.0.12 }\n", 1)));
+                assertThat(last.edit().commands())
+                    .isEqualTo("delete element ip skep backends { 10.0.0.2 . 10.0.0.12 }\n"));
   }
 
   @ParameterizedTest
@@ -138,7 +136,10 @@ class LoadBalancerPlanTest {
     assertThat(rules.counters()).containsExactly(counter);
     assertThat(rules.elements("vip-counters")).containsExactly("10.0.0.2 : \"" + counter + "\"");
     assertThat(rules.elements("port-counters")).containsExactly("6 . 8080 : \"" + counter + "\"");
-    assertThat(TableEdit.between(rules, mode.buildConfig(overlay(), Optional.empty()).rules()))
+    assertThat(
+            TableEdit.between(
+                Optional.of(KernelTable.of(rules)),
+                mode.buildConfig(overlay(), Optional.empty()).rules()))
         .extracting(TableEdit::commands, as(STRING))
         .doesNotContain("counter");
   }

@@ -66,7 +66,8 @@ final class Overlays {
   }
 
   static Service service(@Nullable Ipv4 virtual, List<IngressPort> ports, List<Backend> tasks) {
-    return new Service(new Id(0, 1), "web", List.of(), virtual, ports, tasks);
+    Id id = new Id(0, virtual == null ? 1 : virtual.bits());
+    return new Service(id, "web", List.of(), virtual, ports, tasks);
   }
 
   static Backend task(Ipv4 address, Backend.State state) {

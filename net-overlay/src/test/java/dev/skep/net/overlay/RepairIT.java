@@ -156,4 +156,12 @@ class RepairIT {
                     () -> InetAddress.ofLiteral("240.0.0.2").isReachable(3000)))
         .isTrue();
   }
+
+  @Test
+  void configuredMtuIsLimitedToWhatTheNodesSupport() throws Exception {
+    nodes.apply(overlay -> overlay.withMtu(overlay.isIngress() ? 1300 : 9000));
+
+    assertThat(Lan.link(nodes.one.namespace, "skep4096").mtu()).isEqualTo(1300);
+    assertThat(Lan.link(nodes.one.namespace, "skep4097").mtu()).isEqualTo(1450);
+  }
 }

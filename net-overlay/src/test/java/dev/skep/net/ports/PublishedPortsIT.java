@@ -13,6 +13,7 @@ import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DataPlane;
+import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.sockets.ListeningSockets;
 import java.io.IOException;
@@ -92,6 +93,17 @@ class PublishedPortsIT {
     try (ServerSocket any = new ServerSocket(0)) {
       return any.getLocalPort();
     }
+  }
+
+  @Test
+  void leavesAReservedPortFree() throws IOException {
+    int port = freePort();
+    ports.reserve(new Node.Port(Protocol.TCP, port));
+
+    var _ = ports.reconcile(publishing(port));
+
+    assertThat(ports.conflictingPorts()).containsExactly(new Node.Port(Protocol.TCP, port));
+    new ServerSocket(port).close();
   }
 
   /** The kernel's data plane waits for its thread, whose callbacks can request a reconciliation. */

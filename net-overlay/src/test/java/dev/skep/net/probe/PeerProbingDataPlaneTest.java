@@ -16,6 +16,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.api.wire.rest.NetworkProbeView.Failure;
 import dev.skep.api.wire.rest.NetworkProbeView.Tunnel;
 import dev.skep.net.DataPlane;
+import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.TunnelPath;
 import dev.skep.net.netlink.NetworkNamespace;
 import java.util.ArrayList;
@@ -189,7 +190,7 @@ class PeerProbingDataPlaneTest {
             new Condition(
                 Condition.Type.PEER_UNREACHABLE,
                 "cannot reach node-2 (host-2), node-3 (host-3), node-4 (host-4) and 2 more over"
-                    + " WireGuard; open UDP port 4790 between the hosts in both directions"));
+                    + " WireGuard; if the hosts are up, open UDP port 4790 between them in both directions"));
     limits.clear();
     rounds(1);
     assertThat(probing.conditions()).isEmpty();

@@ -86,7 +86,8 @@ final class Daemon implements AutoCloseable {
             ? address -> HostNetwork.none()
             : HostNetwork.forLocalHost(
                 settings.socket().resolveSibling("networks"),
-                settings.socket().resolveSibling("sockets")));
+                settings.socket().resolveSibling("sockets"),
+                settings.metrics()));
   }
 
   /**

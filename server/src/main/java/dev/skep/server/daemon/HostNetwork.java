@@ -5,6 +5,7 @@ import dev.skep.agent.runtime.SimulatedDataPlane;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.Protocol;
 import dev.skep.net.Bridges;
 import dev.skep.net.DataPlane;
 import dev.skep.net.DnsDataPlane;
@@ -17,6 +18,7 @@ import dev.skep.net.overlay.LoadBalancerMode;
 import dev.skep.net.overlay.NetworkSupport;
 import dev.skep.net.ports.PublishedPorts;
 import dev.skep.net.sockets.ListeningSockets;
+import dev.skep.server.cluster.dispatcher.HostPort;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
@@ -44,7 +46,7 @@ import org.slf4j.LoggerFactory;
  *     block briefly
  * @param tunnelPaths returns the paths to other nodes that are in use; returns quickly
  * @param status returns the state of the kernel's networking, or empty if skep does not configure
- *     it; returns quickly
+ *     it or has not read it yet; returns quickly
  * @param watch starts reacting to kernel events, and accepts the listener for changes of the status
  */
 record HostNetwork(
@@ -85,8 +87,9 @@ record HostNetwork(
    *
    * @param namespaces the directory for the load balancers' network namespaces
    * @param sockets the directory for the marker files of the socket holders
+   * @param metrics the address of the metrics endpoint, whose port no service may take
    */
-  static Factory forLocalHost(Path namespaces, Path sockets) {
+  static Factory forLocalHost(Path namespaces, Path sockets, Optional<HostPort> metrics) {
     if (!NetworkSupport.isPermitted()) {
       LOG.warn(
           "cluster networks require root: containers on this node use the engine's default bridge,"
@@ -96,11 +99,12 @@ record HostNetwork(
     LoadBalancerMode loadBalancerMode = NetworkSupport.loadBalancerMode();
     NetworkSupport.findProblems(NetworkNamespace.CURRENT, loadBalancerMode).forEach(LOG::warn);
     LOG.info("service load balancer: {}", loadBalancerMode.description());
-    return new KernelFactory(namespaces, sockets, loadBalancerMode);
+    return new KernelFactory(namespaces, sockets, metrics, loadBalancerMode);
   }
 
   /** Opens the networking of this process's own host. */
-  private record KernelFactory(Path namespaces, Path sockets, LoadBalancerMode loadBalancerMode)
+  private record KernelFactory(
+      Path namespaces, Path sockets, Optional<HostPort> metrics, LoadBalancerMode loadBalancerMode)
       implements Factory {
     @Override
     public HostNetwork open(String address) {
@@ -110,6 +114,7 @@ record HostNetwork(
       PublishedPorts ports =
           new PublishedPorts(
               NetworkNamespace.CURRENT, new ListeningSockets(sockets.resolve("ports")), kernel);
+      metrics.ifPresent(endpoint -> ports.reserve(new Node.Port(Protocol.TCP, endpoint.port())));
       DnsServer dnsServer =
           new DnsServer(
               DnsServer.Settings.forLocalHost(), new ListeningSockets(sockets.resolve("dns")));
@@ -121,7 +126,7 @@ record HostNetwork(
           dnsServer::disableForwardingFor,
           kernel::connectionCounts,
           kernel::tunnelPaths,
-          () -> Optional.of(kernel.status()),
+          kernel::reconciledStatus,
           kernel::watch);
     }
 

@@ -168,18 +168,22 @@ final class LocalAgent implements NodeAgent {
         .withNetwork(networkStatus.status().orElse(null));
   }
 
+  /**
+   * Returns empty while a part is unknown after a restart, so that the managers keep the previous
+   * status. Other nodes would otherwise drop this node's key and standalone containers.
+   */
   private Optional<NodeNetworkStatus> currentNetworkStatus() {
-    ContainerRuntime.NetworkStatus engine = runtime.networkStatus();
-    return network
-        .status()
-        .get()
-        .map(kernel ->
-            kernel
-                .withAttachments(engine.attachments())
-                .withConditions(
-                    Stream.of(kernel.conditions(), engine.conditions())
-                        .flatMap(List::stream)
-                        .toList()));
+    return runtime
+        .networkStatus()
+        .flatMap(engine -> network.status().get().map(kernel -> combine(kernel, engine)));
+  }
+
+  private static NodeNetworkStatus combine(
+      NodeNetworkStatus kernel, ContainerRuntime.NetworkStatus engine) {
+    return kernel
+        .withAttachments(engine.attachments())
+        .withConditions(
+            Stream.concat(kernel.conditions().stream(), engine.conditions().stream()).toList());
   }
 
   @Override
