@@ -99,7 +99,9 @@ class EncryptionIT {
     assertThat(reaches(in("front1"), "10.0.0.12", Lan.PORT)).isFalse();
     awaitTraffic();
 
-    String device = "$(ip -o link | grep -o 'skep-wg[0-9a-f]*')";
+    String device =
+        Lan.shell(nodes.one.namespace("wireguard"), "ip link")
+            .replaceAll("(?s).*(skep-wg\\w+).*", "$1");
     for (String command : List.of("ip link set " + device + " down", "ip link del " + device)) {
       Lan.shell(nodes.one.namespace("wireguard"), command);
       reaches(in("front1"), "10.0.0.12", Lan.PORT);

@@ -11,6 +11,8 @@ import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.image.Image;
 import dev.skep.testbed.process.ExecResult;
+import dev.skep.testbed.process.Prerequisites;
+import dev.skep.testbed.process.ProcessSpec;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -44,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests networks on hosts whose owners interfere with them. The first host runs the installed
  * engine, the second runs the newest engine, and the third runs ufw with only the documented ports
- * open. The tests run in order.
+ * open. The last test starts firewalld on the first two. The tests run in order.
  */
 @Tag("soak")
 @Tag("scenario")
@@ -151,7 +153,13 @@ class HostileNetworkIT {
 
   private static boolean fetches(Host host, String name) {
     return host.docker(
-            "exec", containers(host, "app_client").getFirst(), "wget", "-qO-", "http://" + name)
+            "exec",
+            containers(host, "app_client").getFirst(),
+            "timeout",
+            "2",
+            "wget",
+            "-qO-",
+            "http://" + name)
         .succeeded();
   }
 
@@ -342,5 +350,47 @@ class HostileNetworkIT {
       socket.receive(response);
       assertThat(response.getData()[7]).as("number of answers").isEqualTo((byte) 1);
     }
+  }
+
+  /** Starts firewalld with only the documented ports open, and lets the engine detect it. */
+  private static void startFirewalld(Host host, Path unpacked) {
+    shell(
+        host,
+        """
+        mount -t overlay overlay -o lowerdir=%1$s/usr:/usr /usr; cp -a %1$s/etc/. /etc
+        mkdir -p /run/dbus; dbus-daemon --system --fork
+        firewall-offline-cmd --add-port=2377-2378/tcp --add-port=4789-4790/udp
+        """
+            .formatted(unpacked));
+    host.start(ProcessSpec.of("firewalld", "firewalld", "--nofork", "--log-target=console"));
+    cluster().await("firewalld to start", () -> host.exec("firewall-cmd", "--state").succeeded());
+    host.restartEngine();
+  }
+
+  @Test
+  @Order(7)
+  void worksBehindFirewalldAlsoAfterAReload() {
+    Path unpacked = files.resolve("firewalld");
+    Prerequisites.unpackFirewalld(unpacked);
+    for (Host host : List.of(cluster().host(1), cluster().host(2))) {
+      startFirewalld(host, unpacked);
+      for (String command : List.of("--state", "--reload", "--complete-reload")) {
+        host.exec("firewall-cmd", command).orThrow();
+        cluster()
+            .await(
+                host.name() + " to work after firewall-cmd " + command,
+                () ->
+                    !containers(host, "app_client").isEmpty()
+                        && !containers(host, "app_neighbor").isEmpty()
+                        && fetches(host, "server.app_front")
+                        && fetches(host, "server.app_secret")
+                        && fetches(host, firewalled().address() + ":8080")
+                        && Victim.of(host).isIntact().getAsBoolean());
+      }
+    }
+    cluster()
+        .await(
+            "the network check to pass",
+            () -> skep(cluster().host(1), "network", "check").succeeded());
   }
 }

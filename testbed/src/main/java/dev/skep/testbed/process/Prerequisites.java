@@ -144,6 +144,27 @@ public final class Prerequisites {
             findMissing(List.of(new Tool("wireguard-go", "wireguard-go"), new Tool("ufw", "ufw"))));
   }
 
+  /**
+   * Unpacks firewalld into a directory and installs its libraries. The package itself is not
+   * installed, because it would enable the firewall on this machine.
+   */
+  public static void unpackFirewalld(Path directory) {
+    ensure(
+        "the firewalld test",
+        () ->
+            findMissing(
+                List.of(
+                    new Tool("dbus-daemon", "dbus"),
+                    new Tool(PYTHON_MODULES + "firewall", "python3-firewall"),
+                    new Tool(PYTHON_MODULES + "nftables", "python3-nftables"))));
+    String script =
+        """
+        mkdir -p "$0"; cd "$0"; apt-get download -q firewalld; dpkg -x *.deb .
+        cd usr/share/polkit-1/actions; cp *.server.policy.choice org.fedoraproject.FirewallD1.policy
+        """;
+    Command.of("sh", "-ec", script, directory.toString()).run(INSTALL_TIMEOUT).orThrow();
+  }
+
   /** Installs docker-py, Ansible with its Docker modules, and npm. */
   public static void ensureForClients() {
     ensure("the Docker API client test", () -> findMissing(CLIENTS));
