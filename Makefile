@@ -40,7 +40,7 @@ test: ## Run the static checks, the unit tests, the simulations, and a three-man
 	@$(MAVEN) -T 1C package
 
 e2e: require-root ## Run the integration tests with real hosts, Docker Engines, and disks (needs root)
-	@$(INTEGRATION_TESTS)
+	@$(INTEGRATION_TESTS) -T 2
 
 test-one: ## Run one test class or method (TEST=RestartControllerTest, TEST=NetworksIT)
 	@[ -n '$(TEST)' ] || { echo 'specify a test, as in: make test-one TEST=RestartControllerTest' >&2; exit 2; }

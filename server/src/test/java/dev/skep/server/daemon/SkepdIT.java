@@ -1,5 +1,6 @@
 package dev.skep.server.daemon;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -114,6 +115,7 @@ class SkepdIT {
   }
 
   @Test
+  @Tag("soak")
   void threeManagersSurviveLeaderLossAndFullOutage() throws Exception {
     SkepdProcess first = launch("a");
     SkepdProcess second = launch("b");

@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import org.junit.jupiter.api.Tag;
 import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.countNodes;
 import static dev.skep.server.e2e.RealCluster.skep;
@@ -152,6 +153,7 @@ class FencingIT {
 
   @Test
   @Order(2)
+  @Tag("soak")
   void watchdogSurvivesDaemonCrashAndIsAdoptedAfterRestart() {
     Host lost = singletonHost();
     String container = containers(lost, "app_db").getFirst();

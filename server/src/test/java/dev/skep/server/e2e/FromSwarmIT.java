@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import org.junit.jupiter.api.Tag;
 import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Follows the migration guide {@code docs/guides/migrate-from-swarm.md} on a real Docker Swarm
  * cluster of three engines.
  */
+@Tag("soak")
 class FromSwarmIT {
   private static final Path PACKAGES = Path.of("..", "target", "packages");
   private static final String SECRET = "nobody-else-knows";

@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import org.junit.jupiter.api.Tag;
 import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.countNodes;
 import static dev.skep.server.e2e.RealCluster.skep;
@@ -23,7 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
  * servers. The tests run in order on a shared cluster.
  */
 @TestMethodOrder(OrderAnnotation.class)
-public class VotingIT {
+public @Tag("soak")
+class VotingIT {
   private static final Path EXAMPLES = Path.of("..", "examples");
   private static final Path PACKAGES = Path.of("..", "target", "packages");
 
