@@ -501,6 +501,27 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/TaskView" }
         default: { $ref: "#/components/responses/Error" }
+  /tasks/{ref}/failure:
+    get:
+      tags: [services]
+      operationId: inspectTaskFailure
+      summary: Get the cause of a task's failure
+      description: >-
+        Reads the last log lines and the health check output from the task's node. If the node does not provide them
+        within 5 seconds, the response contains the task's error and a note.
+      parameters:
+        - name: ref
+          in: path
+          required: true
+          description: The ID or unique ID prefix of the task.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The cause of the failure.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/TaskFailureView" }
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/exec:
     post:
       tags: [containers]
@@ -2657,6 +2678,26 @@ components:
           type: boolean
           description: >-
             Whether each node forwards external clients only to its own tasks, which then see the client's address.
+    TaskFailureView:
+      description: >-
+        The cause of a task's failure. Each field has at most 20 lines of 1,000 characters, and contains no terminal
+        control sequences.
+      type: object
+      required: [error, healthOutput, logLines, note]
+      properties:
+        error:
+          type: string
+          description: The task's error message, or empty if it has none.
+        healthOutput:
+          type: string
+          description: The output of the last health check if that check failed; otherwise empty.
+        logLines:
+          type: array
+          items: { type: string }
+          description: The container's last log lines, oldest first.
+        note:
+          type: string
+          description: The reason why details are missing, or empty if none are.
     TaskLogLine:
       description: One line of a task's container logs.
       type: object

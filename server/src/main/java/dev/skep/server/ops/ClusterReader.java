@@ -2,6 +2,7 @@ package dev.skep.server.ops;
 
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Policy;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
@@ -10,6 +11,7 @@ import dev.skep.api.store.Subscription;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.PolicyView;
+import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.LogQuery;
@@ -79,5 +81,10 @@ public final class ClusterReader {
   /** Starts reading container logs, as described in {@link ClusterLogs#read}. */
   public LogSession logs(ClusterLogs.Selection tasks, LogQuery query, LogSink sink) {
     return logs.read(cluster.store(), tasks, query, sink);
+  }
+
+  /** Reads the cause of a task's failure, as described in {@link ClusterLogs#readFailure}. */
+  public CompletionStage<TaskFailureView> failure(Task task) {
+    return logs.readFailure(state(), task);
   }
 }

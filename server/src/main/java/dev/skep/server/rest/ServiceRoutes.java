@@ -1,6 +1,7 @@
 package dev.skep.server.rest;
 
 import static io.vertx.core.http.HttpMethod.DELETE;
+import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.PATCH;
 import static io.vertx.core.http.HttpMethod.POST;
 
@@ -9,6 +10,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.view.TaskViews;
@@ -53,7 +55,13 @@ final class ServiceRoutes {
         new Read("/tasks", ServiceRoutes::tasks),
         new Read(
             "/tasks/{ref}",
-            (state, context) -> new TaskViews(state).of(task(state, context.ref()))));
+            (state, context) -> new TaskViews(state).of(task(state, context.ref()))),
+        new Command(GET, "/tasks/{ref}/failure", ServiceRoutes::failure));
+  }
+
+  private static CompletionStage<?> failure(RequestContext context) {
+    ClusterReader reader = context.reader();
+    return reader.failure(task(reader.state(), context.ref()));
   }
 
   private static CompletionStage<?> update(RequestContext context) {

@@ -3,9 +3,11 @@ package dev.skep.server.ops.logs;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
+import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import io.vertx.core.Vertx;
 import java.time.InstantSource;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** Provides access to the container logs of tasks on any node. */
@@ -40,5 +42,13 @@ public final class ClusterLogs {
         new LogSession(vertx, engines, store, tasks, query.startingAt(clock.millis()), sink, clock);
     session.start();
     return session;
+  }
+
+  /**
+   * Returns a task's error, its last log lines and the output of its failed health check. The stage
+   * completes within five seconds, with a note if the task's node did not provide the details.
+   */
+  public CompletionStage<TaskFailureView> readFailure(ClusterState state, Task task) {
+    return TaskFailureReader.read(engines, state, task);
   }
 }
