@@ -3487,7 +3487,7 @@ components:
     WatchEntry:
       description: One entry in a watch stream.
       type: object
-      required: [revision, at, op, kind, id, name, summary, reason, source]
+      required: [revision, at, op, kind, id, name, summary, reason, source, count, warning]
       properties:
         revision:
           type: integer
@@ -3518,6 +3518,15 @@ components:
         source:
           type: string
           description: The controller or admission operation that caused the change (events only).
+        count:
+          type: integer
+          format: int32
+          description: |
+            The number of occurrences that this entry represents. It is 1 unless repeats of an event were folded, in
+            which case the other properties describe the latest occurrence.
+        warning:
+          type: boolean
+          description: Whether the entry is an event that reports a problem.
     NetworkCheckView:
       type: object
       description: The result of testing the network between all nodes.

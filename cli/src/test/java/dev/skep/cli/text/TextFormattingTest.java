@@ -102,7 +102,9 @@ class TextFormattingTest {
             "web.3",
             "TaskAssigned",
             "node-2 has the fewest tasks",
-            "task");
+            "task",
+            1,
+            false);
     assertThat(WatchFormatter.format(entry, ZoneOffset.UTC))
         .isEqualTo(
             "12:00:00.250  event    task web.3: TaskAssigned (node-2 has the fewest tasks)"
@@ -113,7 +115,17 @@ class TextFormattingTest {
   void watchShowsClearedWaitReasonAsUpdate() {
     WatchEntry entry =
         new WatchEntry(
-            7, Instant.EPOCH, "waiting", "service", "s1", "web", "no longer waiting", "", "");
+            7,
+            Instant.EPOCH,
+            "waiting",
+            "service",
+            "s1",
+            "web",
+            "no longer waiting",
+            "",
+            "",
+            1,
+            false);
     assertThat(WatchFormatter.format(entry, ZoneOffset.UTC))
         .isEqualTo("00:00:00.000  updated  service web: no longer waiting");
   }

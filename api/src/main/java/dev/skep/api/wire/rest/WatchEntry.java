@@ -15,6 +15,9 @@ import java.time.Instant;
  * @param summary a short summary of the change
  * @param reason the reason for the change, or empty if none was recorded
  * @param source the controller or admission operation that caused the change (events only)
+ * @param count the number of occurrences that this entry represents; 1 unless repeats of an event
+ *     were folded, in which case the other components describe the latest occurrence
+ * @param warning whether the entry is an event that reports a problem
  */
 public record WatchEntry(
     long revision,
@@ -25,4 +28,6 @@ public record WatchEntry(
     String name,
     String summary,
     String reason,
-    String source) {}
+    String source,
+    int count,
+    boolean warning) {}

@@ -2,6 +2,7 @@ package dev.skep.server.ops.view;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReasons;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Task;
@@ -81,7 +82,9 @@ public final class WatchEntries {
         event.name(),
         event.reason(),
         event.message(),
-        event.source());
+        event.source(),
+        1,
+        EventReasons.isWarning(event.reason()));
   }
 
   private static WatchEntry changed(
@@ -113,7 +116,9 @@ public final class WatchEntries {
         name,
         summary,
         reason,
-        "");
+        "",
+        1,
+        false);
   }
 
   private static String name(ClusterState state, Resource resource) {
