@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,6 +56,8 @@ final class TaskWorker {
   private final BiConsumer<Id, Task.Status> report;
   private final Consumer<TaskWorker> onFinished;
   private final CoalescingTask reconcileJob;
+  private final StartupProbe startupProbe;
+  private final RemovalDelay removalDelay;
 
   /** Lock held while a report is sent, to keep reports in order. */
   private final Object reportLock = new Object();
@@ -70,6 +73,7 @@ final class TaskWorker {
   /**
    * Creates a worker for the task that owns the given container. The task has no assignment yet.
    *
+   * @param anyStopping returns whether a container on the node should stop but is still running
    * @param report receives the task's status changes
    * @param onFinished called when an unassigned task has been completely cleaned up
    */
@@ -78,6 +82,8 @@ final class TaskWorker {
       TaskExecutor taskExecutor,
       LeaseManager leases,
       AgentScheduler scheduler,
+      HealthCheckRunner healthChecks,
+      BooleanSupplier anyStopping,
       BiConsumer<Id, Task.Status> report,
       Consumer<TaskWorker> onFinished) {
     this.id = handle.task();
@@ -88,6 +94,8 @@ final class TaskWorker {
     this.report = report;
     this.onFinished = onFinished;
     this.reconcileJob = scheduler.newJob(this::reconcile);
+    this.startupProbe = new StartupProbe(record, healthChecks, scheduler, this::onContainerChanged);
+    this.removalDelay = new RemovalDelay(anyStopping, scheduler, this::wake);
   }
 
   Id id() {
@@ -191,7 +199,7 @@ final class TaskWorker {
       }
       if (!record.isObservationValid()) {
         record.beginInspection();
-        record.observed(taskExecutor.observe(record.handle()));
+        record.observed(startupProbe.apply(taskExecutor.observe(record.handle())));
       }
       TaskAction action = TaskStateMachine.next(buildContext(), scheduler.now());
       if (action instanceof TaskAction.Idle idle) {
@@ -202,6 +210,11 @@ final class TaskWorker {
       }
       if (action instanceof TaskAction.StopTracking) {
         onFinished.accept(this);
+        return;
+      }
+      if (action instanceof TaskAction.Remove
+          && record.assigned() == null
+          && removalDelay.shouldWait()) {
         return;
       }
       if (action instanceof TaskAction.Kill && killed) {

@@ -37,6 +37,7 @@ final class TaskWorkers {
   private final LeaseManager leases;
   private final StatusOutbox outbox;
   private final AgentScheduler scheduler;
+  private final HealthCheckRunner healthChecks;
   private final Runnable onChanged;
   private final Map<Id, TaskWorker> workers = new ConcurrentHashMap<>();
   private final CoalescingTask scanJob;
@@ -73,6 +74,7 @@ final class TaskWorkers {
     this.leases = leases;
     this.outbox = outbox;
     this.scheduler = scheduler;
+    this.healthChecks = new HealthCheckRunner(taskExecutor.runtime()::runHealthCheck, scheduler);
     this.onChanged = onChanged;
     this.scanJob = scheduler.newJob(this::scanContainers);
   }
@@ -151,7 +153,20 @@ final class TaskWorkers {
         handle.task(),
         task ->
             new TaskWorker(
-                handle, taskExecutor, leases, scheduler, this::report, this::removeWorker));
+                handle,
+                taskExecutor,
+                leases,
+                scheduler,
+                healthChecks,
+                this::anyStopping,
+                this::report,
+                this::removeWorker));
+  }
+
+  private boolean anyStopping() {
+    return workers.values().stream()
+        .map(TaskWorker::record)
+        .anyMatch(record -> record.hasProcess() && !record.needsContainer());
   }
 
   private void report(Id task, Task.Status status) {

@@ -159,6 +159,50 @@ class AgentTest {
   }
 
   @Test
+  void createsReplacementContainerWhileOldContainerIsStopping() throws Exception {
+    SimulatedNode node = node(new Behavior("", "", false, true, false));
+    node.agent.assign(fullAssignment(ONE));
+
+    node.agent.assign(
+        incrementalAssignment(
+            2, ONE.withDesired(TaskState.SHUTDOWN), TWO.withDesired(TaskState.READY)));
+
+    assertThat(node.runtime.observe(ContainerHandle.of(ONE)))
+        .isInstanceOf(ObservedContainer.Running.class);
+    assertThat(node.runtime.observe(ContainerHandle.of(TWO)))
+        .isInstanceOf(ObservedContainer.Created.class);
+  }
+
+  @Test
+  void removesContainersOnlyAfterAllHaveStopped() throws Exception {
+    SimulatedNode node = node(new Behavior("", "", false, true, false));
+    node.agent.assign(fullAssignment(ONE, TWO, task(3)));
+    node.agent.assign(fullAssignment(task(3)));
+
+    node.runtime.exit(ONE.id(), 0);
+    node.advance(Duration.ofSeconds(5));
+    assertThat(node.runtime.list()).hasSize(3);
+
+    node.runtime.exit(TWO.id(), 0);
+    node.advance(RemovalDelay.RECHECK_INTERVAL);
+    assertThat(node.runtime.list()).hasSize(1);
+  }
+
+  @Test
+  void slowStopPostponesRemovalOfOtherContainersForLimitedTime() throws Exception {
+    AssignedTask slow = task(2, container -> container.stopGracePeriod(Duration.ofHours(1)));
+    SimulatedNode node = node(new Behavior("", "", false, true, false));
+    node.agent.assign(fullAssignment(ONE, slow));
+    node.agent.assign(fullAssignment());
+
+    node.runtime.exit(ONE.id(), 0);
+    node.advance(RemovalDelay.MAX_DELAY);
+
+    assertThat(node.runtime.observe(ContainerHandle.of(ONE)))
+        .isInstanceOf(ObservedContainer.Absent.class);
+  }
+
+  @Test
   void pullDoesNotBlockOtherTasksAndIsCanceledOnShutdown() {
     Behavior endlessPull = new Behavior("", "", false, false, true);
     FaultyRuntime runtime =

@@ -247,6 +247,11 @@ final class FaultyRuntime implements ContainerRuntime {
   }
 
   @Override
+  public boolean runHealthCheck(String container, List<String> command) throws RuntimeFailure {
+    return available().runHealthCheck(container, command);
+  }
+
+  @Override
   public void signal(ContainerHandle handle) throws RuntimeFailure {
     if (!behavior(handle).ignoresStopSignal()) {
       available().signal(handle);

@@ -55,7 +55,10 @@ final class ContainerInspection {
               id,
               (int) orZero(state.getPidLong()),
               health(state.getHealth()),
-              ports(inspection.getNetworkSettings()));
+              ports(inspection.getNetworkSettings()),
+              health(state.getHealth()) == Health.STARTING
+                  ? HealthChecks.of(inspection).orElse(null)
+                  : null);
     };
   }
 

@@ -377,6 +377,12 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   @Override
+  public boolean runHealthCheck(String container, List<String> command)
+      throws RuntimeFailure, InterruptedException {
+    return HealthChecks.run(engine, container, command);
+  }
+
+  @Override
   public void signal(ContainerHandle handle) throws RuntimeFailure {
     Optional<InspectContainerResponse> found = inspect(handle);
     if (found.isPresent()) {

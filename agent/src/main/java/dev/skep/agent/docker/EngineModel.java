@@ -83,6 +83,9 @@ final class EngineModel {
   static final class InspectedConfig extends ContainerConfig {
     @JsonProperty("StopSignal")
     @Nullable String stopSignal;
+
+    @JsonProperty("Shell")
+    @Nullable List<String> shell;
   }
 
   /** The part of an inspected container that {@link UnreadFields} omits from its networks. */

@@ -177,6 +177,11 @@ public final class SimulatedRuntime implements ContainerRuntime {
   }
 
   @Override
+  public boolean runHealthCheck(String container, List<String> command) {
+    return true;
+  }
+
+  @Override
   public void signal(ContainerHandle handle) {
     stop(handle.task(), SIGTERM_EXIT);
   }

@@ -30,11 +30,27 @@ public sealed interface ObservedContainer {
    * @param pid the process ID on the host
    * @param health the result of its health check
    * @param ports the host ports that are published for it
+   * @param pendingCheck its health check, or null if it has none or the engine has a result
    */
-  record Running(String container, int pid, Health health, List<Task.HostPort> ports)
+  record Running(
+      String container,
+      int pid,
+      Health health,
+      List<Task.HostPort> ports,
+      @Nullable PendingHealthCheck pendingCheck)
       implements Present {
     public Running {
       ports = List.copyOf(ports);
+    }
+
+    /** Creates a container that has no pending health check. */
+    public Running(String container, int pid, Health health, List<Task.HostPort> ports) {
+      this(container, pid, health, ports, null);
+    }
+
+    /** Returns a copy with the given health. */
+    public Running withHealth(Health result) {
+      return new Running(container, pid, result, ports, pendingCheck);
     }
   }
 
@@ -48,7 +64,12 @@ public sealed interface ObservedContainer {
    */
   record Exited(
       String container, int exitCode, Health health, String cause, @Nullable Duration runDuration)
-      implements Present {}
+      implements Present {
+    /** Returns a copy with the given health. */
+    public Exited withHealth(Health result) {
+      return new Exited(container, exitCode, result, cause, runDuration);
+    }
+  }
 
   /** The result of a health check. */
   enum Health {

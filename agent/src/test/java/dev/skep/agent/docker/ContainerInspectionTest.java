@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.ObservedContainer.Health;
+import dev.skep.agent.task.PendingHealthCheck;
 import dev.skep.api.model.Task.HostPort;
 import dev.skep.api.value.Protocol;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -40,6 +42,26 @@ class ContainerInspectionTest {
         .isEqualTo(new ObservedContainer.Running("c1", 7, Health.STARTING, List.of()));
     assertThat(observed("{'Status':'exited','ExitCode':0,'Health':{'Status':'unhealthy'}}"))
         .isEqualTo(new ObservedContainer.Exited("c1", 0, Health.UNHEALTHY, "", null));
+  }
+
+  @Test
+  void pendingHealthCheckUsesConfiguredShellAndEngineDefaults() {
+    String inspection =
+        "{'Id':'c1','Config':{'Shell':['bash','-ec'],'Healthcheck':{'Test':['CMD-SHELL','a | b']}},"
+            + "'State':{'Status':'running','StartedAt':'1970-01-01T00:00:00Z',"
+            + "'Health':{'Status':'starting'}}}";
+    Duration thirty = Duration.ofSeconds(30);
+
+    assertThat(HealthChecks.of(EngineJson.read(inspection, InspectContainerResponse.class)))
+        .contains(
+            new PendingHealthCheck(
+                List.of("bash", "-ec", "a | b"),
+                thirty,
+                thirty,
+                3,
+                Duration.ZERO,
+                null,
+                Instant.EPOCH));
   }
 
   @Test

@@ -557,6 +557,76 @@ class DockerRuntimeIT {
   }
 
   @Test
+  void taskRunsAsSoonAsHealthCheckOfImagePasses() throws IOException {
+    String image = fixture.uniqueName("checked");
+    String source = fixture.uniqueName("source");
+    // The engine's first check would run after an hour. The agent's first probe fails.
+    engine.docker("create", "--name", source, fixture.image("skep/pause:1")).orThrow();
+    engine
+        .docker(
+            "commit",
+            "--change",
+            "HEALTHCHECK --interval=1h --retries=1 CMD test -e probed || { touch probed; exit 1; };"
+                + " test \"$(id -u) $PWD $GREETING\" = '1000 /dev/shm hello'",
+            source,
+            image)
+        .orThrow();
+    engine.docker("rm", source).orThrow();
+    UnaryOperator<ContainerSpecBuilder> settings =
+        container ->
+            Tasks.withFixedImage(container, image)
+                .user("1000")
+                .workingDir("/dev/shm")
+                .env(List.of("GREETING=hello"));
+    AssignedTask inherits = Tasks.task(1, settings);
+    AssignedTask disabled =
+        Tasks.task(
+            2,
+            container ->
+                settings
+                    .apply(container)
+                    .healthCheck(new HealthCheck(List.of("NONE"), null, null, null, null, 0)));
+
+    node.agent.assign(fullAssignment(inherits, disabled));
+    node.awaitState(inherits, "running");
+    node.awaitState(disabled, "running");
+
+    assertThat(engine.inspect(inherits, "{{.State.Health.Status}}")).isEqualTo("starting");
+    assertThat(engine.exec(inherits, "ls")).isEqualTo("probed");
+    assertThat(engine.exec(disabled, "ls")).isEmpty();
+  }
+
+  @Test
+  void startIntervalAppliesOnEveryEngineVersion() {
+    Duration hour = Duration.ofHours(1);
+    HealthCheck check =
+        new HealthCheck(List.of("CMD", "true"), hour, null, hour, Duration.ofMillis(100), 0);
+    AssignedTask task = task(1, "skep/pause:1", container -> container.healthCheck(check));
+
+    node.agent.assign(fullAssignment(task));
+
+    node.awaitState(task, "running");
+  }
+
+  @Test
+  void earlySuccessEndsStartPeriod() {
+    // Only the first check passes. The engine would ignore the later failures for an hour.
+    HealthCheck check =
+        new HealthCheck(
+            List.of("CMD", "mkdir", "/dev/shm/once"),
+            Duration.ofMillis(1500),
+            null,
+            Duration.ofHours(1),
+            null,
+            1);
+    AssignedTask task = task(1, "skep/pause:1", container -> container.healthCheck(check));
+
+    node.agent.assign(fullAssignment(task));
+
+    node.awaitState(task, "failed: task: unhealthy container");
+  }
+
+  @Test
   void restartedAgentAdoptsRunningContainersWithoutRestartingThem() throws IOException {
     AssignedTask runs = pause(1);
     AssignedTask ends = pause(2);

@@ -192,7 +192,7 @@ public record ContainerSpec(
    * @param interval the time between checks; null to inherit
    * @param timeout the timeout for one check; null to inherit
    * @param startPeriod the startup period during which failures are not counted; null to inherit
-   * @param startInterval the time between checks during the start period; null to inherit
+   * @param startInterval the time between checks until the first success; null to inherit
    * @param retries the number of consecutive failures after which the container is unhealthy; 0 to
    *     inherit
    */

@@ -11,7 +11,6 @@ import java.util.regex.Pattern;
  */
 public enum EngineFeature {
   VOLUME_SUBPATH("volume.subpath", 26),
-  HEALTH_START_INTERVAL("healthcheck.start_interval", 25),
   ANNOTATIONS("annotations", 24);
 
   private static final Pattern MAJOR_VERSION = Pattern.compile("([1-9][0-9]{0,3})\\.");
@@ -33,8 +32,6 @@ public enum EngineFeature {
     return switch (this) {
       case VOLUME_SUBPATH ->
           container.mounts().stream().anyMatch(mount -> !mount.subpath().isEmpty());
-      case HEALTH_START_INTERVAL ->
-          container.healthCheck() != null && container.healthCheck().startInterval() != null;
       case ANNOTATIONS -> !container.engine().annotations().isEmpty();
     };
   }

@@ -1,0 +1,74 @@
+package dev.skep.agent;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the agent's health probes for all tasks of a node, in the background and at a limited rate.
+ * Probes hold no task permit, so a slow health check never delays starting or stopping a task.
+ */
+final class HealthCheckRunner {
+  private static final Logger LOG = LoggerFactory.getLogger(HealthCheckRunner.class);
+
+  /** Minimum time between the starts of two probes, which limits them to about one CPU core. */
+  static final Duration MIN_SPACING = Duration.ofMillis(50);
+
+  private final Exec exec;
+  private final AgentScheduler scheduler;
+
+  /** The earliest start of the next probe. Guarded by this object's monitor. */
+  private Instant nextSlot = Instant.MIN;
+
+  /** Runs a command in a container, blocks until it exits, and returns whether it succeeded. */
+  @FunctionalInterface
+  interface Exec {
+    boolean run(String container, List<String> command) throws RuntimeFailure, InterruptedException;
+  }
+
+  /** The outcome of one probe. */
+  enum Result {
+    PASSED,
+    FAILED,
+    /** The engine could not run the command, for example because the container is paused. */
+    UNKNOWN
+  }
+
+  HealthCheckRunner(Exec exec, AgentScheduler scheduler) {
+    this.exec = exec;
+    this.scheduler = scheduler;
+  }
+
+  /** Runs a non-blocking callback as soon as the rate limit allows another probe. */
+  void whenAllowed(Runnable callback) {
+    Instant slot;
+    synchronized (this) {
+      Instant now = scheduler.now();
+      slot = nextSlot.isAfter(now) ? nextSlot : now;
+      nextSlot = slot.plus(MIN_SPACING);
+    }
+    scheduler.scheduleAt(slot, callback);
+  }
+
+  /** Starts a probe, and passes its result to the callback when the command has exited. */
+  void start(String container, List<String> command, Consumer<Result> onExit) {
+    scheduler.newJob(() -> onExit.accept(run(container, command))).request();
+  }
+
+  private Result run(String container, List<String> command) {
+    try {
+      return exec.run(container, command) ? Result.PASSED : Result.FAILED;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return Result.UNKNOWN;
+    } catch (RuntimeFailure | RuntimeException e) {
+      // The engine's own checks still decide the container's health.
+      LOG.debug("cannot run the health check of container {}", container, e);
+      return Result.UNKNOWN;
+    }
+  }
+}
