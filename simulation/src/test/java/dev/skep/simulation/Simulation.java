@@ -31,7 +31,7 @@ final class Simulation {
    * Maximum time without a commit while the cluster has not converged, in milliseconds. It is
    * longer than any stop, restart delay or backoff, but shorter than the resync interval.
    */
-  private static final long MAX_IDLE_TIME = 25_000;
+  private static final long MAX_IDLE_TIME = 40_000;
 
   /**
    * Minimum duration of the steady-state phase, in milliseconds. It is longer than the resync

@@ -43,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  * @param abandonedInRevision the cluster revision at which the task was no longer meant to run, for
  *     example because it had failed; 0 until then. It is assigned at commit.
  * @param eviction why the task was evicted from its node, or null if it was not evicted
+ * @param precedingFailures the number of consecutive failures in the slot immediately before this
+ *     task, which determines the restart back-off
  */
 @Withers
 public record Task(
@@ -58,7 +60,8 @@ public record Task(
     // This is false for most tasks, so omit the default to save space.
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean partOfRollout,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) long abandonedInRevision,
-    @Nullable EvictionCause eviction)
+    @Nullable EvictionCause eviction,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) int precedingFailures)
     implements Resource, TaskBuilder.With {
   /** The reasons for which a controller moves a task off a node that is still available. */
   public enum EvictionCause {
@@ -97,7 +100,8 @@ public record Task(
         List.of(),
         false,
         0,
-        null);
+        null,
+        0);
   }
 
   /** Returns an equal task that reuses the given ID instances, to save memory. */

@@ -144,9 +144,7 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
    * Returns the oldest terminated tasks beyond the history limit.
    *
    * <p>Unassigned tasks do not count toward the limit, so that the scheduler can still use earlier
-   * failures to avoid a node. The predecessor of a waiting replacement is kept. If the engine
-   * rejected that predecessor, the task before it is also kept, because the restart backoff is
-   * computed from both.
+   * failures to avoid a node. The predecessor of a waiting replacement is kept.
    */
   private static List<PlacedTask> surplus(View view, List<PlacedTask> retained, Instant now) {
     long counted =
@@ -164,10 +162,7 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
   private static int requiredHistory(List<PlacedTask> retained) {
     boolean replacementWaits =
         retained.size() > 1 && retained.getLast().task().desired() == TaskState.READY;
-    if (!replacementWaits) {
-      return 1;
-    }
-    return retained.get(retained.size() - 2).task().status().misconfigured() ? 3 : 2;
+    return replacementWaits ? 2 : 1;
   }
 
   private static Mutation delete(PlacedTask placed) {

@@ -1,74 +1,77 @@
 package dev.skep.controllers.task;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.util.Backoff;
+import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Collections;
 import java.util.List;
 
 /**
- * Computes the restart backoff for tasks that the engine rejects because of their spec. Retrying
- * the same spec rarely succeeds, so the first retry uses the restart policy's delay, and each
- * further retry waits twice as long. The backoff is derived entirely from task creation times.
+ * Computes the restart back-off for tasks that keep failing. The first restart uses the restart
+ * policy's delay, and each further restart waits twice as long. Each task records the number of
+ * failures that preceded it, so the back-off does not depend on the task history.
  */
 final class RestartBackoff {
   /**
-   * Maximum restart backoff, which limits how long a task waits after the problem on a node has
-   * been fixed. The backoff does not apply to a changed spec.
+   * Maximum back-off, which limits how long a task waits after the cause of its failures has been
+   * fixed. A longer delay in the restart policy takes precedence.
    */
-  static final Duration MAX_BACKOFF = Duration.ofMinutes(5);
+  static final Duration MAX_BACKOFF = Duration.ofSeconds(30);
 
-  /** Minimum backoff, which applies even if the restart policy has no delay. */
-  private static final Duration MIN_BACKOFF = Duration.ofSeconds(5);
+  /** Time for which a task must have run for its failure to start a new series. */
+  static final Duration STABLE_RUN = Duration.ofMinutes(1);
+
+  /** The delay that is doubled if the restart policy has a shorter one, or none. */
+  private static final Duration MIN_BASE = Duration.ofMillis(250);
 
   private RestartBackoff() {}
 
   /**
-   * Returns the delay before the next task in a slot starts.
+   * Returns the number of consecutive failures in a slot up to and including a task, or 0 if the
+   * task did not fail.
    *
-   * @param history the slot's tasks with the same task template, oldest first; at least one
-   * @param created the creation time of the next task
+   * @param nextRevision the revision of the slot's next task; a new revision starts a new series
    */
-  static Duration delay(RestartPolicy policy, List<Task> history, Instant created) {
-    if (!isRepeated(history)) {
+  static int consecutiveFailures(Task task, Id nextRevision) {
+    if (task.state() != TaskState.FAILED && task.state() != TaskState.REJECTED) {
+      return 0;
+    }
+    Instant since = task.status().runningSince();
+    boolean wasStable = since != null && !task.status().at().isBefore(since.plus(STABLE_RUN));
+    return wasStable || !task.revision().equals(nextRevision) ? 1 : task.precedingFailures() + 1;
+  }
+
+  /** Returns the delay before a task starts after the given number of consecutive failures. */
+  static Duration delay(RestartPolicy policy, int failures) {
+    if (failures < 2 || policy.delay().compareTo(MAX_BACKOFF) >= 0) {
       return policy.delay();
     }
-    Duration doubled =
-        Duration.between(history.getLast().meta().createdAt(), created).multipliedBy(2);
-    Duration truncated = Duration.ofSeconds(doubled.toSeconds());
-    return max(policy.delay(), min(MAX_BACKOFF, max(MIN_BACKOFF, truncated)));
+    Duration base = Collections.max(List.of(policy.delay(), MIN_BASE));
+    return new Backoff(base, MAX_BACKOFF).delayAfter(failures);
   }
 
   /**
-   * Returns the wait reason of the next task, or an empty string if the last task was not rejected
-   * because of its spec.
+   * Returns the wait reason of a slot's next attempt, or an empty string if it only waits for the
+   * restart delay after a single failure.
    *
+   * @param last the last task that terminated
+   * @param failures the number of consecutive failures, including that of {@code last}
    * @param next the time of the next attempt
    */
-  static String waitReason(Task last, Instant next) {
-    return last.status().misconfigured()
-        ? "back-off until %s because the engine rejected the service's configuration: %s"
-            .formatted(next.truncatedTo(ChronoUnit.SECONDS), last.status().error())
-        : "";
-  }
-
-  /**
-   * Returns whether the last two tasks were rejected. A single rejection can be specific to one
-   * node.
-   */
-  private static boolean isRepeated(List<Task> history) {
-    int size = history.size();
-    return size > 1
-        && history.get(size - 1).status().misconfigured()
-        && history.get(size - 2).status().misconfigured();
-  }
-
-  private static Duration max(Duration first, Duration second) {
-    return first.compareTo(second) > 0 ? first : second;
-  }
-
-  private static Duration min(Duration first, Duration second) {
-    return first.compareTo(second) < 0 ? first : second;
+  static String waitReason(Task last, int failures, Instant next) {
+    String until = "back-off until " + next.truncatedTo(ChronoUnit.SECONDS);
+    String error = last.status().error();
+    if (last.status().misconfigured()) {
+      return until + " because the engine rejected the service's configuration: " + error;
+    }
+    return failures < 2
+        ? ""
+        : "%s after %s consecutive failures%s"
+            .formatted(until, failures, error.isEmpty() ? "" : ": " + error);
   }
 }

@@ -67,10 +67,12 @@ public final class RestartController implements Controller<SlotId, SlotView> {
           SlotId.affectedBy(change).ifPresent(slot -> addWithSingletonPeers(slot, state, affected));
     }
     if (change instanceof Change.Updated(Service _, Service after)) {
-      // The update order determines whether a task on a drained node must stop immediately.
+      // The update order determines whether a task on a drained node must stop immediately,
+      // and a new revision ends the back-off of a waiting task.
       state
           .tasksOfService(after.id())
-          .filter(task -> PlacedTask.of(task, state).needsReplacement())
+          .filter(task ->
+              task.desired() == TaskState.READY || PlacedTask.of(task, state).needsReplacement())
           .forEach(task -> affected.add(SlotId.of(task)));
     }
     if (change.resource() instanceof Volume volume) {
@@ -191,7 +193,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     if (failedWhileWaiting && now.isBefore(delayEnd)) {
       // Without this delay, a task that fails during preparation would be replaced in a tight loop.
       return withWaitReason(
-          view, task, RestartBackoff.waitReason(task, delayEnd), Plan.requeueAt(delayEnd));
+          view, task, view.backoffReason(task, delayEnd), Plan.requeueAt(delayEnd));
     }
     List<Mutation> mutations = new ArrayList<>();
     // This includes an older task that an update kept running and that has also failed.
@@ -204,7 +206,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
           view.event(
               task, "AttemptFailed", describeCause(view, old) + "; keeping the previous task"));
     } else if (view.mayBeReplaced() || old.isDisplaced()) {
-      Duration delay = view.delayAfter(old, now);
+      Duration delay = view.delayAfter(old);
       TaskState desired =
           startsImmediately(view, old, delay) ? view.spec().targetState() : TaskState.READY;
       Task next = view.createReplacement(task, desired);
@@ -219,9 +221,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     }
     // Do not replace a task that was concurrently deleted along with its node, because the slot
     // might no longer be needed.
-    Plan plan = Plan.of(List.of(Precondition.unchanged(task)), mutations);
-    // Clear the backoff wait reason of the old task.
-    return task.status().misconfigured() ? withWaitReason(view, task, "", plan) : plan;
+    return Plan.of(List.of(Precondition.unchanged(task)), mutations);
   }
 
   /**
@@ -282,7 +282,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       // A delay applies only if the previous task has the same task template.
       String reason =
           now.isBefore(delayEnd)
-              ? RestartBackoff.waitReason(predecessors(view, waiting).getLast().task(), earliest)
+              ? view.backoffReason(predecessors(view, waiting).getLast().task(), earliest)
               : "";
       return withWaitReason(view, task, reason, Plan.requeueAt(earliest));
     }
@@ -361,7 +361,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
         !predecessors.isEmpty()
             && delayApplies(view, predecessors.getLast())
             && !predecessors.getLast().task().status().at().isAfter(created);
-    return delayed ? created.plus(view.delayAfter(predecessors.getLast(), created)) : created;
+    return delayed ? created.plus(view.delayAfter(predecessors.getLast())) : created;
   }
 
   private static List<PlacedTask> predecessors(SlotView view, PlacedTask placed) {

@@ -183,21 +183,26 @@ public record SlotView(
    * @param desired the initial desired state; {@code ready} if the replacement must wait
    */
   public Task createReplacement(Task previous, TaskState desired) {
-    Task task = Slot.replacement(tasks().getLast().task(), next.revision().id(), desired);
+    Task task =
+        Slot.replacement(tasks().getLast().task(), next.revision().id(), desired)
+            .withPrecedingFailures(consecutiveFailures(previous));
     boolean rollsOut =
         !matchesNextSpec(previous) || (previous.partOfRollout() && !previous.wasAttempted());
     return rollsOut ? task.withPartOfRollout(true) : task;
   }
 
-  /**
-   * Returns the restart delay for the replacement of a task.
-   *
-   * @param previous the last task to include in the history
-   * @param created the creation time of the replacement
-   */
-  Duration delayAfter(PlacedTask previous, Instant created) {
-    List<PlacedTask> history = tasks().subList(0, tasks().indexOf(previous) + 1);
-    return RestartBackoff.delay(spec().task().restart(), attemptsIn(history), created);
+  /** Returns the restart delay for the replacement of a task, including any back-off. */
+  Duration delayAfter(PlacedTask previous) {
+    return RestartBackoff.delay(spec().task().restart(), consecutiveFailures(previous.task()));
+  }
+
+  /** Returns the wait reason of the attempt that follows a task at the given time. */
+  String backoffReason(Task previous, Instant nextAttempt) {
+    return RestartBackoff.waitReason(previous, consecutiveFailures(previous), nextAttempt);
+  }
+
+  private int consecutiveFailures(Task task) {
+    return RestartBackoff.consecutiveFailures(task, next.revision().id());
   }
 
   private List<Task> attemptsIn(List<PlacedTask> tasks) {

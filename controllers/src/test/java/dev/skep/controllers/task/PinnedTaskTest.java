@@ -54,7 +54,7 @@ class PinnedTaskTest {
   void taskThatKeepsCrashingIsAlwaysReplacedOnTheSameNode() {
     for (int crash = 0; crash < 7; crash++) {
       fixture.reportTask(fixture.newestTask("db", 1), TaskState.FAILED);
-      cluster.settleAfter(Duration.ofSeconds(10));
+      cluster.settleAfter(RestartBackoff.MAX_BACKOFF);
       assertThat(cluster.running("db")).containsExactly("1@b");
     }
   }

@@ -64,7 +64,8 @@ class RestartControllerTest {
     assertThat(plan.mutations())
         .startsWith(
             new Mutation.SetDesiredState(old.id(), TaskState.SHUTDOWN),
-            new Mutation.Put(Slot.replacement(old, old.revision(), TaskState.READY)));
+            new Mutation.Put(
+                Slot.replacement(old, old.revision(), TaskState.READY).withPrecedingFailures(1)));
     assertThat(fixture.commit(plan).tasks("web"))
         .containsExactly("1 failed@a -> shutdown", "1 pending -> ready");
     assertThat(fixture.events())
@@ -111,7 +112,7 @@ class RestartControllerTest {
     List<Long> delays = new ArrayList<>();
     rejectAsMisconfigured(fixture);
     fixture.reconcile(RESTART, SLOT);
-    for (int n = 0; n < 8; n++) {
+    for (int n = 0; n < 5; n++) {
       Task rejected = rejectAsMisconfigured(fixture);
       Instant next = fixture.plan(RESTART, SLOT).requeueAt().orElseThrow();
       delays.add(Duration.between(fixture.now(), next).toSeconds());
@@ -125,18 +126,7 @@ class RestartControllerTest {
       fixture.advanceTime(Duration.between(fixture.now(), next)).reconcile(RESTART, SLOT);
       assertThat(fixture.waitReason(rejected.id())).isEmpty();
     }
-    assertThat(delays).containsExactly(5L, 10L, 20L, 40L, 80L, 160L, 300L, 300L);
-  }
-
-  @Test
-  void transientRejectionIsRetriedWithRestartPolicyDelay() {
-    ClusterFixture fixture = webService().tasks("web", "1 rejected@a").reconcile(RESTART, SLOT);
-    for (int n = 0; n < 5; n++) {
-      fixture.placeTask(fixture.newestTask("web", 1), "a", TaskState.REJECTED);
-      assertThat(fixture.plan(RESTART, SLOT))
-          .isEqualTo(Plan.requeueAt(fixture.now().plusSeconds(5)));
-      fixture.advanceTime(Duration.ofSeconds(5)).reconcile(RESTART, SLOT);
-    }
+    assertThat(delays).containsExactly(5L, 10L, 20L, 30L, 30L);
   }
 
   @Test
@@ -195,7 +185,7 @@ class RestartControllerTest {
             .tasks("web", "1 running@a");
     for (int n = 0; n < total + 2; n++) {
       failOnce(fixture);
-      fixture.reconcile(RESTART, SLOT);
+      fixture.advanceTime(RestartBackoff.MAX_BACKOFF).reconcile(RESTART, SLOT);
     }
     assertThat(fixture.tasks("web")).hasSize(total).containsOnly("1 failed@a -> shutdown");
     assertThat(fixture.events())
@@ -210,9 +200,9 @@ class RestartControllerTest {
         webService(SpecModifier.restartAttempts(0, Duration.ZERO)).tasks("web", "1 running@a");
     for (int n = 0; n < 20; n++) {
       failOnce(fixture);
-      fixture.reconcile(RESTART, SLOT);
+      fixture.advanceTime(RestartBackoff.MAX_BACKOFF).reconcile(RESTART, SLOT);
     }
-    assertThat(fixture.tasks("web")).hasSize(21).endsWith("1 pending");
+    assertThat(fixture.tasks("web")).hasSize(21).endsWith("1 pending -> ready");
   }
 
   @ParameterizedTest(name = "failing every {0} s, 1 attempt in 60 s: {1} tasks")
@@ -343,8 +333,8 @@ class RestartControllerTest {
     fixture
         .advanceTime(Duration.ofSeconds(2))
         .placeTask(fixture.newestTask("web", 1), "b", TaskState.REJECTED);
-    assertThat(fixture.plan(RESTART, SLOT))
-        .isEqualTo(Plan.requeueAt(ClusterFixture.START.plusSeconds(5)));
+    assertThat(fixture.plan(RESTART, SLOT).requeueAt())
+        .contains(ClusterFixture.START.plusSeconds(5));
 
     fixture.advanceTime(Duration.ofSeconds(3)).reconcile(RESTART, SLOT);
     assertThat(fixture.tasks("web"))
