@@ -38,6 +38,9 @@ final class StartupProbe {
   /** Guarded by this object's monitor, as are the fields of the target. */
   private @Nullable Target target;
 
+  /** Never reset, because a check that passes while the container stops must not hide the cause. */
+  private boolean unhealthy;
+
   /** One run of a container, with the results of its probes. */
   private static final class Target {
     final String container;
@@ -75,8 +78,11 @@ final class StartupProbe {
    * the health that the probes have determined.
    */
   synchronized ObservedContainer apply(ObservedContainer observed) {
-    if (target != null && target.health == Health.UNHEALTHY) {
-      // This result is final, because the container is already being stopped.
+    unhealthy |=
+        (target != null && target.health == Health.UNHEALTHY)
+            || (observed instanceof Running running && running.health() == Health.UNHEALTHY);
+    if (unhealthy) {
+      target = null;
       return withHealth(observed, Health.UNHEALTHY);
     }
     if (!(observed instanceof Running running) || running.pendingCheck() == null) {

@@ -171,6 +171,14 @@ class StartupProbeTest {
   }
 
   @Test
+  void unhealthyContainerStaysUnhealthyIfCheckPassesWhileItStops() {
+    probe.apply(new Running("c1", 1, Health.UNHEALTHY, List.of()));
+
+    assertThat(probe.apply(new Exited("c1", 0, Health.NONE, "", null)))
+        .isEqualTo(new Exited("c1", 0, Health.UNHEALTHY, "", null));
+  }
+
+  @Test
   void stoppingTaskIsNotProbed() {
     start(null);
 

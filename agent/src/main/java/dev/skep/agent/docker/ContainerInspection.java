@@ -47,7 +47,7 @@ final class ContainerInspection {
           new ObservedContainer.Exited(
               id,
               (int) orZero(state.getExitCodeLong()),
-              health(state.getHealth()),
+              HealthChecks.hasExhaustedRetries(inspection) ? Health.UNHEALTHY : Health.NONE,
               exitCause(state),
               runDuration(state));
       default ->

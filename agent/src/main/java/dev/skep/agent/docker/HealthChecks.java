@@ -3,6 +3,7 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static dev.skep.agent.docker.EngineModel.orZero;
 
+import com.github.dockerjava.api.command.HealthState;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.HealthCheck;
 import dev.skep.agent.docker.EngineModel.InspectedConfig;
@@ -47,10 +48,21 @@ final class HealthChecks {
                 command,
                 duration(check.getInterval()).orElse(DEFAULT_INTERVAL),
                 duration(check.getTimeout()).orElse(DEFAULT_TIMEOUT),
-                orZero(check.getRetries()) > 0 ? check.getRetries() : DEFAULT_RETRIES,
+                retries(check),
                 duration(check.getStartPeriod()).orElse(Duration.ZERO),
                 duration(check.getStartInterval()).orElse(null),
                 startedAt));
+  }
+
+  /**
+   * Returns whether enough consecutive checks have failed to make a container unhealthy. The health
+   * status cannot show this after an exit, when the engine always sets it to {@code unhealthy}.
+   */
+  static boolean hasExhaustedRetries(InspectContainerResponse inspection) {
+    HealthState state = inspection.getState().getHealth();
+    HealthCheck check =
+        inspection.getConfig() == null ? null : inspection.getConfig().getHealthcheck();
+    return state != null && orZero(state.getFailingStreak()) >= retries(check);
   }
 
   /**
@@ -73,6 +85,10 @@ final class HealthChecks {
         docker -> docker.execStartCmd(exec), DockerEngine.NO_IDLE_TIMEOUT, () -> {}, _ -> {});
     return Objects.equals(
         engine.query(docker -> docker.inspectExecCmd(exec)).getExitCodeLong(), 0L);
+  }
+
+  private static int retries(@Nullable HealthCheck check) {
+    return check != null && orZero(check.getRetries()) > 0 ? check.getRetries() : DEFAULT_RETRIES;
   }
 
   private static List<String> command(List<String> test, List<String> shell) {

@@ -58,7 +58,7 @@ public sealed interface ObservedContainer {
    * A container whose process has exited.
    *
    * @param exitCode the exit code of the process
-   * @param health the last result of its health check
+   * @param health {@link Health#UNHEALTHY} if it failed its health check before it exited
    * @param cause the engine's explanation for the exit, or an empty string if there is none
    * @param runDuration how long it ran according to the host's clock, or null if unknown
    */

@@ -40,7 +40,10 @@ class ContainerInspectionTest {
   void reportsHealthOfRunningAndExitedContainers() {
     assertThat(observed("{'Status':'running','Pid':7,'Health':{'Status':'starting'}}"))
         .isEqualTo(new ObservedContainer.Running("c1", 7, Health.STARTING, List.of()));
-    assertThat(observed("{'Status':'exited','ExitCode':0,'Health':{'Status':'unhealthy'}}"))
+    String exited = "{'Status':'exited','Health':{'Status':'unhealthy','FailingStreak':%d}}";
+    assertThat(observed(exited.formatted(2)))
+        .isEqualTo(new ObservedContainer.Exited("c1", 0, Health.NONE, "", null));
+    assertThat(observed(exited.formatted(3)))
         .isEqualTo(new ObservedContainer.Exited("c1", 0, Health.UNHEALTHY, "", null));
   }
 

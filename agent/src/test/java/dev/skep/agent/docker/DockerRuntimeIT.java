@@ -609,6 +609,17 @@ class DockerRuntimeIT {
   }
 
   @Test
+  void crashOfContainerWithHealthCheckReportsExitCode() {
+    HealthCheck check = new HealthCheck(List.of("CMD", "true"), null, null, null, null, 0);
+    AssignedTask task = task(1, "skep/fail:1", container -> container.healthCheck(check));
+
+    node.agent.assign(fullAssignment(task));
+
+    await().atMost(TIMEOUT).until(() -> node.state(task).startsWith("failed"));
+    assertThat(node.state(task)).isEqualTo("failed: task: non-zero exit (3)");
+  }
+
+  @Test
   void earlySuccessEndsStartPeriod() {
     // Only the first check passes. The engine would ignore the later failures for an hour.
     HealthCheck check =
