@@ -36,6 +36,7 @@ public final class SwarmBenchmark {
   private final Measurements firstRound = new Measurements();
 
   private final Measurements laterRounds = new Measurements();
+  private final Measurements allRounds = new Measurements();
   private final Measurements cpuTimes = new Measurements();
 
   /**
@@ -103,14 +104,18 @@ public final class SwarmBenchmark {
     List<EngineSocket> engines =
         bed.hosts().stream().map(host -> new EngineSocket(host.dockerSocket())).toList();
     Workload workload = new Workload(engines, image, options.parts());
+    DeployWorkload deploys = new DeployWorkload(bed, engines);
     Cluster swarm = Cluster.swarm(bed);
     Cluster skep = Cluster.skep(bed, options.distribution());
     DaemonFootprint daemons = new DaemonFootprint(bed, options.distribution());
     for (int i = 1; i <= options.rounds(); i++) {
       int round = i;
       for (Cluster cluster : round % 2 == 1 ? List.of(swarm, skep) : List.of(skep, swarm)) {
-        workload.run(
-            cluster, (operation, cost) -> recordResult(round, cluster.name(), operation, cost));
+        Cost.Sink sink = (operation, cost) -> recordResult(round, cluster.name(), operation, cost);
+        workload.run(cluster, sink);
+        if (options.parts().contains(Scenario.DEPLOY)) {
+          deploys.run(cluster, sink);
+        }
       }
       if (options.parts().contains(Scenario.FLOOR)) {
         workload.runBaseline(
@@ -121,6 +126,7 @@ public final class SwarmBenchmark {
     if (options.rounds() > 1) {
       print(laterRounds, "Median of the remaining rounds");
     }
+    print(allRounds, "Median of all rounds");
     print(cpuTimes, "Median of all rounds, CPU time of all processes");
     for (Measurements measurements : List.of(firstRound, laterRounds)) {
       List.of(SWARM, BARE_ENGINE).forEach(peer -> measurements.recordRatios(SKEP, peer));
@@ -148,6 +154,7 @@ public final class SwarmBenchmark {
         "%-6s %-30s %7.2f s, %.2f s CPU time%n",
         orchestrator, operation, cost.millis() / 1e3, cost.cpuMillis() / 1e3);
     (round == 1 ? firstRound : laterRounds).add(operation, orchestrator, cost.millis());
+    allRounds.add(operation, orchestrator, cost.millis());
     cpuTimes.add(operation, orchestrator, cost.cpuMillis());
   }
 }

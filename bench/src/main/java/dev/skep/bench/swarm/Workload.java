@@ -23,6 +23,7 @@ record Workload(List<EngineSocket> engines, String image, Set<Scenario> parts) {
     ROLL,
     REMOVE,
     NETWORK,
+    DEPLOY,
     FLOOR,
     COMMANDS,
     IDLE

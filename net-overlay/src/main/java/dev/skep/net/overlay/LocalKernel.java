@@ -284,7 +284,8 @@ final class LocalKernel implements AutoCloseable {
   public void close() {
     routeSocket.close();
     if (netfilterSocket != null) {
-      netfilterSocket.close();
+      // After a transaction, closing waits until the kernel has freed the old elements.
+      Thread.ofPlatform().name("skep-netlink-close").daemon().start(netfilterSocket::close);
     }
   }
 }

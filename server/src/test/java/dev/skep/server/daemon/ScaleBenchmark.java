@@ -8,7 +8,9 @@ import dev.skep.cli.client.DaemonException;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.pki.SwarmJoinToken;
+import dev.skep.testbed.measurement.MeasurementLog;
 import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,11 +34,19 @@ import org.slf4j.LoggerFactory;
  * the real protocol. It creates services of 1,000 tasks through the CLI and ends when the managers
  * have committed the running state of every task. Each node gets 200 tasks, so that results for
  * different cluster sizes are comparable.
+ *
+ * <p>With the environment variable {@code FAILOVER=1}, each service has its own network and runs on
+ * one pool of nodes. The leader is killed after all tasks have started.
  */
 public final class ScaleBenchmark implements AutoCloseable {
   private static final int TASKS_PER_NODE = 200;
   private static final int TASKS_PER_SERVICE = 1_000;
   private static final Duration TIMEOUT = Duration.ofMinutes(30);
+  private static final boolean FAILOVER = "1".equals(System.getenv("FAILOVER"));
+
+  /** Time for which tasks are watched after a failover. It exceeds a new leader's grace period. */
+  private static final Duration OBSERVATION = Duration.ofSeconds(45);
+
   private static final long PROBE_MILLIS = 250;
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(20);
 
@@ -89,8 +99,12 @@ public final class ScaleBenchmark implements AutoCloseable {
         run.start(List.of(arguments[0]));
         results.add(run.measure());
         System.out.println(results.getLast().line());
+        if (FAILOVER) {
+          run.measureFailover();
+        } else {
+          results.getLast().log();
+        }
       }
-      results.getLast().log();
     }
     for (int i = 1; i < results.size(); i++) {
       System.out.println(results.get(i).growthFrom(results.get(i - 1)));
@@ -141,15 +155,17 @@ public final class ScaleBenchmark implements AutoCloseable {
     }
   }
 
+  private ExecResult run(SkepdProcess manager, String... arguments) {
+    return new InProcessCli(directory, Map.of("SKEP_SOCKET", manager.api.socket().toString()))
+        .run(arguments);
+  }
+
   private void skep(SkepdProcess manager, String... arguments) {
-    new InProcessCli(directory, Map.of("SKEP_SOCKET", manager.api.socket().toString()))
-        .run(arguments)
-        .orThrow();
+    run(manager, arguments).orThrow();
   }
 
   private ScaleResult measure() throws Exception {
-    SkepdProcess leader =
-        managers.stream().filter(manager -> manager.info().leader()).findFirst().orElseThrow();
+    SkepdProcess leader = leader();
     List<ProcessStats> before = processStats(leader);
     long revision = revision(leader);
     long startNanos = System.nanoTime();
@@ -184,6 +200,31 @@ public final class ScaleBenchmark implements AutoCloseable {
         latencies[latencies.length - 1]);
   }
 
+  private SkepdProcess leader() {
+    return managers.stream().filter(manager -> manager.info().leader()).findFirst().orElseThrow();
+  }
+
+  private void measureFailover() {
+    SkepdProcess leader = leader();
+    SkepdProcess other = managers.get(managers.indexOf(leader) == 0 ? 1 : 0);
+    long changes = nodes.taskChanges();
+    long start = System.nanoTime();
+    leader.kill();
+    BooleanSupplier hasNetworks = nodes.expectNetworks();
+    await(
+        "a write succeeds",
+        () -> run(other, "service", "update", "-d", "--label-add", "a=b", "small0").succeeded());
+    double writeSeconds = (System.nanoTime() - start) / 1e9;
+    await("all nodes have their networks again", hasNetworks);
+    double syncSeconds = (System.nanoTime() - start) / 1e9;
+    Wait.until(OBSERVATION, () -> nodes.taskChanges() > changes);
+    System.out.printf(
+        "leader killed: next write after %.1f s, all nodes in sync after %.1f s, %,d tasks started"
+            + " or stopped, %,d tasks running%n",
+        writeSeconds, syncSeconds, nodes.taskChanges() - changes, other.runningTasks());
+    MeasurementLog.recordTime("failover: " + tasks + " tasks, next write", writeSeconds * 1e9);
+  }
+
   private static long revision(SkepdProcess manager) {
     return Objects.requireNonNull(manager.info().cluster()).revision();
   }
@@ -206,8 +247,8 @@ public final class ScaleBenchmark implements AutoCloseable {
     try (ExecutorService users = Executors.newFixedThreadPool(4)) {
       List<Future<?>> created = new ArrayList<>();
       for (int i = 0; i < tasks / TASKS_PER_SERVICE; i++) {
-        String name = "s" + i;
-        created.add(users.submit(() -> create(manager, name, TASKS_PER_SERVICE)));
+        int number = i;
+        created.add(users.submit(() -> createLarge(manager, number)));
       }
       for (Future<?> service : created) {
         service.get();
@@ -215,9 +256,21 @@ public final class ScaleBenchmark implements AutoCloseable {
     }
   }
 
-  private void create(SkepdProcess manager, String name, int replicas) {
-    String count = String.valueOf(replicas);
-    skep(manager, "service", "create", "-d", "-q", "--name", name, "--replicas", count, "web:1");
+  private void createLarge(SkepdProcess manager, int number) {
+    String name = "s" + number;
+    String options = "";
+    if (FAILOVER) {
+      String subnet = "10.%d.%d.0/21".formatted(1 + number / 32, number % 32 * 8);
+      skep(manager, "network", "create", "--subnet", subnet, name);
+      int pools = Math.max(1, tasks / TASKS_PER_NODE / SimulatedFleet.POOL_SIZE);
+      options = " --network %s --constraint engine.labels.pool==%d".formatted(name, number % pools);
+    }
+    create(manager, name + options, TASKS_PER_SERVICE);
+  }
+
+  private void create(SkepdProcess manager, String nameAndOptions, int replicas) {
+    String command = "service create -d -q --replicas %d --name %s web:1";
+    skep(manager, command.formatted(replicas, nameAndOptions).split(" "));
   }
 
   /**

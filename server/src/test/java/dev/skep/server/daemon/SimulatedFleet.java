@@ -23,12 +23,15 @@ import java.security.cert.CertificateException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * Simulates many nodes in one process. Each node joins with the token like a real node, has its own
@@ -41,12 +44,17 @@ final class SimulatedFleet implements AutoCloseable {
    */
   private static final int MAX_CONCURRENT_JOINS = 8;
 
+  /** Number of nodes that have the same value of the engine label {@code pool}. */
+  static final int POOL_SIZE = 20;
+
   private static final long RETRY_DELAY_MILLIS = 200;
   private static final long NANO_CPUS = 64_000_000_000L;
   private static final long MEMORY = 256L << 30;
 
   private final Vertx vertx = Vertx.vertx();
   private final AtomicLong running = new AtomicLong();
+  private final AtomicLong taskChanges = new AtomicLong();
+  private final List<SimulatedFleetNode> nodes = new CopyOnWriteArrayList<>();
   private final List<SessionClient> sessions = new ArrayList<>();
 
   /** Joins the given number of nodes to the cluster and starts their sessions. */
@@ -71,6 +79,7 @@ final class SimulatedFleet implements AutoCloseable {
         .withNanoCpus(NANO_CPUS)
         .withMemoryBytes(MEMORY)
         .withPlugins(List.of("Log/json-file", "Network/bridge", "Network/overlay", "Volume/local"))
+        .withEngineLabels(Map.of("pool", String.valueOf(number / POOL_SIZE)))
         .withRuntime("simulated");
   }
 
@@ -84,7 +93,8 @@ final class SimulatedFleet implements AutoCloseable {
             Pem.certificate(response.certificate()),
             Pem.certificate(response.root()));
     Random random = new Random(response.node().low());
-    SimulatedFleetNode node = new SimulatedFleetNode(description, running);
+    SimulatedFleetNode node = new SimulatedFleetNode(description, running, taskChanges);
+    nodes.add(node);
     SessionClient session =
         new SessionClient(
             response.node(),
@@ -132,6 +142,17 @@ final class SimulatedFleet implements AutoCloseable {
   /** Returns the number of tasks that the managers have acknowledged as running. */
   long running() {
     return running.get();
+  }
+
+  /** Returns how often a node has started or stopped a task. */
+  long taskChanges() {
+    return taskChanges.get();
+  }
+
+  /** Returns a condition that holds once every node has received its network state again. */
+  BooleanSupplier expectNetworks() {
+    nodes.forEach(SimulatedFleetNode::forgetNetworks);
+    return () -> nodes.stream().allMatch(SimulatedFleetNode::hasNetworks);
   }
 
   @Override

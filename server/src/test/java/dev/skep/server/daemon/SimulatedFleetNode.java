@@ -35,18 +35,22 @@ final class SimulatedFleetNode implements SessionAgent {
   private final Map<Id, TaskState> currentStates = new LinkedHashMap<>();
   private final Map<Id, TaskState> pendingReports = new LinkedHashMap<>();
   private final List<TaskReport> sent = new ArrayList<>();
+  private final AtomicLong taskChanges;
   private long lastAssignments;
   private long lastNetworks;
   private long lastReports;
   private long networkRevision;
+  private volatile boolean hasNetworks;
 
   /**
    * Creates a simulated node.
    *
    * @param running the counter, shared by all nodes, of tasks that the managers have acknowledged
    *     as running
+   * @param taskChanges the counter, shared by all nodes, of tasks that were started or stopped
    */
-  SimulatedFleetNode(Node.Description description, AtomicLong running) {
+  SimulatedFleetNode(Node.Description description, AtomicLong running, AtomicLong taskChanges) {
+    this.taskChanges = taskChanges;
     this.description = description;
     this.running = running;
   }
@@ -61,6 +65,7 @@ final class SimulatedFleetNode implements SessionAgent {
     lastAssignments = 0;
     lastNetworks = 0;
     lastReports = 0;
+    hasNetworks = false;
     sent.forEach(report -> pendingReports.putIfAbsent(report.task(), report.status().state()));
     sent.clear();
   }
@@ -68,7 +73,18 @@ final class SimulatedFleetNode implements SessionAgent {
   @Override
   public boolean applyNetworks(Networks change) {
     networkRevision = Math.max(networkRevision, change.revision());
+    hasNetworks |= change.revision() > 0;
     return change.number() == ++lastNetworks;
+  }
+
+  /** Returns whether the current session has delivered the network state. Thread-safe. */
+  boolean hasNetworks() {
+    return hasNetworks;
+  }
+
+  /** Forgets that the network state was delivered. Thread-safe. */
+  void forgetNetworks() {
+    hasNetworks = false;
   }
 
   @Override
@@ -90,6 +106,7 @@ final class SimulatedFleetNode implements SessionAgent {
     TaskState goal =
         task.desired().isAfter(TaskState.RUNNING) ? TaskState.SHUTDOWN : TaskState.RUNNING;
     if (currentStates.put(task.id(), goal) != goal) {
+      taskChanges.incrementAndGet();
       pendingReports.put(task.id(), goal);
     }
   }

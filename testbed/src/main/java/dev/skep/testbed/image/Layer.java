@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /**
@@ -46,6 +47,13 @@ public final class Layer {
     directories.forEach(entry -> tar.directory(entry.toString(), 0755));
     paths.forEach(entry -> tar.file(entry, 0755, ImageFiles.read(directory + "/" + entry)));
     return new Layer(tar.toBytes());
+  }
+
+  /** Returns a unique layer that contains one file with the given number of random bytes. */
+  public static Layer random(int bytes) {
+    byte[] content = new byte[bytes];
+    new SplittableRandom().nextBytes(content);
+    return new Layer(new Tar().file("random", 0644, content).toBytes());
   }
 
   byte[] archive() {
