@@ -73,6 +73,32 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/DaemonInfo" }
         default: { $ref: "#/components/responses/Error" }
+  /status:
+    get:
+      tags: [swarm]
+      operationId: getStatus
+      summary: Get a summary of the cluster's health
+      description: Succeeds without a quorum, and then reports this manager's last known state.
+      responses:
+        "200":
+          description: The status.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/StatusView" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/status:
+    get:
+      tags: [swarm]
+      operationId: getNodeStatus
+      summary: Get this node's disks and certificates
+      description: Managers call this route on each node to build the cluster's status.
+      responses:
+        "200":
+          description: The status.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/NodeStatusView" }
+        default: { $ref: "#/components/responses/Error" }
   /swarm/init:
     post:
       tags: [swarm]
@@ -1770,6 +1796,170 @@ components:
         tasks:
           type: integer
           format: int32
+    HealthView:
+      description: The health condition of a stack, service, node or cluster.
+      type: object
+      required: [state, reason, message, since]
+      properties:
+        state:
+          type: string
+          description: One of `Healthy`, `Progressing`, or `Degraded`.
+        reason:
+          type: string
+          description: The cause of the state as a CamelCase word, for example `CrashLoop`.
+        message:
+          type: string
+          description: A human-readable explanation.
+        since:
+          type: string
+          format: date-time
+          description: The time at which the condition began, as far as the cluster has a record of it.
+    StatusView:
+      description: A summary of the cluster's health.
+      type: object
+      required: [state, quorum, nodes, stacks, services, problems, omittedProblems, uncheckedNodes]
+      properties:
+        state:
+          type: string
+          description: The worst state of any problem, or `Healthy` if there are no problems.
+        quorum:
+          $ref: "#/components/schemas/StatusViewQuorum"
+          description: The availability of the managers.
+        nodes:
+          $ref: "#/components/schemas/StatusViewCounts"
+          description: The number of nodes in each state.
+        stacks:
+          $ref: "#/components/schemas/StatusViewCounts"
+          description: The number of stacks in each state.
+        services:
+          $ref: "#/components/schemas/StatusViewCounts"
+          description: The number of services in each state.
+        problems:
+          type: array
+          items: { $ref: "#/components/schemas/StatusViewProblem" }
+          description: Everything that is not healthy, worst first and at most 200.
+        omittedProblems:
+          type: integer
+          format: int32
+          description: The number of problems beyond that limit.
+        disk:
+          $ref: "#/components/schemas/NodeStatusViewDisk"
+          description: The fullest disk, if any node reported one.
+        certificate:
+          $ref: "#/components/schemas/NodeStatusViewCertificate"
+          description: The certificate that expires first, if any node reported one.
+        uncheckedNodes:
+          type: integer
+          format: int32
+          description: The number of nodes that did not report their disks and certificates.
+    StatusViewQuorum:
+      description: The availability of the managers.
+      type: object
+      required: [available, managers, reachable, margin, leader]
+      properties:
+        available:
+          type: boolean
+          description: Whether the cluster has a quorum. If not, the status is this manager's last known state.
+        managers:
+          type: integer
+          format: int32
+          description: The number of managers.
+        reachable:
+          type: integer
+          format: int32
+          description: The number of managers that can commit changes, or 0 without a quorum.
+        margin:
+          type: integer
+          format: int32
+          description: The number of additional managers that can fail without a loss of quorum.
+        leader:
+          type: string
+          description: The leader's hostname, or empty without a quorum.
+    StatusViewCounts:
+      description: The number of objects in each health state.
+      type: object
+      required: [healthy, progressing, degraded]
+      properties:
+        healthy:
+          type: integer
+          format: int32
+          description: The number of healthy objects.
+        progressing:
+          type: integer
+          format: int32
+          description: The number of progressing objects.
+        degraded:
+          type: integer
+          format: int32
+          description: The number of degraded objects.
+    StatusViewProblem:
+      description: Something that is not healthy.
+      type: object
+      required: [kind, id, name, health]
+      properties:
+        kind:
+          type: string
+          description: One of `cluster`, `node`, `certificate`, `disk`, or `service`.
+        id:
+          type: string
+          description: The object's ID. For a certificate or disk, the ID of its node.
+        name:
+          type: string
+          description: The object's name. For a certificate or disk, the hostname of its node.
+        health:
+          $ref: "#/components/schemas/HealthView"
+          description: The condition.
+    NodeStatusView:
+      description: The disks and certificates of a node.
+      type: object
+      required: [disks, certificates]
+      properties:
+        disks:
+          type: array
+          items: { $ref: "#/components/schemas/NodeStatusViewDisk" }
+          description: The filesystems that the node could measure.
+        certificates:
+          type: array
+          items: { $ref: "#/components/schemas/NodeStatusViewCertificate" }
+          description: The node certificate and the root CA certificate.
+    NodeStatusViewDisk:
+      description: The usage of a filesystem.
+      type: object
+      required: [node, name, usedPercent, freeBytes]
+      properties:
+        node:
+          type: string
+          description: The node's hostname.
+        name:
+          type: string
+          description: Either `state` for skep's data directory, or `images` for the engine's images.
+        usedPercent:
+          type: integer
+          format: int32
+          description: The used space as a percentage, as `df` reports it.
+        freeBytes:
+          type: integer
+          format: int64
+          description: The available space, in bytes.
+    NodeStatusViewCertificate:
+      description: The validity period of a certificate.
+      type: object
+      required: [node, name, notBefore, notAfter]
+      properties:
+        node:
+          type: string
+          description: The node's hostname.
+        name:
+          type: string
+          description: Either `node` or `root`.
+        notBefore:
+          type: string
+          format: date-time
+          description: The start of the validity period.
+        notAfter:
+          type: string
+          format: date-time
+          description: The expiry time.
     HostView:
       description: A host's resources and software versions, as reported by its agent.
       type: object
@@ -2161,7 +2351,7 @@ components:
     StackView:
       description: A stack, which is a group of services and their resources that are deployed together.
       type: object
-      required: [id, name, services, revision, appliedAt, createdAt]
+      required: [id, name, services, health, revision, appliedAt, createdAt]
       properties:
         id:
           type: string
@@ -2173,6 +2363,9 @@ components:
           type: integer
           format: int32
           description: The number of services in the stack.
+        health:
+          $ref: "#/components/schemas/HealthView"
+          description: The health condition.
         revision:
           type: integer
           format: int64
@@ -2369,6 +2562,9 @@ components:
             - type: "null"
           description: >-
             The outcome of the change identified by the `change` query parameter, or null if the parameter is absent.
+        health:
+          $ref: "#/components/schemas/HealthView"
+          description: The health condition.
         removing:
           type: boolean
           description: Whether the service is being removed.
@@ -2915,6 +3111,9 @@ components:
           type: array
           items: { $ref: "#/components/schemas/NodeViewCondition" }
           description: The node's network problems. Empty if the node is down.
+        health:
+          $ref: "#/components/schemas/HealthView"
+          description: The health condition.
         address:
           type: string
           description: The source address of the node's session.

@@ -67,9 +67,11 @@ public final class RootCommand extends CommandGroup {
     add("diff", DiffCommand::new);
     add("validate", ValidateCommand::new);
     add("rollback", RollbackCommands::new);
+    add("wait", WaitCommand::new);
     add("delete", DeleteCommand::new);
     add("import", ImportCommands::new);
     group("Monitoring Commands");
+    add("status", StatusCommand::new);
     add("get", GetCommand::new);
     add("describe", DescribeCommand::new);
     add("watch", WatchCommand::new);

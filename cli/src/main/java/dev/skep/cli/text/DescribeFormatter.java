@@ -4,6 +4,7 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.NotificationView;
@@ -63,6 +64,7 @@ public final class DescribeFormatter {
       case "config" -> out.add(PayloadFormatter.pretty(object, false).strip());
       default -> throw new IllegalArgumentException("unsupported object kind");
     }
+    health(object.at(description.at("kind").text()).at("health"));
     services(RecordMapper.readAll(description.at("services"), ServiceView.class));
     tasks(RecordMapper.readAll(description.at("tasks"), TaskView.class));
     if (description.at("revisions").isPresent()) {
@@ -73,6 +75,14 @@ public final class DescribeFormatter {
     }
     events(RecordMapper.readAll(description.at("events"), WatchEntry.class));
     return out.text();
+  }
+
+  private void health(Tree health) {
+    if (health.isPresent()) {
+      out.add(
+          "Health:\t\t"
+              + HealthFormatter.describe(RecordMapper.read(health, HealthView.class), now));
+    }
   }
 
   private void stack(StackView stack) {

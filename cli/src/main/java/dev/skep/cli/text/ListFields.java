@@ -34,6 +34,8 @@ public final class ListFields {
         .put("Address", Tree.of(node.address()))
         .put("Message", Tree.of(node.message()))
         .put("Labels", Tree.of(ObjectTables.labels(node.labels())))
+        .put("Health", Tree.of(node.health().state()))
+        .put("Reason", Tree.of(node.health().reason()))
         .build();
   }
 
@@ -47,6 +49,8 @@ public final class ListFields {
         .put("Image", Tree.of(DockerFormat.image(service.image(), false)))
         .put("Ports", Tree.of(PortsFormatter.formatServicePorts(service.ports())))
         .put("WaitingOn", Tree.of(service.waitingOn()))
+        .put("Health", Tree.of(service.health().state()))
+        .put("Reason", Tree.of(service.health().reason()))
         .build();
   }
 
@@ -73,6 +77,8 @@ public final class ListFields {
     return new JsonObjectBuilder()
         .put("Name", Tree.of(stack.name()))
         .put("Services", Tree.of(String.valueOf(stack.services())))
+        .put("Health", Tree.of(stack.health().state()))
+        .put("Reason", Tree.of(stack.health().reason()))
         .build();
   }
 

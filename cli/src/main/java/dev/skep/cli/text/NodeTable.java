@@ -18,7 +18,8 @@ public final class NodeTable {
           new Column<>("STATUS", node -> DockerFormat.capitalize(node.state())),
           new Column<>("AVAILABILITY", node -> DockerFormat.capitalize(node.availability())),
           new Column<>("MANAGER STATUS", NodeTable::managerStatus),
-          new Column<>("ENGINE VERSION", node -> engine(node.host())));
+          new Column<>("ENGINE VERSION", node -> engine(node.host())),
+          new Column<>("HEALTH", node -> HealthFormatter.summary(node.health())));
   private static final List<Column<NodeView>> WIDE_COLUMNS =
       List.of(
           new Column<>("TASKS", node -> String.valueOf(node.tasks())),

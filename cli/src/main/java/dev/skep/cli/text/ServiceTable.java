@@ -8,7 +8,7 @@ import java.util.List;
 /** Formats services for {@code service ls}. */
 public final class ServiceTable {
   /** Number of columns shown unless wide output is requested. */
-  private static final int DEFAULT_COLUMN_COUNT = 6;
+  private static final int DEFAULT_COLUMN_COUNT = 7;
 
   private ServiceTable() {}
 
@@ -25,11 +25,17 @@ public final class ServiceTable {
             new Column<>("REPLICAS", ServiceTable::replicas),
             new Column<>("IMAGE", service -> DockerFormat.image(service.image(), wide)),
             new Column<>("PORTS", service -> PortsFormatter.formatServicePorts(service.ports())),
+            new Column<>("HEALTH", service -> HealthFormatter.summary(service.health())),
             new Column<>("REVISION", service -> String.valueOf(service.revision())),
             new Column<>("UPDATED", service -> String.valueOf(service.updatedAt())),
             new Column<>("WAITING ON", ServiceView::waitingOn));
     return TextTable.of(
-        wide ? columns : columns.subList(0, DEFAULT_COLUMN_COUNT), sorted(services));
+        HealthFormatter.withMessages(
+            wide ? columns : columns.subList(0, DEFAULT_COLUMN_COUNT),
+            sorted(services),
+            ServiceView::health,
+            wide),
+        sorted(services));
   }
 
   /** Sorts services by name and omits those that are being removed. */

@@ -13,18 +13,21 @@ public final class StackTable {
       List.of(
           new Column<>("NAME", StackView::name),
           new Column<>("SERVICES", stack -> String.valueOf(stack.services())),
+          new Column<>("HEALTH", stack -> HealthFormatter.summary(stack.health())),
           new Column<>("REVISION", stack -> String.valueOf(stack.revision())),
           new Column<>("APPLIED", stack -> String.valueOf(stack.appliedAt())),
           new Column<>("ID", StackView::id));
 
   /** Number of columns shown unless wide output is requested. */
-  private static final int DEFAULT_COLUMN_COUNT = 2;
+  private static final int DEFAULT_COLUMN_COUNT = 3;
 
   private StackTable() {}
 
   /** Builds the table, sorted by name. */
   public static TextTable of(List<StackView> stacks, boolean wide) {
-    return TextTable.of(wide ? COLUMNS : COLUMNS.subList(0, DEFAULT_COLUMN_COUNT), sorted(stacks));
+    List<Column<StackView>> columns = wide ? COLUMNS : COLUMNS.subList(0, DEFAULT_COLUMN_COUNT);
+    return TextTable.of(
+        HealthFormatter.withMessages(columns, stacks, StackView::health, wide), sorted(stacks));
   }
 
   /** Builds the table of the removed stacks that can be restored. */

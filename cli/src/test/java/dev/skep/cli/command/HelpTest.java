@@ -92,7 +92,7 @@ class HelpTest {
     assertThat(skep("help").out())
         .containsSubsequence(
             "Deploy Commands:\n  apply ",
-            "Monitoring Commands:\n  get ",
+            "Monitoring Commands:\n  status ",
             "Management Commands:\n  swarm ",
             "Examples:");
   }

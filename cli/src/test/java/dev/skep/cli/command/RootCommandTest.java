@@ -27,6 +27,7 @@ class RootCommandTest {
   private static final String WEB =
       """
       {"id":"nl16k0fb4o97gbg51vrdkesyb","name":"web","mode":"replicated","running":1,"desired":1,
+       "health":{"state":"Healthy","reason":"Running"},
        "image":"web:1","monitorMillis":1000,"revision":1,"createdAt":"2026-11-20T12:00:00Z"}\
       """;
 
@@ -172,8 +173,8 @@ class RootCommandTest {
     assertThat(out())
         .isEqualTo(
             """
-            ID             NAME      MODE         REPLICAS   IMAGE     PORTS
-            nl16k0fb4o97   web       replicated   1/1        web:1    \s
+            ID             NAME      MODE         REPLICAS   IMAGE     PORTS     HEALTH
+            nl16k0fb4o97   web       replicated   1/1        web:1               Healthy
             """);
     skep("service", "ls", "--stale", "-q");
     assertThat(out()).isEqualTo("nl16k0fb4o97gbg51vrdkesyb\n");
@@ -445,7 +446,7 @@ class RootCommandTest {
     assertThat(out()).isEqualTo("NAME      MODE\neach      global\nweb\n");
     assertThat(skep("service", "ls", "--format", "{{.Nmae}}")).isEqualTo(2);
     assertThat(err())
-        .contains("can't evaluate field Nmae; available fields: ID, Image, Mode, Name");
+        .contains("can't evaluate field Nmae; available fields: Health, ID, Image, Mode, Name");
     assertThat(skep("service", "ls", "--format", "{{.ID}}", "-o", "json")).isEqualTo(2);
     assertThat(err()).contains("--format and -o json cannot be used together");
   }

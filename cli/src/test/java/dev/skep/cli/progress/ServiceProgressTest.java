@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonException;
@@ -25,10 +26,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ServiceProgressTest {
   private static final Instant START = Instant.parse("2026-11-20T12:00:00Z");
 
+  private static final HealthView HEALTH = HealthView.progressing("Starting", "", START);
+
   private static ServiceView service(String mode, long desired, long completed) {
     return new ServiceView(
         "s1", "web", "", mode, 0, desired, completed, 4, 0, 0, 0, "web:1", List.of(), Map.of(), 1,
-        5_000, "", null, null, false, 1, START, START);
+        5_000, "", null, null, HEALTH, false, 1, START, START);
   }
 
   /** Returns the progress of a single-replica service whose update is in the given state. */
@@ -63,6 +66,7 @@ class ServiceProgressTest {
             "",
             new ServiceView.Update(state, START, null, message),
             outcome,
+            HEALTH,
             false,
             1,
             START,
@@ -107,6 +111,7 @@ class ServiceProgressTest {
             "update: waiting for service db to start (0 of 1 tasks started)",
             null,
             null,
+            HEALTH,
             false,
             1,
             START,

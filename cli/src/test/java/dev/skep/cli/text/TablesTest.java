@@ -2,6 +2,7 @@ package dev.skep.cli.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.HostView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.PortView;
@@ -47,6 +48,9 @@ class TablesTest {
         state,
         state.equals("disconnected") ? "engine unavailable" : "",
         List.of(),
+        state.equals("down")
+            ? HealthView.degraded("Down", "", NOW)
+            : HealthView.healthy("Ready", "", NOW),
         "10.0.0.1",
         manager,
         Map.of("disk", "ssd"),
@@ -79,6 +83,7 @@ class TablesTest {
         "",
         null,
         null,
+        HealthView.healthy("Running", "", NOW),
         false,
         1,
         NOW,
@@ -125,10 +130,10 @@ class TablesTest {
     assertThat(table)
         .hasToString(
             """
-            ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION
-            frgnbfjsv0bl996k7etnusp12 *   node-001   Ready     Active         Leader           20.10.24
-            9k73v1zdza1m2kk68sxdfdv1x     node-2     Unknown   Active                          simulated
-            iyx6ltb7er731t6tykhu5lndw     node-010   Down      Active         Unreachable      20.10.24
+            ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   HEALTH
+            frgnbfjsv0bl996k7etnusp12 *   node-001   Ready     Active         Leader           20.10.24         Healthy
+            9k73v1zdza1m2kk68sxdfdv1x     node-2     Unknown   Active                          simulated        Healthy
+            iyx6ltb7er731t6tykhu5lndw     node-010   Down      Active         Unreachable      20.10.24         Degraded (Down)
             """);
   }
 
@@ -154,9 +159,9 @@ class TablesTest {
     assertThat(table)
         .hasToString(
             """
-            ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   ALARM
-            iyx6ltb7er731t6tykhu5lndw *   node-1     Ready     Active         Leader           20.10.24\s\s\s\s\s\s\s\s\s
-            frgnbfjsv0bl996k7etnusp12     node-2     Ready     Active         Unreachable      20.10.24         the disk is full
+            ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   HEALTH    ALARM
+            iyx6ltb7er731t6tykhu5lndw *   node-1     Ready     Active         Leader           20.10.24         Healthy\s\s\s
+            frgnbfjsv0bl996k7etnusp12     node-2     Ready     Active         Unreachable      20.10.24         Healthy   the disk is full
             """);
   }
 
@@ -187,6 +192,7 @@ class TablesTest {
             "",
             null,
             null,
+            HealthView.healthy("Running", "", NOW),
             false,
             1,
             NOW,
@@ -202,13 +208,12 @@ class TablesTest {
     assertThat(table)
         .hasToString(
             """
-            ID             NAME      MODE             REPLICAS               IMAGE            PORTS
-            iabpf4oy897a   dyn       replicated       0/3 (max 2 per node)   busybox:latest   *:30000->80/tcp, *:30000->81/udp
-            wj7nm4nq2rs5   gjob      global job       0/0 (3/3 completed)    busybox:latest   \s
-            maoppi0lxvht   rjob      replicated job   0/2 (0/4 completed)    busybox:latest   \s
-            nl16k0fb4o97   web       replicated       2/2                    busybox:latest   \s
-            """
-                .replace("    \n", "   \n"));
+            ID             NAME      MODE             REPLICAS               IMAGE            PORTS                              HEALTH
+            iabpf4oy897a   dyn       replicated       0/3 (max 2 per node)   busybox:latest   *:30000->80/tcp, *:30000->81/udp   Healthy
+            wj7nm4nq2rs5   gjob      global job       0/0 (3/3 completed)    busybox:latest                                      Healthy
+            maoppi0lxvht   rjob      replicated job   0/2 (0/4 completed)    busybox:latest                                      Healthy
+            nl16k0fb4o97   web       replicated       2/2                    busybox:latest                                      Healthy
+            """);
   }
 
   @Test
@@ -313,8 +318,13 @@ class TablesTest {
 
   @Test
   void listsStacksWithServiceCount() {
-    assertThat(StackTable.of(List.of(new StackView("i", "wstack", 2, 1, NOW, NOW)), false))
-        .hasToString("NAME      SERVICES\nwstack    2\n");
-    assertThat(StackTable.of(List.of(), false)).hasToString("NAME      SERVICES\n");
+    HealthView health = HealthView.degraded("CrashLoop", "web: exit\n1", NOW);
+    assertThat(StackTable.of(List.of(new StackView("i", "wstack", 2, health, 1, NOW, NOW)), false))
+        .hasToString(
+            """
+            NAME      SERVICES   HEALTH                 MESSAGE
+            wstack    2          Degraded (CrashLoop)   web: exit 1
+            """);
+    assertThat(StackTable.of(List.of(), false)).hasToString("NAME      SERVICES   HEALTH\n");
   }
 }

@@ -82,7 +82,8 @@ final class EngineMonitor implements LocalHost, AutoCloseable {
    * Returns the usage of the disk that holds the engine's images, or empty if this process cannot
    * inspect it.
    */
-  Optional<ImageStore.DiskUsage> imageDisk() {
+  @Override
+  public Optional<ImageStore.DiskUsage> imageDisk() {
     return imageDisk;
   }
 

@@ -7,6 +7,7 @@ import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.NodeResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.server.ops.health.ClusterHealth;
 import dev.skep.server.ops.view.NodeViews;
 import java.util.Arrays;
 import java.util.List;
@@ -27,13 +28,17 @@ final class NodeHandlers {
         DockerRoute.read(
             "/nodes/{ref}",
             (state, request) ->
-                toResponse(state, request, ObjectLookup.node(state, request.ref()))),
+                toResponse(
+                    new ClusterHealth(state, state.time()),
+                    request,
+                    ObjectLookup.node(state, request.ref()))),
         DockerRoute.post("/nodes/{ref}/update", NodeHandlers::update),
         DockerRoute.delete("/nodes/{ref}", NodeHandlers::remove));
   }
 
   private static Tree list(ClusterState state, DockerRequest request) {
     ListFilters filters = request.filters(FILTERS);
+    ClusterHealth health = new ClusterHealth(state, state.time());
     return Tree.of(
         state
             .nodes()
@@ -43,12 +48,12 @@ final class NodeHandlers {
             .filter(node -> filters.matchesLabels("node.label", node.meta().labels()))
             .filter(node -> filters.matchesExactly("role", NodeViews.apiName(node.role())))
             .filter(node -> filters.matchesExactly("membership", "accepted"))
-            .map(node -> toResponse(state, request, node))
+            .map(node -> toResponse(health, request, node))
             .toList());
   }
 
-  private static Tree toResponse(ClusterState state, DockerRequest request, Node node) {
-    return NodeResponse.of(NodeViews.detail(state, node, request.status().node(), List.of()));
+  private static Tree toResponse(ClusterHealth health, DockerRequest request, Node node) {
+    return NodeResponse.of(NodeViews.detail(health, node, request.status().node(), List.of()));
   }
 
   private static CompletionStage<DockerResponse> update(DockerRequest request) {

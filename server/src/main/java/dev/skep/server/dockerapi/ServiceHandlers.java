@@ -19,6 +19,7 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.server.ops.health.ClusterHealth;
 import dev.skep.server.ops.view.ServiceViews;
 import java.util.List;
 import java.util.Optional;
@@ -110,7 +111,8 @@ final class ServiceHandlers {
 
   /** Renders a service, optionally with Swarm's default values filled in. */
   static Mapping toResponse(ClusterState state, Service service, boolean insertDefaults) {
-    ServiceView view = ServiceViews.of(state, service, _ -> Optional.empty());
+    ServiceView view =
+        ServiceViews.of(new ClusterHealth(state, state.time()), service, _ -> Optional.empty());
     UnaryOperator<ServiceSpec> toSwarmSpec = spec -> ReferenceResolver.toSwarm(state, spec);
     UnaryOperator<ServiceSpec> renderSpec =
         spec -> toSwarmSpec.apply(insertDefaults ? withDefaults(spec) : spec);

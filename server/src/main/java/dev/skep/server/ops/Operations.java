@@ -6,6 +6,7 @@ import dev.skep.server.ops.daemons.NodeApiClient;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.network.NetworkChecker;
+import dev.skep.server.ops.status.NodeChecker;
 import dev.skep.server.ops.usage.ClusterUsage;
 import dev.skep.server.ops.watch.ObjectFeed;
 import io.vertx.core.Vertx;
@@ -24,6 +25,7 @@ public record Operations(
     VolumeOperations volumes,
     ContainerOperations containers,
     UsageOperations usage,
+    StatusOperations status,
     NetworkCheckOperations networkCheck) {
 
   /** Provides the operations of a node to its clients. */
@@ -41,11 +43,12 @@ public record Operations(
       ClusterLogs logs,
       NodeEndpoints endpoints,
       InstantSource clock) {
-    ObjectFeed objects = new ObjectFeed(vertx);
+    ObjectFeed objects = new ObjectFeed(vertx, clock);
     TerminalHangup terminalHangup = new TerminalHangup(vertx);
     NodeApiClient daemons = new NodeApiClient(vertx, endpoints.daemons());
     ClusterUsage usage = new ClusterUsage(daemons, clock);
     NetworkChecker networkChecker = new NetworkChecker(daemons);
+    NodeChecker nodeChecker = new NodeChecker(daemons, clock);
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
       return new Operations(
@@ -58,6 +61,7 @@ public record Operations(
           new VolumeOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),
           new UsageOperations(authorizer, usage),
+          new StatusOperations(authorizer, nodeChecker, clock),
           new NetworkCheckOperations(authorizer, networkChecker));
     };
   }

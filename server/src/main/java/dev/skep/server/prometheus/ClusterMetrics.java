@@ -5,10 +5,14 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.server.metrics.GaugeBuilder;
+import dev.skep.server.ops.health.ClusterHealth;
 import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.ops.view.ObjectViews;
 import dev.skep.server.ops.view.ServiceViews;
+import dev.skep.server.ops.view.StackViews;
+import dev.skep.store.atomix.ManagerAlarm;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import java.util.Comparator;
 import java.util.List;
@@ -18,8 +22,8 @@ import java.util.stream.Stream;
 /** Derives metrics for dashboards and alerts from the cluster state. It has no side effects. */
 final class ClusterMetrics {
   /**
-   * Maximum number of exported services, selected in name order. At four series per service, this
-   * amounts to about 500 KB per scrape.
+   * Maximum number of exported services, selected in name order. At five series per service, this
+   * amounts to about 650 KB per scrape.
    */
   static final int MAX_SERVICES = 2_000;
 
@@ -47,13 +51,26 @@ final class ClusterMetrics {
               + " (0).",
           SERVICE_LABELS);
 
+  private final GaugeBuilder serviceHealth =
+      healthGauge("service", "stack", "service", "state", "reason");
+
   private ClusterMetrics() {}
 
+  private static GaugeBuilder healthGauge(String kind, String... labels) {
+    return new GaugeBuilder(
+        "skep_" + kind + "_health",
+        "A metric with a constant value of 1, labeled with the " + kind + "'s health condition.",
+        labels);
+  }
+
   /** Returns all metrics for a cluster state. */
-  static List<GaugeSnapshot> of(ClusterState state) {
+  static List<GaugeSnapshot> of(ClusterHealth health, List<ManagerAlarm> alarms) {
+    ClusterState state = health.state();
     return Stream.concat(
             Stream.of(
                 nodes(state),
+                nodeHealth(health, alarms),
+                stackHealth(health),
                 networkConditions(state.nodesById()),
                 GaugeBuilder.single(
                     "skep_stacks", "Number of stacks in the cluster.", state.count(Kind.STACK)),
@@ -65,7 +82,7 @@ final class ClusterMetrics {
                     "skep_tasks_unassigned",
                     "Number of tasks waiting to be assigned to a node.",
                     state.unassignedTasks().count())),
-            new ClusterMetrics().services(state))
+            new ClusterMetrics().services(health))
         .toList();
   }
 
@@ -86,6 +103,25 @@ final class ClusterMetrics {
     return nodes.snapshot();
   }
 
+  private static GaugeSnapshot nodeHealth(ClusterHealth health, List<ManagerAlarm> alarms) {
+    GaugeBuilder gauge = healthGauge("node", "node", "node_id", "state", "reason");
+    for (Node node : health.state().nodesById()) {
+      HealthView condition = health.of(node, alarms);
+      gauge.addSeries(
+          1, node.meta().name(), node.id().toString(), condition.state(), condition.reason());
+    }
+    return gauge.snapshot();
+  }
+
+  private static GaugeSnapshot stackHealth(ClusterHealth health) {
+    GaugeBuilder gauge = healthGauge("stack", "stack", "state", "reason");
+    StackViews.all(health).stream()
+        .limit(MAX_SERVICES)
+        .forEach(stack ->
+            gauge.addSeries(1, stack.name(), stack.health().state(), stack.health().reason()));
+    return gauge.snapshot();
+  }
+
   static GaugeSnapshot networkConditions(List<Node> nodes) {
     GaugeBuilder conditions =
         new GaugeBuilder(
@@ -103,16 +139,25 @@ final class ClusterMetrics {
     return conditions.snapshot();
   }
 
-  private Stream<GaugeSnapshot> services(ClusterState state) {
-    state
+  private Stream<GaugeSnapshot> services(ClusterHealth health) {
+    health
+        .state()
         .activeServices()
         .sorted(Comparator.comparing(service -> service.meta().name()))
         .limit(MAX_SERVICES)
-        .forEach(service -> add(state, service));
-    return Stream.of(desired, running, updating, paused).map(GaugeBuilder::snapshot);
+        .forEach(service -> add(health, service));
+    return Stream.of(desired, running, updating, paused, serviceHealth).map(GaugeBuilder::snapshot);
   }
 
-  private void add(ClusterState state, Service service) {
+  private void add(ClusterHealth health, Service service) {
+    ClusterState state = health.state();
+    HealthView condition = health.of(service);
+    serviceHealth.addSeries(
+        1,
+        ObjectViews.stackOf(service),
+        service.meta().name(),
+        condition.state(),
+        condition.reason());
     String mode = state.spec(service.id()).map(spec -> ServiceViews.mode(spec.mode())).orElse("");
     String[] labels = {ObjectViews.stackOf(service), service.meta().name(), mode};
     ServiceViews.TaskCounts count = ServiceViews.count(state, service);

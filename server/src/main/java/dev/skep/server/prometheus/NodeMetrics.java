@@ -127,7 +127,9 @@ public final class NodeMetrics {
   private Stream<GaugeSnapshot> clusterMetrics() {
     return ops.swarm().status().leader()
         ? ops.reads().stateIfAvailable().stream()
-            .flatMap(state -> ClusterMetrics.of(state).stream())
+            .flatMap(state ->
+                ClusterMetrics.of(ops.status().conditions(state), ops.swarm().status().alarms())
+                    .stream())
         : Stream.empty();
   }
 }

@@ -62,6 +62,7 @@ public final class NativeApi implements AutoCloseable {
   static List<ApiRoute> routes() {
     List<ApiRoute> routes = new ArrayList<>();
     routes.addAll(SwarmRoutes.all());
+    routes.addAll(StatusRoutes.all());
     routes.addAll(StackRoutes.all());
     routes.addAll(ServiceRoutes.all());
     routes.addAll(NodeRoutes.all());

@@ -22,12 +22,17 @@ final class NodeRoutes {
   static List<ApiRoute> all() {
     return List.of(
         new Read(
-            "/nodes", (state, context) -> NodeViews.all(state, context.self(), context.alarms())),
+            "/nodes",
+            (state, context) ->
+                NodeViews.all(context.health(state), context.self(), context.alarms())),
         new Read(
             "/nodes/{ref}",
             (state, context) ->
                 NodeViews.detail(
-                    state, node(state, context, context.ref()), context.self(), context.alarms())),
+                    context.health(state),
+                    node(state, context, context.ref()),
+                    context.self(),
+                    context.alarms())),
         new Command(PATCH, "/nodes/{ref}", NodeRoutes::update),
         new Command(
             DELETE,

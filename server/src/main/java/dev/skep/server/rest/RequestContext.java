@@ -3,11 +3,13 @@ package dev.skep.server.rest;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Service;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.health.ClusterHealth;
 import dev.skep.store.atomix.ManagerAlarm;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -31,6 +33,11 @@ record RequestContext(
   /** Returns read access to the cluster. Fails if this node is not an active manager. */
   ClusterReader reader() {
     return ops.reads().open();
+  }
+
+  /** Returns the current health conditions of a state. */
+  ClusterHealth health(ClusterState state) {
+    return ops.status().conditions(state);
   }
 
   /** Returns the object name or ID from the request path. */

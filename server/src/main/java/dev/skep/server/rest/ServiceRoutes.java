@@ -40,7 +40,8 @@ final class ServiceRoutes {
         new Read(
             "/services/{ref}",
             (state, context) ->
-                ServiceViews.detail(state, service(state, context), context.changeOutcome())),
+                ServiceViews.detail(
+                    context.health(state), service(state, context), context.changeOutcome())),
         new Read(
             "/services/{ref}/tasks",
             (state, context) ->
@@ -81,7 +82,7 @@ final class ServiceRoutes {
   private static Object list(ClusterState state, RequestContext context) {
     Predicate<Service> filter =
         context.queryParam("stack").map(StackViews::belongsTo).orElse(service -> true);
-    return ServiceViews.all(state, filter, context.changeOutcome());
+    return ServiceViews.all(context.health(state), filter, context.changeOutcome());
   }
 
   private static Object tasks(ClusterState state, RequestContext context) {

@@ -28,10 +28,11 @@ final class StackRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        new Read("/stacks", (state, context) -> StackViews.all(state)),
+        new Read("/stacks", (state, context) -> StackViews.all(context.health(state))),
         new Read("/removed-stacks", (state, context) -> StackViews.removed(state)),
         new Read(
-            "/stacks/{name}", (state, context) -> StackViews.detail(state, stack(state, context))),
+            "/stacks/{name}",
+            (state, context) -> StackViews.detail(context.health(state), stack(state, context))),
         new Command(
             POST,
             "/stacks/{name}",
@@ -63,7 +64,7 @@ final class StackRoutes {
             "/stacks/{name}/services",
             (state, context) ->
                 ServiceViews.all(
-                    state,
+                    context.health(state),
                     StackViews.belongsTo(existingName(state, context)),
                     context.changeOutcome())),
         new Read(

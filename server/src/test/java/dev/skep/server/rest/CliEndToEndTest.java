@@ -124,7 +124,8 @@ class CliEndToEndTest {
     assertThat(out()).doesNotContain("Creating").doesNotContain("Updating").contains("Unchanged");
 
     skep("stack", "ls");
-    assertThat(out()).isEqualTo("NAME         SERVICES\nhelloworld   1\n");
+    assertThat(out())
+        .containsPattern("NAME +SERVICES +HEALTH.*\nhelloworld +1 +(Healthy|Progressing)");
     skep("service", "ls");
     assertThat(out()).contains("helloworld_web   replicated   3/3        web:1");
     skep("service", "ps", "helloworld_web");
@@ -144,7 +145,7 @@ class CliEndToEndTest {
     assertThat(skep("stack", "rm", "helloworld")).isZero();
     assertThat(out()).contains("Removing service helloworld_web");
     skep("stack", "ls");
-    assertThat(out()).isEqualTo("NAME      SERVICES\n");
+    assertThat(out()).isEqualTo("NAME      SERVICES   HEALTH\n");
     assertThat(skep("stack", "rm", "helloworld")).isZero();
     assertThat(err()).isEqualTo("Nothing found in stack: helloworld\n");
   }
@@ -208,7 +209,7 @@ class CliEndToEndTest {
     assertThat(skep("apply", "-f", "bad.yml", "-s", "bad")).isEqualTo(1);
     assertThat(err()).startsWith("bad.yml:5:5: error: ").endsWith("        imag: b\n        ^\n");
     skep("stack", "ls");
-    assertThat(out()).isEqualTo("NAME      SERVICES\n");
+    assertThat(out()).isEqualTo("NAME      SERVICES   HEALTH\n");
   }
 
   @Test

@@ -18,6 +18,7 @@ import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.NetworkProbeView;
+import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.runtime.ControllerDriver;
 import dev.skep.controllers.runtime.DriverSettings;
@@ -439,6 +440,16 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   @Override
   public CompletionStage<NetworkProbeView> probePeers() {
     return CompletableFuture.completedStage(probeResult);
+  }
+
+  @Override
+  public NodeStatusView localStatus() {
+    Instant now = clock.instant();
+    return new NodeStatusView(
+        List.of(new NodeStatusView.Disk(selfHostname, "state", 40, 6L << 30)),
+        List.of(
+            new NodeStatusView.Certificate(
+                selfHostname, "node", now, now.plus(Duration.ofDays(90)))));
   }
 
   @Override

@@ -285,6 +285,9 @@ class NativeApiTest {
       manager.commit(new Mutation.ReportTask(task.id(), task.node(), again));
       Tree update =
           changes(watch, change -> change.at("fields").at("message").text().equals("again"))
+              .stream()
+              .filter(change -> change.at("kind").text().equals("task"))
+              .toList()
               .getLast();
       assertThat(update.at("op").text()).isEqualTo("updated");
       assertThat(update.at("fields").fields()).containsOnlyKeys("message");

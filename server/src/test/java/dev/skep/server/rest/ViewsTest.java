@@ -23,6 +23,7 @@ import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.WatchEntry;
+import dev.skep.server.ops.health.ClusterHealth;
 import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.TaskViews;
@@ -57,6 +58,10 @@ class ViewsTest {
     return store.state();
   }
 
+  private ClusterHealth health() {
+    return new ClusterHealth(state(), state().time());
+  }
+
   private void commit(Mutation... mutations) {
     Id id = Id.derive(SELF, "transaction", ++transactions);
     store.commit(Transaction.of(id, List.of(mutations))).toCompletableFuture().join();
@@ -72,7 +77,7 @@ class ViewsTest {
   }
 
   private ServiceView web() {
-    return ServiceViews.all(state(), service -> true, service -> Optional.empty()).getFirst();
+    return ServiceViews.all(health(), service -> true, service -> Optional.empty()).getFirst();
   }
 
   @Test
@@ -92,7 +97,7 @@ class ViewsTest {
     commit(report("node-2", Node.State.DOWN, "heartbeat failure"));
     assertThat(reachability("node-2")).as("regardless of the agent's state").isEqualTo("reachable");
     setReachable("node-2", false);
-    List<NodeView> nodes = NodeViews.all(state(), Optional.of(SELF), List.of());
+    List<NodeView> nodes = NodeViews.all(health(), Optional.of(SELF), List.of());
     assertThat(nodes)
         .filteredOn(NodeView::self)
         .singleElement()
@@ -116,7 +121,7 @@ class ViewsTest {
   private String reachability(String node) {
     return Objects.requireNonNull(
             NodeViews.of(
-                    state(),
+                    health(),
                     state().node(Samples.id(node)).orElseThrow(),
                     Optional.empty(),
                     List.of())

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param state {@code unknown}, {@code down}, {@code ready}, or {@code disconnected}
  * @param message the reason for the state, or empty if there is none
  * @param conditions the node's network problems; empty if the node is down
+ * @param health the health condition
  * @param address the source address of the node's session
  * @param manager the manager status, or null for a worker
  * @param labels the node labels, which placement constraints can match
@@ -37,6 +38,7 @@ public record NodeView(
     String state,
     String message,
     List<Condition> conditions,
+    HealthView health,
     String address,
     @Nullable ManagerStatus manager,
     Map<String, String> labels,

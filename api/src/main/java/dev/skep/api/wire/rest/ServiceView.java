@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param update the status of the latest update, or null if that update did not require new tasks
  * @param outcome the outcome of the change identified by the {@code change} query parameter, or
  *     null if the parameter is absent
+ * @param health the health condition
  * @param removing whether the service is being removed
  * @param version the cluster revision at which the spec was last written
  * @param createdAt the commit time of the service's creation
@@ -58,6 +59,7 @@ public record ServiceView(
     String waitingOn,
     @Nullable Update update,
     @Nullable Outcome outcome,
+    HealthView health,
     boolean removing,
     long version,
     Instant createdAt,

@@ -10,12 +10,19 @@ import java.util.List;
  * @param id the stack ID
  * @param name the stack name
  * @param services the number of services in the stack
+ * @param health the health condition, which is that of the least healthy service
  * @param revision the stack's revision number, which starts at 1 and increases with each apply
  * @param appliedAt the commit time of the last apply
  * @param createdAt the commit time of the first apply
  */
 public record StackView(
-    String id, String name, int services, long revision, Instant appliedAt, Instant createdAt) {
+    String id,
+    String name,
+    int services,
+    HealthView health,
+    long revision,
+    Instant appliedAt,
+    Instant createdAt) {
   /**
    * A stack together with its manifest.
    *

@@ -1,7 +1,9 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.api.model.Node;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Provides information about the local host, whether or not it is part of a cluster. Calls return
@@ -21,6 +23,11 @@ public interface LocalHost {
    * available.
    */
   String engineError();
+
+  /** Returns the usage of the disk that holds the engine's images, or empty if it is unknown. */
+  default Optional<DiskUsage> imageDisk() {
+    return Optional.empty();
+  }
 
   /**
    * Returns the known node addresses of the Docker Swarm cluster that the local Docker Engine

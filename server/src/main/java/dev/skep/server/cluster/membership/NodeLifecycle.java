@@ -4,6 +4,7 @@ import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.rest.NetworkProbeView;
+import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import java.util.concurrent.CompletionStage;
@@ -55,6 +56,14 @@ public interface NodeLifecycle {
    *     cluster
    */
   UsageMeter usage();
+
+  /**
+   * Returns this node's disk usage and certificates. May block briefly.
+   *
+   * @throws LifecycleException {@link LifecycleException#notInCluster} if the node is not part of a
+   *     cluster
+   */
+  NodeStatusView localStatus();
 
   /**
    * Probes the paths to all other nodes. The stage completes within about six seconds.

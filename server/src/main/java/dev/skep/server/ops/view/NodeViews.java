@@ -6,6 +6,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.HostView;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.server.ops.health.ClusterHealth;
 import dev.skep.store.atomix.ManagerAlarm;
 import java.util.Comparator;
 import java.util.List;
@@ -20,18 +21,20 @@ public final class NodeViews {
   private NodeViews() {}
 
   public static List<NodeView> all(
-      ClusterState state, Optional<Id> self, List<ManagerAlarm> alarms) {
-    return state
+      ClusterHealth health, Optional<Id> self, List<ManagerAlarm> alarms) {
+    return health
+        .state()
         .nodes()
         .sorted(Comparator.comparing(Node::id))
-        .map(node -> of(state, node, self, alarms))
+        .map(node -> of(health, node, self, alarms))
         .toList();
   }
 
   public static NodeView.Detail detail(
-      ClusterState state, Node node, Optional<Id> self, List<ManagerAlarm> alarms) {
+      ClusterHealth health, Node node, Optional<Id> self, List<ManagerAlarm> alarms) {
+    ClusterState state = health.state();
     String root = state.cluster().map(Cluster::trust).map(Cluster.Trust::caCertificate).orElse("");
-    return new NodeView.Detail(of(state, node, self, alarms), root);
+    return new NodeView.Detail(of(health, node, self, alarms), root);
   }
 
   /**
@@ -41,7 +44,8 @@ public final class NodeViews {
    * @param alarms the manager alarms known to that node
    */
   public static NodeView of(
-      ClusterState state, Node node, Optional<Id> self, List<ManagerAlarm> alarms) {
+      ClusterHealth health, Node node, Optional<Id> self, List<ManagerAlarm> alarms) {
+    ClusterState state = health.state();
     return new NodeView(
         node.id().toString(),
         node.meta().name(),
@@ -54,6 +58,7 @@ public final class NodeViews {
             .map(
                 condition -> new NodeView.Condition(apiName(condition.type()), condition.message()))
             .toList(),
+        health.of(node, alarms),
         node.status().address(),
         manager(state, node, alarms),
         node.meta().labels(),

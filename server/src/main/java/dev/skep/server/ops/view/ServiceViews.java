@@ -23,6 +23,7 @@ import dev.skep.api.wire.rest.PortView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.RolloutAttempts;
+import dev.skep.server.ops.health.ClusterHealth;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -48,20 +49,22 @@ public final class ServiceViews {
    * @param outcome returns a service's outcome for the change specified in the request, if any
    */
   public static List<ServiceView> all(
-      ClusterState state,
+      ClusterHealth health,
       Predicate<Service> filter,
       Function<Service, Optional<ChangeOutcome>> outcome) {
-    return state
+    return health
+        .state()
         .services()
         .filter(filter)
         .sorted(Comparator.comparing((Service service) -> service.meta().name()))
-        .map(service -> of(state, service, outcome))
+        .map(service -> of(health, service, outcome))
         .toList();
   }
 
   public static ServiceView.Detail detail(
-      ClusterState state, Service service, Function<Service, Optional<ChangeOutcome>> outcome) {
-    ServiceView view = of(state, service, outcome);
+      ClusterHealth health, Service service, Function<Service, Optional<ChangeOutcome>> outcome) {
+    ClusterState state = health.state();
+    ServiceView view = of(health, service, outcome);
     return new ServiceView.Detail(
         view,
         toSwarmResponse(
@@ -118,7 +121,8 @@ public final class ServiceViews {
   }
 
   public static ServiceView of(
-      ClusterState state, Service service, Function<Service, Optional<ChangeOutcome>> outcome) {
+      ClusterHealth health, Service service, Function<Service, Optional<ChangeOutcome>> outcome) {
+    ClusterState state = health.state();
     ServiceRevision revision = revision(state, service);
     ServiceSpec spec = revision.spec();
     TaskCounts count = count(state, service, spec);
@@ -147,6 +151,7 @@ public final class ServiceViews {
             .orElse(""),
         update(service.update()),
         outcome.apply(service).map(ServiceViews::outcome).orElse(null),
+        health.of(service),
         service.isRemoving(),
         service.meta().version(),
         service.meta().createdAt(),

@@ -9,6 +9,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.manifests.yaml.YamlWriter;
+import dev.skep.server.ops.health.ClusterHealth;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -20,13 +21,14 @@ import java.util.stream.Stream;
 public final class StackViews {
   private StackViews() {}
 
-  public static List<StackView> all(ClusterState state) {
-    return state
+  public static List<StackView> all(ClusterHealth health) {
+    return health
+        .state()
         .resources(Kind.STACK)
         .map(Stack.class::cast)
         .filter(stack -> !stack.isRemoving())
         .sorted(Comparator.comparing((Stack stack) -> stack.meta().name()))
-        .map(stack -> of(state, stack))
+        .map(stack -> of(health, stack))
         .toList();
   }
 
@@ -49,9 +51,9 @@ public final class StackViews {
         .toList();
   }
 
-  public static StackView.Detail detail(ClusterState state, Stack stack) {
+  public static StackView.Detail detail(ClusterHealth health, Stack stack) {
     return new StackView.Detail(
-        of(state, stack), YamlWriter.write(JsonReader.read(stack.manifest())));
+        of(health, stack), YamlWriter.write(JsonReader.read(stack.manifest())));
   }
 
   /** Returns a stack's revision history, oldest first. */
@@ -69,13 +71,14 @@ public final class StackViews {
         .toList();
   }
 
-  static StackView of(ClusterState state, Stack stack) {
+  static StackView of(ClusterHealth health, Stack stack) {
     Stack.Revision last = stack.revisions().isEmpty() ? null : stack.revisions().getLast();
     Instant applied = last == null ? stack.meta().updatedAt() : last.appliedAt();
     return new StackView(
         stack.id().toString(),
         stack.meta().name(),
-        (int) state.services().filter(belongsTo(stack.meta().name())).count(),
+        health.servicesOf(stack).size(),
+        health.of(stack),
         last == null ? 0 : last.number(),
         applied,
         stack.meta().createdAt());

@@ -6,40 +6,50 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
-import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ViewChange;
+import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.server.ops.health.HealthChanges;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Converts object changes to incremental updates for clients that cache API views. Tasks change
  * most often, so their updates contain only the changed fields. Counts that a view derives from
- * other objects are refreshed only when the view's own object changes.
+ * other objects are refreshed only when the view's own object changes. Health conditions are sent
+ * whenever they may have changed.
  */
 public final class ViewChanges {
-  private final ClusterState state;
+  private final ClusterHealth health;
   private final TaskViews tasks;
 
-  private ViewChanges(ClusterState state) {
-    this.state = state;
-    this.tasks = new TaskViews(state);
+  private ViewChanges(ClusterHealth health) {
+    this.health = health;
+    this.tasks = new TaskViews(health.state());
   }
 
   /**
    * Returns the view changes for nodes, services, stacks and tasks, in order.
    *
-   * @param state the state after the changes
+   * @param health the state and conditions after the changes
+   * @param previous the time at which the client's conditions were evaluated
    * @param changes the changes; an update whose old and new values are equal is sent as the full
    *     object
    */
-  public static List<ViewChange> of(ClusterState state, List<Change> changes) {
-    ViewChanges views = new ViewChanges(state);
-    return changes.stream().flatMap(change -> views.of(change).stream()).toList();
+  public static List<ViewChange> of(ClusterHealth health, Instant previous, List<Change> changes) {
+    ViewChanges views = new ViewChanges(health);
+    Stream<ViewChange> conditions =
+        HealthChanges.of(health, changes, previous).stream()
+            .map(entry ->
+                change("updated", entry.getKey(), Map.of("health", fields(entry.getValue()))));
+    return Stream.concat(changes.stream().flatMap(change -> views.of(change).stream()), conditions)
+        .toList();
   }
 
   private Optional<ViewChange> of(Change change) {
@@ -95,10 +105,11 @@ public final class ViewChanges {
   private Optional<Map<?, ?>> view(Resource object) {
     return switch (object) {
       case Task task -> Optional.of(fields(tasks.of(task)));
-      case Node node -> Optional.of(fields(NodeViews.of(state, node, Optional.empty(), List.of())));
+      case Node node ->
+          Optional.of(fields(NodeViews.of(health, node, Optional.empty(), List.of())));
       case Service service ->
-          Optional.of(fields(ServiceViews.of(state, service, _ -> Optional.empty())));
-      case Stack stack -> Optional.of(fields(StackViews.of(state, stack)));
+          Optional.of(fields(ServiceViews.of(health, service, _ -> Optional.empty())));
+      case Stack stack -> Optional.of(fields(StackViews.of(health, stack)));
       default -> Optional.empty();
     };
   }

@@ -28,6 +28,14 @@ final class ChangeBatch {
   private ClusterState state = ClusterState.EMPTY;
   private Revision lastRevision = Revision.ZERO;
 
+  /** Returns a batch without commits that ends at the given state. */
+  static ChangeBatch emptyAt(ClusterState state) {
+    ChangeBatch batch = new ChangeBatch();
+    batch.state = state;
+    batch.lastRevision = state.revision();
+    return batch;
+  }
+
   /** Merges the next commit into this batch. */
   void add(CommitResult committed) {
     state = committed.state();

@@ -2,10 +2,12 @@ package dev.skep.server.ops.watch;
 
 import dev.skep.api.state.Revision;
 import dev.skep.api.wire.rest.ViewChange;
+import dev.skep.server.ops.health.ClusterHealth;
 import dev.skep.server.ops.view.ViewChanges;
 import dev.skep.server.ops.view.WatchEntries;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.Deflater;
@@ -21,8 +23,10 @@ import java.util.zip.Deflater;
 public record EncodedChangeBatch(Revision lastRevision, Buffer text, Buffer compressed) {
   private static final int BLOCK_BYTES = 16 * 1024;
 
-  static EncodedChangeBatch of(ChangeBatch batch) {
-    List<ViewChange> objects = ViewChanges.of(batch.state(), batch.objects());
+  /** Encodes a batch for clients whose health conditions were evaluated at {@code previous}. */
+  static EncodedChangeBatch of(ChangeBatch batch, Instant previous, Instant now) {
+    List<ViewChange> objects =
+        ViewChanges.of(new ClusterHealth(batch.state(), now), previous, batch.objects());
     List<String> events = new ArrayList<>();
     if (!objects.isEmpty()) {
       events.add(SseEncoder.encode("objects", objects));

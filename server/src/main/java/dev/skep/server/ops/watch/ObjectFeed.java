@@ -1,15 +1,20 @@
 package dev.skep.server.ops.watch;
 
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
 import dev.skep.api.util.CoalescingTask;
+import dev.skep.server.ops.health.ClusterHealth;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -58,6 +63,7 @@ public final class ObjectFeed {
   private static final Buffer PING = Buffer.buffer(SseEncoder.encode("ping", Map.of()));
 
   private final Vertx vertx;
+  private final InstantSource clock;
   private final Duration batchInterval;
   private final Duration pingInterval;
   private final Context loop;
@@ -75,24 +81,33 @@ public final class ObjectFeed {
   /** A store and the subscription that signals new commits. */
   private record Source(Store store, Subscription subscription) {}
 
+  /** The position of a client. Clients at the same position share a batch. */
+  private record Cursor(Revision after, Instant evaluatedAt) {}
+
   private static final class Subscriber {
     final EventSink sink;
     Revision after;
+
+    /** The time at which the health conditions that the client has were evaluated. */
+    Instant evaluatedAt;
+
     boolean lagging;
     boolean reading;
     int skippedPings;
 
-    Subscriber(EventSink sink, Revision after) {
+    Subscriber(EventSink sink, Revision after, Instant evaluatedAt) {
+      this.evaluatedAt = evaluatedAt;
       this.sink = sink;
       this.after = after;
     }
   }
 
-  public ObjectFeed(Vertx vertx) {
-    this(vertx, BATCH_INTERVAL, PING_INTERVAL);
+  public ObjectFeed(Vertx vertx, InstantSource clock) {
+    this(vertx, clock, BATCH_INTERVAL, PING_INTERVAL);
   }
 
-  ObjectFeed(Vertx vertx, Duration batchInterval, Duration pingInterval) {
+  ObjectFeed(Vertx vertx, InstantSource clock, Duration batchInterval, Duration pingInterval) {
+    this.clock = clock;
     this.vertx = vertx;
     this.batchInterval = batchInterval;
     this.pingInterval = pingInterval;
@@ -102,7 +117,8 @@ public final class ObjectFeed {
 
   /** Streams the changes after a revision to a client, until either side closes the stream. */
   public void subscribe(Store store, Revision after, EventSink sink) {
-    Subscriber viewer = new Subscriber(sink, after);
+    // The client listed the objects some time before it subscribed.
+    Subscriber viewer = new Subscriber(sink, after, now().minus(PING_INTERVAL));
     loop.runOnContext(_ -> {
       listen(store);
       viewers.add(viewer);
@@ -192,10 +208,16 @@ public final class ObjectFeed {
 
   private void flush(Store store) {
     batchCount++;
-    Revision targetRevision = store.state().revision();
-    Map<Revision, List<Subscriber>> behind = new HashMap<>();
+    ClusterState state = store.state();
+    Instant now = now();
+    // Health conditions keep changing for a while after the last commit.
+    Instant settledAt = state.time().plus(ClusterHealth.MAX_SETTLE_TIME);
+    Map<Cursor, List<Subscriber>> behind = new HashMap<>();
     for (Subscriber viewer : viewers) {
-      if (viewer.after.compareTo(targetRevision) >= 0) {
+      boolean settling = viewer.evaluatedAt.isBefore(settledAt);
+      flushPending |= settling;
+      int order = viewer.after.compareTo(state.revision());
+      if (order > 0 || (order == 0 && (!settling || viewer.evaluatedAt.equals(now)))) {
         continue;
       }
       if (viewer.reading) {
@@ -206,22 +228,38 @@ public final class ObjectFeed {
       boolean full = viewer.sink.isFull();
       viewer.lagging |= full;
       if (!viewer.lagging || (!full && batchCount % SLOW_CLIENT_BATCH_STRIDE == 0)) {
-        behind.computeIfAbsent(viewer.after, _ -> new ArrayList<>()).add(viewer);
+        behind
+            .computeIfAbsent(new Cursor(viewer.after, viewer.evaluatedAt), _ -> new ArrayList<>())
+            .add(viewer);
       } else if (!full) {
         flushPending = true;
       }
     }
-    behind.forEach((after, group) -> flush(store, after, targetRevision, group));
+    behind.forEach((cursor, group) -> flush(store, cursor, state, now, group));
   }
 
-  private void flush(Store store, Revision after, Revision targetRevision, List<Subscriber> group) {
+  /** Returns the time in whole seconds, so that conditions are rechecked only once per second. */
+  private Instant now() {
+    return clock.instant().truncatedTo(ChronoUnit.SECONDS);
+  }
+
+  private void flush(
+      Store store, Cursor cursor, ClusterState target, Instant now, List<Subscriber> group) {
     group.forEach(viewer -> viewer.reading = true);
-    read(store, after, targetRevision)
-        .onSuccess(batch -> group.forEach(viewer -> write(viewer, batch)))
+    Future<ChangeBatch> changes =
+        cursor.after().equals(target.revision())
+            ? Future.succeededFuture(ChangeBatch.emptyAt(target))
+            : read(store, cursor.after(), target.revision());
+    changes
+        .compose(batch ->
+            vertx.executeBlocking(
+                () -> EncodedChangeBatch.of(batch, cursor.evaluatedAt(), now), false))
+        .onSuccess(batch -> group.forEach(viewer -> write(viewer, batch, now)))
         .onFailure(failure -> group.forEach(viewer -> end(viewer, failure)));
   }
 
-  private static void write(Subscriber viewer, EncodedChangeBatch batch) {
+  private static void write(Subscriber viewer, EncodedChangeBatch batch, Instant evaluatedAt) {
+    viewer.evaluatedAt = evaluatedAt;
     viewer.reading = false;
     viewer.lagging = false;
     viewer.skippedPings = 0;
@@ -232,10 +270,9 @@ public final class ObjectFeed {
   }
 
   /**
-   * Reads and encodes the changes in a range of revisions. The batch may extend beyond the end of
-   * the range.
+   * Reads the changes in a range of revisions. The batch may extend beyond the end of the range.
    */
-  private Future<EncodedChangeBatch> read(Store store, Revision after, Revision targetRevision) {
+  private Future<ChangeBatch> read(Store store, Revision after, Revision targetRevision) {
     ChangeBatch batch = new ChangeBatch();
     CompletableFuture<ChangeBatch> read = new CompletableFuture<>();
     Subscription history =
@@ -254,9 +291,7 @@ public final class ObjectFeed {
         .whenComplete((_, failure) ->
             read.completeExceptionally(
                 failure == null ? new IllegalStateException("the store is closed") : failure));
-    return Future.fromCompletionStage(read, loop)
-        .onComplete(_ -> history.close())
-        .compose(complete -> vertx.executeBlocking(() -> EncodedChangeBatch.of(complete), false));
+    return Future.fromCompletionStage(read, loop).onComplete(_ -> history.close());
   }
 
   private void ping() {

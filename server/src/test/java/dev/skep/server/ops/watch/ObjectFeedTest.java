@@ -13,6 +13,7 @@ import dev.skep.server.rest.InMemoryManager;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.random.RandomGenerator;
@@ -130,7 +131,8 @@ class ObjectFeedTest {
 
   @Test
   void slowSubscribersSkipIntermediateChangesWithoutBlockingOthers() {
-    ObjectFeed feed = new ObjectFeed(vertx, BATCH_INTERVAL, Duration.ofHours(1));
+    ObjectFeed feed =
+        new ObjectFeed(vertx, InstantSource.system(), BATCH_INTERVAL, Duration.ofHours(1));
     Revision now = manager.store().state().revision();
     List<RecordingSink> slow =
         Stream.generate(() -> reader(feed, true, now)).limit(SUBSCRIBER_COUNT).toList();
@@ -151,7 +153,8 @@ class ObjectFeedTest {
 
   @Test
   void disconnectsStalledSubscriber() {
-    ObjectFeed feed = new ObjectFeed(vertx, BATCH_INTERVAL, Duration.ofMillis(20));
+    ObjectFeed feed =
+        new ObjectFeed(vertx, InstantSource.system(), BATCH_INTERVAL, Duration.ofMillis(20));
     Revision now = manager.store().state().revision();
     RecordingSink stuck = reader(feed, true, now);
     RecordingSink fast = reader(feed, false, now);
@@ -161,7 +164,8 @@ class ObjectFeedTest {
 
   @Test
   void subscriberWithUnknownRevisionGetsCompactedError() {
-    ObjectFeed feed = new ObjectFeed(vertx, BATCH_INTERVAL, Duration.ofHours(1));
+    ObjectFeed feed =
+        new ObjectFeed(vertx, InstantSource.system(), BATCH_INTERVAL, Duration.ofHours(1));
     RecordingSink ahead = reader(feed, false, new Revision(1_000_000));
     Awaitility.await("the stream is closed").until(() -> ahead.closed);
     assertThat(ahead.messages).singleElement().asString().contains(ErrorResponse.COMPACTED);

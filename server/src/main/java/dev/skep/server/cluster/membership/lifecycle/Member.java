@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
@@ -7,6 +8,7 @@ import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
+import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.dispatcher.client.KnownManagers;
 import dev.skep.server.cluster.dispatcher.client.SessionClient;
@@ -39,9 +41,11 @@ import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.security.KeyPair;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -206,6 +210,31 @@ public final class Member implements AutoCloseable {
 
   private boolean sendToLeader(TunnelRequest tunnelRequest) {
     return session.send(tunnelRequest);
+  }
+
+  /** Returns this node's disk usage and certificates. */
+  NodeStatusView localStatus() {
+    String host = environment.host().description().hostname();
+    List<NodeStatusView.Disk> disks = new ArrayList<>();
+    DiskUsage.of(environment.data())
+        .ifPresent(
+            disk -> disks.add(new NodeStatusView.Disk(host, "state", disk.percent(), disk.free())));
+    environment
+        .host()
+        .imageDisk()
+        .ifPresent(disk ->
+            disks.add(new NodeStatusView.Disk(host, "images", disk.percent(), disk.free())));
+    Credentials current = credentials;
+    return new NodeStatusView(
+        disks,
+        List.of(
+            validity(host, "node", current.certificate()), validity(host, "root", current.root())));
+  }
+
+  private static NodeStatusView.Certificate validity(
+      String host, String name, X509Certificate certificate) {
+    return new NodeStatusView.Certificate(
+        host, name, certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant());
   }
 
   /** Returns this manager's tunnels to other nodes. */

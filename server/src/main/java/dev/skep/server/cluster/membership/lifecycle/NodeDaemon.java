@@ -5,6 +5,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.NetworkProbeView;
+import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinAttempt;
@@ -309,6 +310,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public UsageMeter usage() {
     return currentMember().agent().usage();
+  }
+
+  @Override
+  public NodeStatusView localStatus() {
+    return currentMember().localStatus();
   }
 
   @Override

@@ -1,0 +1,38 @@
+package dev.skep.api.wire.rest;
+
+import dev.skep.api.value.Immutable;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The disks and certificates of a node, which are not part of the cluster state.
+ *
+ * @param disks the filesystems that the node could measure
+ * @param certificates the node certificate and the root CA certificate
+ */
+public record NodeStatusView(List<Disk> disks, List<Certificate> certificates) {
+  public NodeStatusView {
+    disks = Immutable.list(disks);
+    certificates = Immutable.list(certificates);
+  }
+
+  /**
+   * The usage of a filesystem.
+   *
+   * @param node the node's hostname
+   * @param name {@code state} for skep's data directory, or {@code images} for the engine's images
+   * @param usedPercent the used space as a percentage, as {@code df} reports it
+   * @param freeBytes the available space, in bytes
+   */
+  public record Disk(String node, String name, int usedPercent, long freeBytes) {}
+
+  /**
+   * The validity period of a certificate.
+   *
+   * @param node the node's hostname
+   * @param name {@code node} or {@code root}
+   * @param notBefore the start of the validity period
+   * @param notAfter the expiry time
+   */
+  public record Certificate(String node, String name, Instant notBefore, Instant notAfter) {}
+}

@@ -1,0 +1,67 @@
+package dev.skep.api.wire.rest;
+
+import dev.skep.api.value.Immutable;
+import dev.skep.api.wire.rest.NodeStatusView.Certificate;
+import dev.skep.api.wire.rest.NodeStatusView.Disk;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A summary of the cluster's health.
+ *
+ * @param state the worst state of any problem, or {@code Healthy} if there are no problems
+ * @param quorum the availability of the managers
+ * @param nodes the number of nodes in each state
+ * @param stacks the number of stacks in each state
+ * @param services the number of services in each state
+ * @param problems everything that is not healthy, worst first and at most {@link #MAX_PROBLEMS}
+ * @param omittedProblems the number of problems beyond that limit
+ * @param disk the fullest disk, or null if no node reported one
+ * @param certificate the certificate that expires first, or null if no node reported one
+ * @param uncheckedNodes the number of nodes that did not report their disks and certificates
+ */
+public record StatusView(
+    String state,
+    Quorum quorum,
+    Counts nodes,
+    Counts stacks,
+    Counts services,
+    List<Problem> problems,
+    int omittedProblems,
+    @Nullable Disk disk,
+    @Nullable Certificate certificate,
+    int uncheckedNodes) {
+
+  /** Maximum number of listed problems, which limits the response size during a large outage. */
+  public static final int MAX_PROBLEMS = 200;
+
+  public StatusView {
+    problems = Immutable.list(problems);
+  }
+
+  /**
+   * The availability of the managers.
+   *
+   * @param available whether the cluster has a quorum; if false, the rest of the status is this
+   *     manager's last known state
+   * @param managers the number of managers
+   * @param reachable the number of managers that can commit changes, or 0 without a quorum
+   * @param margin the number of additional managers that can fail without a loss of quorum
+   * @param leader the leader's hostname, or empty without a quorum
+   */
+  public record Quorum(boolean available, int managers, int reachable, int margin, String leader) {}
+
+  /** The number of objects in each health state. */
+  public record Counts(int healthy, int progressing, int degraded) {}
+
+  /**
+   * Something that is not healthy.
+   *
+   * @param kind {@code cluster}, {@code node}, {@code certificate}, {@code disk}, or {@code
+   *     service}
+   * @param id the object's ID; for a certificate or disk, the ID of its node
+   * @param name the object's name; for a certificate or disk, the hostname of its node
+   * @param health the condition
+   */
+  public record Problem(String kind, String id, String name, HealthView health) {}
+}

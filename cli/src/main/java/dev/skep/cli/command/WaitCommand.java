@@ -1,0 +1,141 @@
+package dev.skep.cli.command;
+
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.DurationConverter;
+import dev.skep.cli.command.base.ExitCode;
+import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.text.HealthFormatter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code skep wait}, which polls objects until they all have a health state. */
+@Command(name = "wait", description = "Wait until stacks, services or nodes have a health state")
+final class WaitCommand extends ClientCommand {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+  /** Maximum number of objects that an error message lists. */
+  private static final int MAX_LISTED = 10;
+
+  /** The reasons that last until someone changes the service. */
+  private static final Set<String> FINAL_REASONS =
+      Set.of("UpdatePaused", "RollbackPaused", "RolledBack", "JobFailed", "TaskFailed");
+
+  /** The health states. */
+  enum State {
+    HEALTHY,
+    PROGRESSING,
+    DEGRADED
+  }
+
+  @Option(
+      names = "--for",
+      paramLabel = "STATE",
+      description = "State to wait for: healthy, progressing or degraded (default: healthy)")
+  private State wanted = State.HEALTHY;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "Maximum time to wait, such as 30s or 2m; 0s checks once (default: 5m)")
+  private Duration timeout = Duration.ofMinutes(5);
+
+  @Parameters(index = "0", paramLabel = "stack|service|node", description = "Kind of object")
+  private String kind = "";
+
+  @Parameters(
+      index = "1..*",
+      arity = "0..*",
+      paramLabel = "NAME",
+      description = "Names of the objects (default: all objects of the kind)")
+  private List<String> names = new ArrayList<>();
+
+  private record Condition(String object, HealthView health) {
+    String line() {
+      return object + " is " + HealthFormatter.line(health);
+    }
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    Listing<?> listing =
+        Listing.findByName(kind)
+            .filter(List.of(Listing.STACKS, Listing.SERVICES, Listing.NODES)::contains)
+            .orElseThrow(() ->
+                CliException.usage(
+                    "cannot wait for kind '" + kind + "': use stack, service or node"));
+    Instant deadline = now().plus(timeout);
+    while (true) {
+      boolean expired = !now().isBefore(deadline);
+      try {
+        if (check(fetch(listing), expired)) {
+          return ok();
+        }
+      } catch (DaemonException e) {
+        if (!e.isTransient() || expired) {
+          throw e;
+        }
+      }
+      invocation().sleeper().sleep(POLL_INTERVAL);
+    }
+  }
+
+  /** Returns whether all objects have the wanted state, and fails if waiting is pointless. */
+  private boolean check(List<Condition> conditions, boolean expired) {
+    List<Condition> pending =
+        conditions.stream()
+            .filter(condition -> !condition.health().state().equalsIgnoreCase(wanted.name()))
+            .toList();
+    List<Condition> failed =
+        pending.stream()
+            .filter(condition -> FINAL_REASONS.contains(condition.health().reason()))
+            .toList();
+    if (pending.isEmpty()) {
+      conditions.forEach(condition -> println(condition.line()));
+    } else if (wanted == State.HEALTHY && !failed.isEmpty()) {
+      throw notReached("stopped waiting because a change is required", failed);
+    } else if (expired) {
+      throw notReached("timed out after " + timeout.toSeconds() + " s", pending);
+    }
+    return pending.isEmpty();
+  }
+
+  private static CliException notReached(String problem, List<Condition> conditions) {
+    StringBuilder message = new StringBuilder(problem);
+    conditions.stream()
+        .limit(MAX_LISTED)
+        .forEach(condition -> message.append("\n  ").append(condition.line()));
+    if (conditions.size() > MAX_LISTED) {
+      message.append("\n  ... and ").append(conditions.size() - MAX_LISTED).append(" more");
+    }
+    return new CliException(ExitCode.NOT_CONVERGED, message.toString());
+  }
+
+  /** Reads the leader's state, so that a change that was just committed is never missed. */
+  private List<Condition> fetch(Listing<?> listing) {
+    List<Tree> objects =
+        names.isEmpty()
+            ? daemon().get(listing.path() + "?fresh=true").items()
+            : names.stream()
+                .map(name -> daemon().get(listing.path(name) + "?fresh=true").at(listing.kind()))
+                .toList();
+    String nameField = listing.equals(Listing.NODES) ? "hostname" : "name";
+    return objects.stream()
+        .map(object ->
+            new Condition(
+                listing.kind() + " " + object.at(nameField).text(),
+                RecordMapper.read(object.at("health"), HealthView.class)))
+        .toList();
+  }
+}

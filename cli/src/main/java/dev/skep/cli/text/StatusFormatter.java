@@ -1,0 +1,104 @@
+package dev.skep.cli.text;
+
+import static dev.skep.api.value.Strings.pluralize;
+
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.StatusView;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** Formats the output of {@code skep status}: the problems, followed by a summary. */
+public final class StatusFormatter {
+  /** Maximum number of listed problems. At two lines each, the output fits on 24 lines. */
+  private static final int MAX_PROBLEMS = 7;
+
+  /** Maximum length of a problem's message. */
+  private static final int MAX_MESSAGE_LENGTH = 200;
+
+  private StatusFormatter() {}
+
+  /** Returns the formatted status, ending with a newline. */
+  public static String format(StatusView status, Instant now) {
+    LineBuilder out = new LineBuilder();
+    out.add("Cluster:        " + status.state());
+    problems(status, now, out);
+    out.add("Quorum:         " + quorum(status.quorum()));
+    if (status.quorum().managers() == 0) {
+      out.add("This manager cannot load the cluster state without a quorum.");
+      return out.text();
+    }
+    out.add("Nodes:          " + counts(status.nodes()));
+    out.add("Stacks:         " + counts(status.stacks()));
+    out.add("Services:       " + counts(status.services()));
+    NodeStatusView.@Nullable Certificate first = status.certificate();
+    NodeStatusView.@Nullable Disk fullest = status.disk();
+    String unchecked =
+        status.uncheckedNodes() == 0
+            ? ""
+            : "; " + pluralize(status.uncheckedNodes(), "node") + " not checked";
+    out.add(
+        "Certificates:   "
+            + (first != null
+                ? "the first expires in %s, on %s%s"
+                    .formatted(until(first.notAfter(), now), first.node(), unchecked)
+                : "not checked"));
+    out.add(
+        "Disks:          "
+            + (fullest != null
+                ? "the fullest is %d%% full, on %s%s"
+                    .formatted(fullest.usedPercent(), fullest.node(), unchecked)
+                : "not checked"));
+    return out.text();
+  }
+
+  private static void problems(StatusView status, Instant now, LineBuilder out) {
+    List<StatusView.Problem> problems = status.problems();
+    if (problems.isEmpty()) {
+      return;
+    }
+    out.add("");
+    for (StatusView.Problem problem : problems.stream().limit(MAX_PROBLEMS).toList()) {
+      HealthView health = problem.health();
+      out.add(
+          "%s: %s since %s"
+              .formatted(
+                  problem.kind().equals("cluster")
+                      ? "cluster"
+                      : problem.kind() + " " + problem.name(),
+                  HealthFormatter.summary(health),
+                  HumanDuration.since(health.since(), now)));
+      out.add(
+          "  " + DockerFormat.truncate(HealthFormatter.problem(health, true), MAX_MESSAGE_LENGTH));
+    }
+    int more = problems.size() + status.omittedProblems() - MAX_PROBLEMS;
+    out.addIf(more > 0, "... and " + more + " more; run 'skep service ls' or 'skep node ls'");
+    out.add("");
+  }
+
+  private static String quorum(StatusView.Quorum quorum) {
+    if (!quorum.available()) {
+      return "lost" + (quorum.managers() == 0 ? "" : "; showing this manager's last known state");
+    }
+    return "%d of %s reachable, %s can fail; the leader is %s"
+        .formatted(
+            quorum.reachable(),
+            pluralize(quorum.managers(), "manager"),
+            quorum.margin() == 0 ? "none" : quorum.margin(),
+            quorum.leader());
+  }
+
+  private static String counts(StatusView.Counts counts) {
+    return (counts.degraded() == 0 ? "" : counts.degraded() + " degraded, ")
+        + (counts.progressing() == 0 ? "" : counts.progressing() + " progressing, ")
+        + counts.healthy()
+        + " healthy";
+  }
+
+  private static String until(Instant time, Instant now) {
+    return HumanDuration.format(Duration.between(now, time)).toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,66 @@
+package dev.skep.server.ops;
+
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.Store;
+import dev.skep.api.store.StoreException;
+import dev.skep.api.util.Futures;
+import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.StatusView;
+import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.server.ops.status.NodeChecker;
+import dev.skep.server.ops.status.NodeChecks;
+import dev.skep.server.ops.status.StatusViews;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Reports the health of the cluster and of this node. */
+public final class StatusOperations {
+  private final Authorizer authorizer;
+  private final NodeChecker checker;
+  private final InstantSource clock;
+
+  StatusOperations(Authorizer authorizer, NodeChecker checker, InstantSource clock) {
+    this.authorizer = authorizer;
+    this.checker = checker;
+    this.clock = clock;
+  }
+
+  /** Returns the cluster's status. Without a quorum, it is based on this manager's local state. */
+  public CompletionStage<StatusView> ofCluster() {
+    Store store;
+    try {
+      store = authorizer.cluster(Permission.CLUSTER_READ).store();
+    } catch (StoreException.NoQuorum e) {
+      // A manager that starts without a quorum cannot load the cluster state.
+      return CompletableFuture.completedStage(render(ClusterState.EMPTY, false, NodeChecks.NONE));
+    }
+    // Rendering is asynchronous because the stages complete on store threads and event loops.
+    return store
+        .latest()
+        .thenComposeAsync(
+            state -> checker.check(state).thenApplyAsync(checks -> render(state, true, checks)))
+        .exceptionallyComposeAsync(failure ->
+            Futures.unwrap(failure) instanceof StoreException.NoQuorum
+                ? CompletableFuture.completedStage(render(store.state(), false, NodeChecks.NONE))
+                : CompletableFuture.failedStage(failure));
+  }
+
+  private StatusView render(ClusterState state, boolean hasQuorum, NodeChecks checks) {
+    return StatusViews.of(
+        conditions(state),
+        hasQuorum,
+        authorizer.node(Permission.NODE_READ).info().alarms(),
+        checks);
+  }
+
+  /** Returns the current health conditions of a state that the caller has read. */
+  public ClusterHealth conditions(ClusterState state) {
+    return new ClusterHealth(state, clock.instant());
+  }
+
+  /** Returns the disks and certificates of this node. May block. */
+  public NodeStatusView ofLocalNode() {
+    return authorizer.node(Permission.NODE_READ).localStatus();
+  }
+}

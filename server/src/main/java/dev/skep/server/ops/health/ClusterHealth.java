@@ -1,0 +1,135 @@
+package dev.skep.server.ops.health;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.store.atomix.ManagerAlarm;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The health conditions of one cluster state at one point in time. Results are computed on demand
+ * and cached, so use one instance for all objects of a response. Not thread-safe.
+ */
+public final class ClusterHealth {
+  /** Maximum time after the last commit at which a condition can still change. */
+  public static final Duration MAX_SETTLE_TIME = Duration.ofMinutes(2);
+
+  /** Maximum length of a {@code depends_on} chain through which a failure is propagated. */
+  private static final int MAX_DEPENDENCY_DEPTH = 32;
+
+  private final ClusterState state;
+  private final Instant now;
+  private final Map<Id, HealthView> services = new HashMap<>();
+  private int dependencyDepth;
+  private @Nullable Map<String, List<Service>> servicesByStack;
+  private @Nullable List<Node> nodesWithPortConflicts;
+  private @Nullable NodeHealth nodes;
+
+  public ClusterHealth(ClusterState state, Instant now) {
+    this.state = state;
+    this.now = now;
+  }
+
+  public ClusterState state() {
+    return state;
+  }
+
+  public Instant now() {
+    return now;
+  }
+
+  /** Returns the condition of a service. */
+  public HealthView of(Service service) {
+    @Nullable HealthView health = services.get(service.id());
+    if (health == null) {
+      health = new ServiceHealth(this, service).evaluate();
+      services.put(service.id(), health);
+    }
+    return health;
+  }
+
+  /** Returns the condition of a stack, which is that of its least healthy service. */
+  public HealthView of(Stack stack) {
+    List<Service> members = servicesOf(stack);
+    List<Service> unhealthy =
+        members.stream().filter(service -> !of(service).is(HealthView.HEALTHY)).toList();
+    if (unhealthy.isEmpty()) {
+      Instant since =
+          members.stream()
+              .map(service -> of(service).since())
+              .max(Comparator.naturalOrder())
+              .orElse(stack.meta().updatedAt());
+      String message = "%1$d/%1$d services are healthy".formatted(members.size());
+      return HealthView.healthy("ServicesHealthy", message, since);
+    }
+    // Prefer the cause of a failure to the services that wait for it.
+    Service worst =
+        Collections.min(
+            unhealthy,
+            Comparator.comparing((Service service) -> of(service), HealthView.WORST_FIRST)
+                .thenComparing(service -> of(service).reason().contains("Dependency"))
+                .thenComparing(service -> service.meta().name()));
+    String others = unhealthy.size() == 1 ? "" : " (and " + (unhealthy.size() - 1) + " more)";
+    return of(worst).withPrefix(worst.meta().name() + others + ": ");
+  }
+
+  /**
+   * Returns the condition of a node.
+   *
+   * @param alarms the manager alarms known to this manager
+   */
+  public HealthView of(Node node, List<ManagerAlarm> alarms) {
+    if (nodes == null) {
+      nodes = new NodeHealth(state);
+    }
+    return nodes.evaluate(node, alarms);
+  }
+
+  /** Returns the services of a stack, excluding those that are being removed. */
+  public List<Service> servicesOf(Stack stack) {
+    if (servicesByStack == null) {
+      servicesByStack =
+          state.activeServices().collect(Collectors.groupingBy(ClusterHealth::stackName));
+    }
+    return servicesByStack.getOrDefault(stack.meta().name(), List.of());
+  }
+
+  static String stackName(Service service) {
+    return service.meta().labels().getOrDefault(Stack.NAMESPACE_LABEL, "");
+  }
+
+  /** Returns the condition of a dependency, or empty if the chain is circular or too long. */
+  Optional<HealthView> ofDependency(Service service) {
+    if (dependencyDepth == MAX_DEPENDENCY_DEPTH) {
+      return Optional.empty();
+    }
+    dependencyDepth++;
+    HealthView health = of(service);
+    dependencyDepth--;
+    return Optional.of(health);
+  }
+
+  /** Returns the ready nodes that cannot open a published port, sorted by ID. */
+  List<Node> nodesWithPortConflicts() {
+    if (nodesWithPortConflicts == null) {
+      nodesWithPortConflicts =
+          state.nodesById().stream()
+              .filter(node -> node.status().state() == Node.State.READY)
+              .filter(node -> !node.description().conflictingPorts().isEmpty())
+              .toList();
+    }
+    return nodesWithPortConflicts;
+  }
+}

@@ -1,0 +1,155 @@
+package dev.skep.server.ops.health;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.controllers.placement.NodeEligibility;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Finds the objects whose conditions may have changed, so that a feed can send only those. */
+public final class HealthChanges {
+  private final ClusterHealth health;
+  private final ClusterState state;
+  private final Set<Id> services = new LinkedHashSet<>();
+  private final Set<String> stacks = new LinkedHashSet<>();
+  private final Set<Id> nodes = new LinkedHashSet<>();
+  private boolean nodeStatusChanged;
+
+  private HealthChanges(ClusterHealth health) {
+    this.health = health;
+    this.state = health.state();
+  }
+
+  /**
+   * Returns the current conditions of the affected services, stacks and nodes.
+   *
+   * @param health the conditions after the changes
+   * @param changes the changes; an update whose old and new values are equal can be any change
+   * @param previous the time at which the conditions were last evaluated
+   */
+  public static List<Map.Entry<Resource, HealthView>> of(
+      ClusterHealth health, List<Change> changes, Instant previous) {
+    HealthChanges affected = new HealthChanges(health);
+    changes.forEach(affected::add);
+    affected.addNodeDependentServices();
+    affected.addSettledSince(previous);
+    return affected.conditions();
+  }
+
+  private void add(Change change) {
+    switch (change.resource()) {
+      case Task task -> {
+        addService(task.service());
+        Optional.ofNullable(task.node())
+            .flatMap(state::node)
+            .filter(node -> node.availability() == Node.Availability.DRAIN)
+            .ifPresent(node -> nodes.add(node.id()));
+      }
+      case Service service -> addService(service);
+      case Node node -> addNode(node, change);
+      case null, default -> {
+        if (change instanceof Change.WaitReasonChanged(_, Id id, _)) {
+          addService(state.task(id).map(Task::service).orElse(id));
+        }
+      }
+    }
+  }
+
+  private void addNode(Node node, Change change) {
+    nodes.add(node.id());
+    boolean irrelevant =
+        change instanceof Change.Updated(Node before, Node after)
+            && !before.equals(after)
+            && !NodeEligibility.isAffectedBy(before, after)
+            && before.status().equals(after.status())
+            && before
+                .description()
+                .conflictingPorts()
+                .equals(after.description().conflictingPorts());
+    if (!irrelevant) {
+      nodeStatusChanged = true;
+      state.tasksOnNode(node.id()).forEach(task -> addService(task.service()));
+    }
+  }
+
+  /** Adds the services that involve every node: global ones, and those with published ports. */
+  private void addNodeDependentServices() {
+    if (nodeStatusChanged) {
+      for (Service service : state.activeServices().toList()) {
+        ServiceSpec spec = state.spec(service.id()).orElseThrow();
+        if (spec.mode() instanceof Mode.Global
+            || spec.mode() instanceof Mode.GlobalJob
+            || !spec.endpoint().ports().isEmpty()) {
+          addService(service);
+        }
+      }
+    }
+  }
+
+  /** Adds the services whose tasks have become stable, which happens without a commit. */
+  private void addSettledSince(Instant previous) {
+    if (previous.equals(health.now())) {
+      return;
+    }
+    ClusterHealth before = new ClusterHealth(state, previous);
+    Instant oldest = previous.minus(ClusterHealth.MAX_SETTLE_TIME);
+    state
+        .tasks()
+        .filter(task -> task.state() == TaskState.RUNNING && task.status().at().isAfter(oldest))
+        .map(Task::service)
+        .distinct()
+        .flatMap(id -> state.service(id).stream())
+        .filter(service -> !before.of(service).equals(health.of(service)))
+        .forEach(this::addService);
+  }
+
+  private void addService(Id id) {
+    state.service(id).ifPresent(this::addService);
+  }
+
+  /** Adds a service, its stack, and all services that depend on it directly or indirectly. */
+  private void addService(Service service) {
+    if (services.contains(service.id())) {
+      return;
+    }
+    Deque<Service> pending = new ArrayDeque<>(List.of(service));
+    while (!pending.isEmpty()) {
+      Service next = pending.remove();
+      if (services.add(next.id())) {
+        stacks.add(ClusterHealth.stackName(next));
+        state.dependents(next.meta().name()).forEach(pending::add);
+      }
+    }
+  }
+
+  private List<Map.Entry<Resource, HealthView>> conditions() {
+    List<Map.Entry<Resource, HealthView>> conditions = new ArrayList<>();
+    services.stream()
+        .flatMap(id -> state.service(id).stream())
+        .forEach(service -> conditions.add(Map.entry(service, health.of(service))));
+    stacks.stream()
+        .flatMap(name -> state.stackByName(name).stream())
+        .filter(stack -> !stack.isRemoving())
+        .forEach(stack -> conditions.add(Map.entry(stack, health.of(stack))));
+    nodes.stream()
+        .flatMap(id -> state.node(id).stream())
+        .forEach(node -> conditions.add(Map.entry(node, health.of(node, List.of()))));
+    return conditions;
+  }
+}

@@ -1,0 +1,105 @@
+package dev.skep.server.ops.health;
+
+import static dev.skep.api.wire.rest.HealthView.degraded;
+import static dev.skep.api.wire.rest.HealthView.healthy;
+import static dev.skep.api.wire.rest.HealthView.progressing;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.Strings;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.store.atomix.ManagerAlarm;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Computes the conditions of nodes. */
+final class NodeHealth {
+  private final ClusterState state;
+
+  /** The time of each node's latest event. A node does not store when its status changed. */
+  private final Map<Id, Instant> lastEvents = new HashMap<>();
+
+  NodeHealth(ClusterState state) {
+    this.state = state;
+    state
+        .events()
+        .filter(event -> event.kind() == Kind.NODE)
+        .forEach(event -> lastEvents.merge(event.object(), event.at(), NodeHealth::latest));
+  }
+
+  HealthView evaluate(Node node, List<ManagerAlarm> alarms) {
+    Node.Status status = node.status();
+    Instant since =
+        Stream.concat(status.downTimes().stream(), Stream.ofNullable(lastEvents.get(node.id())))
+            .reduce(node.meta().updatedAt(), NodeHealth::latest);
+    return switch (status.state()) {
+      case DOWN ->
+          degraded("Down", status.message(), Objects.requireNonNullElse(status.downSince(), since));
+      case DISCONNECTED -> degraded("Disconnected", status.message(), since);
+      case UNKNOWN ->
+          problem(node, alarms, since)
+              .orElse(
+                  progressing("Connecting", "the node has not contacted the leader yet", since));
+      case READY -> problem(node, alarms, since).orElseGet(() -> availability(node, since));
+    };
+  }
+
+  private Optional<HealthView> problem(Node node, List<ManagerAlarm> alarms, Instant since) {
+    for (ManagerAlarm alarm : alarms) {
+      if (alarm.manager().equals(node.id())) {
+        return Optional.of(degraded("ManagerAlarm", alarm.message(), since));
+      }
+    }
+    Node.Status status = node.status();
+    Node.@Nullable Manager manager = node.manager();
+    if (manager != null
+        && Objects.equals(manager.reachable(), false)
+        && !state.leader().equals(Optional.of(node.id()))) {
+      String message = "the leader cannot replicate the Raft log to " + manager.raftAddress();
+      return Optional.of(degraded("ManagerUnreachable", message, since));
+    } else if (status.heldUntil() != null) {
+      return Optional.of(degraded("Flapping", status.message(), since));
+    } else if (!node.networkConditions().isEmpty()) {
+      String message =
+          node.networkConditions().stream()
+              .map(Condition::message)
+              .collect(Collectors.joining("; "));
+      return Optional.of(degraded("NetworkProblem", message, since));
+    }
+    return status.reportsClockSkew()
+        ? Optional.of(degraded("ClockSkew", status.message(), since))
+        : Optional.empty();
+  }
+
+  /** Draining and pausing are deliberate, so neither degrades a node. */
+  private HealthView availability(Node node, Instant since) {
+    return switch (node.availability()) {
+      case ACTIVE -> healthy("Ready", "the node accepts tasks", since);
+      case PAUSE -> healthy("Paused", "the node accepts no new tasks", since);
+      case DRAIN -> {
+        long remaining = state.tasksOnNode(node.id()).filter(Task::occupiesNode).count();
+        yield remaining == 0
+            ? healthy("Drained", "the node runs no tasks", since)
+            : progressing(
+                "Draining",
+                "waiting for " + Strings.pluralize(remaining, "task") + " to stop",
+                since);
+      }
+    };
+  }
+
+  private static Instant latest(Instant first, Instant second) {
+    return first.isAfter(second) ? first : second;
+  }
+}

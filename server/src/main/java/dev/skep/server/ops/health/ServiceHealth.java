@@ -1,0 +1,277 @@
+package dev.skep.server.ops.health;
+
+import static dev.skep.api.wire.rest.HealthView.degraded;
+import static dev.skep.api.wire.rest.HealthView.healthy;
+import static dev.skep.api.wire.rest.HealthView.progressing;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.Strings;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.slots.DependencyGate;
+import dev.skep.controllers.slots.RolloutAttempts;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Computes the condition of one service. The first rule of {@link #evaluate} that applies wins. */
+final class ServiceHealth {
+  private static final Comparator<Task> NEWEST_FIRST =
+      Comparator.comparingLong((Task task) -> task.meta().version()).reversed();
+
+  private final ClusterHealth cluster;
+  private final ClusterState state;
+  private final Service service;
+  private final ServiceRevision revision;
+  private final ServiceSpec spec;
+  private final RolloutAttempts attempts;
+  private final String waitReason;
+
+  /** The conditions of the slots that are in use, worst first and then oldest first. */
+  private final List<HealthView> slots = new ArrayList<>();
+
+  /** The tasks that should run, but do not have the current task template. */
+  private final List<Task> outdated = new ArrayList<>();
+
+  private final long requiredSlots;
+
+  ServiceHealth(ClusterHealth cluster, Service service) {
+    this.cluster = cluster;
+    this.state = cluster.state();
+    this.service = service;
+    this.revision = state.serviceRevision(service.revision()).orElseThrow();
+    this.spec = revision.spec();
+    this.attempts = RolloutAttempts.of(state, service, spec);
+    this.waitReason = state.waitReason(service.id()).orElse("").replaceFirst("^(update|job): ", "");
+    Set<SlotKey> used = evaluateSlots();
+    this.requiredSlots =
+        switch (spec.mode()) {
+          case Mode.Replicated replicated -> replicated.replicas();
+          case Mode.ReplicatedJob job -> job.totalCompletions();
+          case Mode.Global _, Mode.GlobalJob _ ->
+              used.size()
+                  + state
+                      .nodes()
+                      .filter(NodeEligibility.of(spec)::canAcceptTask)
+                      .filter(node -> !used.contains(SlotKey.forNode(node.id())))
+                      .count();
+        };
+  }
+
+  /** Fills {@link #slots} and {@link #outdated}, and returns the slots that are in use. */
+  private Set<SlotKey> evaluateSlots() {
+    Map<SlotKey, List<Task>> bySlot = new LinkedHashMap<>();
+    state
+        .tasksOfService(service.id())
+        .filter(task -> task.desired() != TaskState.REMOVE)
+        .forEach(task -> {
+          boolean current = attempts.equivalentRevisions().contains(task.revision());
+          if (current || !spec.isJob()) {
+            bySlot.computeIfAbsent(task.slotKey(), _ -> new ArrayList<>()).add(task);
+          }
+          if (!current && !spec.isJob() && task.shouldRun()) {
+            outdated.add(task);
+          }
+        });
+    SlotHealth rules = new SlotHealth(state, cluster.now(), spec, attempts);
+    Set<SlotKey> used = new HashSet<>();
+    bySlot.forEach((key, tasks) -> {
+      tasks.sort(NEWEST_FIRST);
+      rules
+          .evaluate(tasks)
+          .filter(health -> health.is(HealthView.HEALTHY) || isEligible(key))
+          .ifPresent(health -> {
+            slots.add(health);
+            used.add(key);
+          });
+    });
+    slots.sort(HealthView.WORST_FIRST.thenComparing(HealthView::since));
+    return used;
+  }
+
+  /** Returns false for the slot of a global service on a node that should not run it. */
+  private boolean isEligible(SlotKey slot) {
+    @Nullable Id node = slot.node();
+    return node == null
+        || state.node(node).filter(NodeEligibility.of(spec)::canKeepTask).isPresent();
+  }
+
+  HealthView evaluate() {
+    @Nullable Instant since = service.removingSince();
+    if (since != null) {
+      return progressing("Removing", "the service is being removed", since);
+    }
+    return failedUpdate()
+        .or(() -> worstSlot(HealthView.DEGRADED))
+        .or(this::unavailablePort)
+        .or(this::unmetDependency)
+        .or(this::update)
+        .or(this::incompleteJob)
+        .or(() -> worstSlot(HealthView.PROGRESSING))
+        .orElseGet(this::settled);
+  }
+
+  private Optional<HealthView> failedUpdate() {
+    @Nullable UpdateStatus update = service.update();
+    if (update != null && update.isPaused()) {
+      String reason = update.isRollback() ? "RollbackPaused" : "UpdatePaused";
+      return Optional.of(degraded(reason, update.message(), update.startedAt()));
+    }
+    // The service runs, but not with the spec that was requested.
+    boolean rolledBack = update != null && update.isCompleted() && revision.cause().failure();
+    return rolledBack && worstSlot(HealthView.DEGRADED).isEmpty()
+        ? Optional.of(degraded("RolledBack", revision.cause().message(), changedAt()))
+        : Optional.empty();
+  }
+
+  private Optional<HealthView> worstSlot(String slotState) {
+    return slots.stream()
+        .filter(slot -> slot.is(slotState))
+        .findFirst()
+        .map(worst -> {
+          long affected =
+              slots.stream().filter(slot -> slot.reason().equals(worst.reason())).count();
+          return slots.size() == 1
+              ? worst
+              : worst.withPrefix(affected + " of " + slots.size() + " replicas: ");
+        });
+  }
+
+  private Optional<HealthView> unavailablePort() {
+    for (var published : spec.endpoint().resolvePorts(service.allocatedEndpoint().ports())) {
+      Node.Port port = new Node.Port(published.protocol(), published.published());
+      List<Node> nodes =
+          cluster.nodesWithPortConflicts().stream()
+              .filter(node -> node.description().conflictingPorts().contains(port))
+              .toList();
+      if (published.mode() == PublishMode.INGRESS && !nodes.isEmpty()) {
+        String message =
+            "another process is using port %s on %s%s"
+                .formatted(
+                    port,
+                    nodes.getFirst().meta().name(),
+                    nodes.size() == 1
+                        ? ""
+                        : " and " + Strings.pluralize(nodes.size() - 1, "other node"));
+        return Optional.of(degraded("PortUnavailable", message, changedAt()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<HealthView> unmetDependency() {
+    if (spec.dependencies().isEmpty() || requiredSlots == 0) {
+      return Optional.empty();
+    }
+    DependencyGate gate = DependencyGate.of(state, service, revision);
+    if (gate.isOpen()) {
+      return Optional.empty();
+    }
+    // The gate's reason names the first dependency that is not met.
+    boolean failed =
+        spec.dependencies().stream()
+            .map(ServiceSpec.Dependency::service)
+            .filter(name -> gate.reason().startsWith(name, "waiting for service ".length()))
+            .max(Comparator.comparingInt(String::length))
+            .filter(this::isMissingOrDegraded)
+            .isPresent();
+    String message = describeOutdated() + gate.reason();
+    return Optional.of(
+        failed
+            ? degraded("DependencyFailed", message, changedAt())
+            : progressing("WaitingForDependency", message, changedAt()));
+  }
+
+  private boolean isMissingOrDegraded(String dependency) {
+    Optional<Service> found = state.serviceByName(dependency);
+    return found.isEmpty()
+        || found.flatMap(cluster::ofDependency).filter(h -> h.is(HealthView.DEGRADED)).isPresent();
+  }
+
+  /** Returns a message prefix that names the image of the outdated tasks, if there are any. */
+  private String describeOutdated() {
+    return outdated.stream()
+        .findFirst()
+        .flatMap(task -> state.serviceRevision(task.revision()))
+        .map(old ->
+            "tasks still run revision %d (%s); "
+                .formatted(old.number(), old.spec().task().container().image().split("@", 2)[0]))
+        .orElse("");
+  }
+
+  private Optional<HealthView> update() {
+    @Nullable UpdateStatus update = service.update();
+    if (outdated.isEmpty() && (update == null || !update.isInProgress())) {
+      return Optional.empty();
+    }
+    if (waitReason.contains("slots keep running an earlier revision")
+        || waitReason.startsWith("an earlier revision is still running")) {
+      return Optional.of(degraded("UpdateBlocked", waitReason, changedAt()));
+    }
+    if (update != null && (update.isRollback() || update.awaitsRollback())) {
+      return Optional.of(progressing("RollingBack", update.message(), update.startedAt()));
+    }
+    String message = waitReason.isEmpty() ? "updating to revision " + service.number() : waitReason;
+    return Optional.of(progressing("Updating", message, changedAt()));
+  }
+
+  private Optional<HealthView> incompleteJob() {
+    long completed = completedSlots();
+    return spec.isJob() && completed < requiredSlots
+        ? Optional.of(progressing("JobRunning", count(completed, "completed"), changedAt()))
+        : Optional.empty();
+  }
+
+  /** Returns the condition of a service whose slots are all healthy. */
+  private HealthView settled() {
+    if (requiredSlots == 0
+        && (spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob)) {
+      String message = "no available node satisfies the placement constraints";
+      return degraded("Unschedulable", message, changedAt());
+    } else if (!spec.isJob() && slots.size() != requiredSlots) {
+      return progressing("Scaling", count(slots.size(), "running"), changedAt());
+    } else if (requiredSlots == 0) {
+      return healthy("ScaledToZero", "the service has no replicas", changedAt());
+    }
+    Instant stable = slots.getLast().since();
+    Instant since =
+        Optional.ofNullable(service.update())
+            .map(UpdateStatus::completedAt)
+            .filter(stable::isBefore)
+            .orElse(stable);
+    long running = slots.size() - completedSlots();
+    return running == 0
+        ? healthy("Completed", count(slots.size(), "completed"), since)
+        : healthy("Running", count(running, "running"), since);
+  }
+
+  private long completedSlots() {
+    return slots.stream().filter(slot -> slot.reason().equals("Completed")).count();
+  }
+
+  private String count(long tasks, String participle) {
+    return tasks + "/" + requiredSlots + " tasks " + participle;
+  }
+
+  private Instant changedAt() {
+    return revision.meta().createdAt();
+  }
+}

@@ -1,0 +1,118 @@
+package dev.skep.server.ops.status;
+
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.NodeStatusView.Certificate;
+import dev.skep.api.wire.rest.NodeStatusView.Disk;
+import dev.skep.api.wire.rest.StatusView.Problem;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The result of checking the disks and certificates of the nodes.
+ *
+ * @param reports the reports of the nodes that responded
+ * @param problems the disks that are nearly full and the certificates that expire soon
+ */
+public record NodeChecks(List<NodeStatusView> reports, List<Problem> problems) {
+  /** The result if no node was checked. */
+  public static final NodeChecks NONE = new NodeChecks(List.of(), List.of());
+
+  /** Disk usage that is reported as a problem. Unused images are removed well below it. */
+  private static final int FULL_DISK_PERCENT = 90;
+
+  /** Age of a node certificate that is reported as a problem. Nodes renew by 80% at the latest. */
+  private static final int OVERDUE_RENEWAL_PERCENT = 85;
+
+  /** Advance warning for the root CA certificate, which is not renewed automatically. */
+  private static final Duration ROOT_EXPIRY_WARNING = Duration.ofDays(90);
+
+  public NodeChecks {
+    reports = List.copyOf(reports);
+    problems = List.copyOf(problems);
+  }
+
+  /**
+   * Evaluates new reports. A disk that was already nearly full keeps the time of its condition.
+   *
+   * @param latest the reports by node
+   */
+  NodeChecks next(Map<Node, NodeStatusView> latest, Instant now) {
+    List<Problem> found = new ArrayList<>();
+    latest.forEach((node, report) -> {
+      report.disks().stream()
+          .max(Comparator.comparingInt(Disk::usedPercent))
+          .filter(disk -> disk.usedPercent() >= FULL_DISK_PERCENT)
+          .ifPresent(disk -> found.add(fullDisk(node, disk, now)));
+      report.certificates().stream()
+          .filter(certificate -> !now.isBefore(warningTime(certificate)))
+          .map(certificate -> expiring(node, certificate))
+          .filter(problem -> !found.contains(problem))
+          .forEach(found::add);
+    });
+    return new NodeChecks(List.copyOf(latest.values()), found);
+  }
+
+  private Problem fullDisk(Node node, Disk disk, Instant now) {
+    String id = node.id().toString();
+    Instant since =
+        problems.stream()
+            .filter(problem -> problem.kind().equals("disk") && problem.id().equals(id))
+            .map(problem -> problem.health().since())
+            .findFirst()
+            .orElse(now);
+    String message =
+        "the %s disk is %d%% full, with %d MiB left; free up space"
+            .formatted(disk.name(), disk.usedPercent(), disk.freeBytes() >> 20);
+    return new Problem(
+        "disk", id, node.meta().name(), HealthView.degraded("DiskNearlyFull", message, since));
+  }
+
+  private static Problem expiring(Node node, Certificate certificate) {
+    String message =
+        isRoot(certificate)
+            ? "the root CA certificate expires at %s; migrate to a new cluster before then"
+            : "the node certificate was not renewed and expires at %s; check the node's daemon log";
+    HealthView health =
+        HealthView.degraded(
+            "CertificateExpiring",
+            message.formatted(certificate.notAfter()),
+            warningTime(certificate));
+    // All nodes have the same root certificate, so it is reported once.
+    return isRoot(certificate)
+        ? new Problem("cluster", "", Cluster.NAME, health)
+        : new Problem("certificate", node.id().toString(), node.meta().name(), health);
+  }
+
+  private static Instant warningTime(Certificate certificate) {
+    Duration validity = Duration.between(certificate.notBefore(), certificate.notAfter());
+    return isRoot(certificate)
+        ? certificate.notAfter().minus(ROOT_EXPIRY_WARNING)
+        : certificate
+            .notBefore()
+            .plus(validity.dividedBy(100).multipliedBy(OVERDUE_RENEWAL_PERCENT));
+  }
+
+  private static boolean isRoot(Certificate certificate) {
+    return certificate.name().equals("root");
+  }
+
+  Optional<Disk> fullestDisk() {
+    return reports.stream()
+        .flatMap(report -> report.disks().stream())
+        .max(Comparator.comparingInt(Disk::usedPercent));
+  }
+
+  Optional<Certificate> firstToExpire() {
+    return reports.stream()
+        .flatMap(report -> report.certificates().stream())
+        .min(Comparator.comparing(Certificate::notAfter));
+  }
+}

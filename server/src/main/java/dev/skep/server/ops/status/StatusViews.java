@@ -1,0 +1,147 @@
+package dev.skep.server.ops.status;
+
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.api.wire.rest.StatusView;
+import dev.skep.api.wire.rest.StatusView.Counts;
+import dev.skep.api.wire.rest.StatusView.Problem;
+import dev.skep.api.wire.rest.StatusView.Quorum;
+import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.store.atomix.ManagerAlarm;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Builds the API view of the cluster's status. */
+public final class StatusViews {
+  /** The kinds of problems, ordered so that causes come before their effects. */
+  private static final List<String> KINDS =
+      List.of("cluster", "node", "certificate", "disk", "service");
+
+  private static final Comparator<Problem> WORST_FIRST =
+      Comparator.comparing(Problem::health, HealthView.WORST_FIRST)
+          .thenComparingInt(problem -> KINDS.indexOf(problem.kind()))
+          .thenComparing(Problem::name);
+
+  private StatusViews() {}
+
+  /**
+   * Returns the status.
+   *
+   * @param health the conditions; their state is empty if this manager could not load it
+   * @param hasQuorum whether the leader has confirmed the state
+   * @param alarms the manager alarms known to this manager
+   */
+  public static StatusView of(
+      ClusterHealth health, boolean hasQuorum, List<ManagerAlarm> alarms, NodeChecks checks) {
+    ClusterState state = health.state();
+    List<Problem> nodes = state.nodes().map(node -> entry(node, health.of(node, alarms))).toList();
+    List<Problem> services =
+        state.activeServices().map(service -> entry(service, health.of(service))).toList();
+    Stream<HealthView> stacks =
+        state
+            .resources(Kind.STACK)
+            .map(Stack.class::cast)
+            .filter(stack -> !stack.isRemoving())
+            .map(health::of);
+    Quorum quorum = quorum(state, hasQuorum, alarms);
+    List<Problem> problems =
+        Stream.of(quorumProblem(health, quorum, alarms), nodes, checks.problems(), services)
+            .flatMap(List::stream)
+            .filter(problem -> !problem.health().is(HealthView.HEALTHY))
+            .sorted(WORST_FIRST)
+            .toList();
+    int listed = Math.min(problems.size(), StatusView.MAX_PROBLEMS);
+    return new StatusView(
+        problems.isEmpty() ? HealthView.HEALTHY : problems.getFirst().health().state(),
+        quorum,
+        count(nodes.stream().map(Problem::health)),
+        count(stacks),
+        count(services.stream().map(Problem::health)),
+        problems.subList(0, listed),
+        problems.size() - listed,
+        checks.fullestDisk().orElse(null),
+        checks.firstToExpire().orElse(null),
+        Math.max(0, nodes.size() - checks.reports().size()));
+  }
+
+  private static Problem entry(Resource object, HealthView health) {
+    return new Problem(
+        object.kind().displayName(), object.id().toString(), object.meta().name(), health);
+  }
+
+  private static Counts count(Stream<HealthView> conditions) {
+    List<String> states = conditions.map(HealthView::state).toList();
+    return new Counts(
+        Collections.frequency(states, HealthView.HEALTHY),
+        Collections.frequency(states, HealthView.PROGRESSING),
+        Collections.frequency(states, HealthView.DEGRADED));
+  }
+
+  private static List<Node> managers(ClusterState state) {
+    return state.nodes().filter(node -> node.manager() != null).toList();
+  }
+
+  private static Quorum quorum(ClusterState state, boolean available, List<ManagerAlarm> alarms) {
+    int managers = managers(state).size();
+    if (!available) {
+      return new Quorum(false, managers, 0, 0, "");
+    }
+    int reachable = managers - unavailableManagers(state, alarms).size();
+    String leader = state.leader().flatMap(state::node).map(n -> n.meta().name()).orElse("");
+    return new Quorum(
+        true, managers, reachable, Math.max(0, reachable - (managers / 2 + 1)), leader);
+  }
+
+  private static List<Node> unavailableManagers(ClusterState state, List<ManagerAlarm> alarms) {
+    return managers(state).stream()
+        .filter(node ->
+            alarms.stream().anyMatch(alarm -> alarm.manager().equals(node.id()))
+                || (Objects.equals(Objects.requireNonNull(node.manager()).reachable(), false)
+                    && !state.leader().equals(Optional.of(node.id()))))
+        .toList();
+  }
+
+  private static List<Problem> quorumProblem(
+      ClusterHealth health, Quorum quorum, List<ManagerAlarm> alarms) {
+    ClusterState state = health.state();
+    Optional<HealthView> condition =
+        quorum.available()
+            ? unavailableManagers(state, alarms).stream()
+                .filter(_ -> quorum.margin() == 0)
+                .map(node -> health.of(node, alarms).since())
+                .max(Comparator.naturalOrder())
+                .map(since ->
+                    HealthView.degraded(
+                        "QuorumAtRisk",
+                        "the cluster loses its quorum if another manager fails",
+                        since))
+            : Optional.of(noQuorum(health));
+    String id = state.cluster().map(cluster -> cluster.id().toString()).orElse("");
+    return condition.map(found -> new Problem("cluster", id, Cluster.NAME, found)).stream()
+        .toList();
+  }
+
+  private static HealthView noQuorum(ClusterHealth health) {
+    List<String> managers =
+        managers(health.state()).stream().map(node -> node.meta().name()).sorted().toList();
+    String required =
+        managers.isEmpty()
+            ? "more than half of the managers"
+            : "at least %d of the managers %s"
+                .formatted(managers.size() / 2 + 1, String.join(", ", managers));
+    return HealthView.degraded(
+        "NoQuorum",
+        required
+            + " must be online and healthy; until then, tasks keep running but nothing can be changed",
+        managers.isEmpty() ? health.now() : health.state().time());
+  }
+}
