@@ -175,7 +175,10 @@ final class TaskExecutor {
       onCreated.accept(runtime.create(task, payloads.payloadsFor(task)));
       return Optional.empty();
     } catch (RuntimeFailure.Rejected e) {
-      return Optional.of(new Failure(e.message(), note, e.isConfigError()));
+      // A failed pull is the real cause of "No such image", and `service ps` shows only the error.
+      boolean explains = !note.isEmpty() && !runtime.hasImage(task);
+      String error = explains ? e.message() + " (" + note + ")" : e.message();
+      return Optional.of(new Failure(error, note, e.isConfigError()));
     }
   }
 

@@ -247,7 +247,10 @@ final class TaskRecord {
     return new TaskContext(
         assigned == null ? TaskGoal.DISCARD : TaskGoal.of(assigned.desired()),
         lastStatus,
-        observed,
+        observed.withMemoryLimit(
+            assigned == null || signaledAt != null
+                ? 0
+                : assigned.spec().resources().limits().memoryBytes()),
         failure,
         waitingFor,
         signaledAt,

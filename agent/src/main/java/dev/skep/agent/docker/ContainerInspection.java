@@ -92,7 +92,7 @@ final class ContainerInspection {
 
   private static String exitCause(ContainerState state) {
     if (Boolean.TRUE.equals(state.getOOMKilled())) {
-      return "out of memory";
+      return ObservedContainer.OUT_OF_MEMORY;
     }
     return error(state);
   }

@@ -7,6 +7,33 @@ import org.jspecify.annotations.Nullable;
 
 /** The actual state of a task's container, as reported by the runtime. */
 public sealed interface ObservedContainer {
+  /** The cause of an exit after the kernel killed a process for lack of memory. */
+  String OUT_OF_MEMORY = "out of memory";
+
+  /** The exit code of a process that was killed by SIGKILL. */
+  int SIGKILL_EXIT_CODE = 137;
+
+  /**
+   * Returns a copy whose cause includes the memory limit if the container ran out of memory. The
+   * engine can miss the kernel's notification, so an unexplained SIGKILL also mentions the limit.
+   *
+   * @param bytes the container's memory limit, or 0 to leave the cause unchanged
+   */
+  default ObservedContainer withMemoryLimit(long bytes) {
+    if (bytes == 0 || !(this instanceof Exited exited)) {
+      return this;
+    }
+    boolean unexplained = exited.exitCode() == SIGKILL_EXIT_CODE && exited.cause().isEmpty();
+    if (!unexplained && !exited.cause().equals(OUT_OF_MEMORY)) {
+      return this;
+    }
+    String cause =
+        "%s%s (limit: %s MiB)"
+            .formatted(unexplained ? "killed, possibly " : "", OUT_OF_MEMORY, bytes >> 20);
+    return new Exited(
+        exited.container(), exited.exitCode(), exited.health(), cause, exited.runDuration());
+  }
+
   /** The container does not exist. */
   record Absent() implements ObservedContainer {}
 

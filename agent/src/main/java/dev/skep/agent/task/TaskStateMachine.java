@@ -45,9 +45,6 @@ public final class TaskStateMachine {
    */
   private static final Duration HOLD_RETRY_DELAY = Duration.ofMillis(500);
 
-  /** The exit code of a process that was killed by SIGKILL. */
-  private static final int SIGKILL_EXIT_CODE = 137;
-
   private static final String CONTAINER_REMOVED = "task: the container was removed externally";
 
   private TaskStateMachine() {}
@@ -131,7 +128,7 @@ public final class TaskStateMachine {
    */
   private static boolean stoppedAsRequested(TaskContext context, Exited container) {
     boolean killedByKernel =
-        container.exitCode() == SIGKILL_EXIT_CODE && !container.cause().isEmpty();
+        container.exitCode() == ObservedContainer.SIGKILL_EXIT_CODE && !container.cause().isEmpty();
     return context.signaledAt() != null && context.fenceReason().isEmpty() && !killedByKernel;
   }
 

@@ -48,6 +48,17 @@ class ContainerInspectionTest {
   }
 
   @Test
+  void killedContainerReportsItsMemoryLimit() {
+    String killed = "{'Status':'exited','ExitCode':137,'OOMKilled':%s}";
+    assertThat(observed(killed.formatted(true)).withMemoryLimit(16 << 20))
+        .hasFieldOrPropertyWithValue("cause", "out of memory (limit: 16 MiB)");
+    assertThat(observed(killed.formatted(false)).withMemoryLimit(16 << 20))
+        .hasFieldOrPropertyWithValue("cause", "killed, possibly out of memory (limit: 16 MiB)");
+    assertThat(observed(killed.formatted(false)).withMemoryLimit(0))
+        .hasFieldOrPropertyWithValue("cause", "");
+  }
+
+  @Test
   void pendingHealthCheckUsesConfiguredShellAndEngineDefaults() {
     String inspection =
         "{'Id':'c1','Config':{'Shell':['bash','-ec'],'Healthcheck':{'Test':['CMD-SHELL','a | b']}},"

@@ -182,7 +182,12 @@ class DockerRuntimeIT {
 
     node.agent.assign(fullAssignment(missingImage, missingCommand, relative, overlay));
 
-    node.awaitState(missingImage, "rejected: No such image: 127.0.0.1:1/nosuchimage:1");
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() ->
+            assertThat(node.state(missingImage))
+                .startsWith("rejected: No such image: 127.0.0.1:1/nosuchimage:1 (failed to pull ")
+                .contains("connection refused"));
     assertThat(node.status(missingImage).message())
         .startsWith("failed to pull 127.0.0.1:1/nosuchimage:1: ")
         .contains("connection refused");

@@ -7,6 +7,8 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.TaskFailureView;
+import dev.skep.api.wire.rest.TaskView;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -321,5 +323,18 @@ public final class DaemonClient {
   private DaemonException connectionFailure(IOException e) {
     return DaemonException.unreachable(
         "connection to " + connector.describeTarget() + " failed: " + e.getMessage());
+  }
+
+  /**
+   * Fetches the cause of a task's failure. If the request fails, the result has the task's error
+   * and a note, so that the original failure is still reported.
+   */
+  public TaskFailureView failureOf(TaskView task) {
+    try {
+      return get("/tasks/" + task.id() + "/failure", TaskFailureView.class);
+    } catch (DaemonException e) {
+      String error = task.error().replaceAll("\\p{Cc}", " ");
+      return new TaskFailureView(error, "", List.of(), "no details: " + e.error().message());
+    }
   }
 }

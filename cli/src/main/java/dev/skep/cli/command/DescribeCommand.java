@@ -1,15 +1,23 @@
 package dev.skep.cli.command;
 
 import dev.skep.api.model.Cluster;
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.OutputFormat;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.text.DescribeFormatter;
+import dev.skep.cli.text.FailureFormatter;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -67,11 +75,33 @@ final class DescribeCommand extends ClientCommand {
         // Other kinds have no related objects.
       }
     }
+    if (List.of("service", "stack", "task").contains(singular)) {
+      parts.put("failures", failures(Tree.of(parts)));
+    }
     String ref = name.isEmpty() ? Cluster.NAME : name;
     parts.put("events", get("/events?kind=" + singular + "&ref=" + DaemonClient.encode(ref)));
     Tree description = Tree.of(parts);
     print(outputFormat.render(description, () -> DescribeFormatter.format(description, now())));
     return ok();
+  }
+
+  /** Fetches the cause of each service's most recent failure, newest first. */
+  private Tree failures(Tree description) {
+    List<TaskView> tasks =
+        description.at("tasks").isPresent()
+            ? RecordMapper.readAll(description.at("tasks"), TaskView.class)
+            : List.of(RecordMapper.read(description.at("object"), TaskView.class));
+    Set<String> services = new HashSet<>();
+    List<DescribeFormatter.Failure> failures = new ArrayList<>();
+    for (TaskView task :
+        tasks.stream().sorted(Comparator.comparing(TaskView::since).reversed()).toList()) {
+      if (List.of("failed", "rejected").contains(task.displayState())
+          && failures.size() < FailureFormatter.MAX_FAILURES
+          && services.add(task.serviceId())) {
+        failures.add(new DescribeFormatter.Failure(task, daemon().failureOf(task)));
+      }
+    }
+    return RecordMapper.toTree(failures);
   }
 
   private Tree get(String path) {

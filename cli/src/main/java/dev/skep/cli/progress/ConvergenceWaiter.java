@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonException;
 import java.time.Duration;
 import java.time.Instant;
@@ -86,6 +87,11 @@ public final class ConvergenceWaiter {
     } finally {
       display.close();
     }
+  }
+
+  /** Returns the failed tasks that explain the result of {@link #run}, at most one per service. */
+  public List<TaskView> failedTasks() {
+    return groups.stream().flatMap(ServiceGroup::failedTasks).toList();
   }
 
   private Optional<Result> step(Duration timeout, Instant deadline) {

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.wire.rest.TaskView;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -70,11 +71,21 @@ final class ServiceGroup {
       case StabilityTracker.Status.Converged _ -> Stream.of();
       case StabilityTracker.Status.Stuck stuck ->
           Stream.of(reason("cannot converge", stuck.cause()));
+      case StabilityTracker.Status.CrashLoop loop ->
+          loop.cause().stream().map(service -> reason("keeps failing", service));
       case StabilityTracker.Status.NoProgress noProgress ->
           noProgress.cause().stream().map(service -> reason("is not making progress", service));
       case StabilityTracker.Status.InProgress _, StabilityTracker.Status.Verifying _ ->
           Stream.of(timeoutReason(timeout));
     };
+  }
+
+  /** Returns one failed task for each service that has not converged and has such a task. */
+  Stream<TaskView> failedTasks() {
+    return services.stream()
+        .filter(service -> !service.isDone() || service.changeOutcome().isAbandoned())
+        .flatMap(service -> service.failures().stream().limit(1))
+        .map(FailedTask::task);
   }
 
   private String timeoutReason(Duration timeout) {
@@ -98,6 +109,10 @@ final class ServiceGroup {
     }
     if (outcome.isAbandoned()) {
       return name + " " + problem + ": " + outcome.reason();
+    }
+    if (service.isPortUnavailable()) {
+      return "%s %s: %s; stop that process or publish a different port"
+          .formatted(name, problem, service.waitingOn());
     }
     String summary =
         "%s %s: %s out of %s tasks are in the desired state"

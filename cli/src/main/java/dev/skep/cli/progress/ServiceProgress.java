@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param waitingOn the reason why the whole service is waiting, or an empty string
  * @param rollback the reason for a rollback in progress, or an empty string
  * @param changeOutcome the outcome that the managers have recorded for the awaited change
+ * @param failures the tasks that made the change fail; otherwise the last failed task of each slot
+ *     that is not in the desired state
  */
 public record ServiceProgress(
     String service,
@@ -38,8 +40,16 @@ public record ServiceProgress(
     boolean stopping,
     String waitingOn,
     String rollback,
-    ChangeOutcome changeOutcome) {
+    ChangeOutcome changeOutcome,
+    List<FailedTask> failures) {
+  /**
+   * Minimum monitoring period of a service with routing mesh ports. A node reports a port conflict
+   * with its next heartbeat, which can arrive after the tasks are running.
+   */
+  private static final Duration MIN_PORT_MONITOR = Duration.ofSeconds(2);
+
   public ServiceProgress {
+    failures = List.copyOf(failures);
     slots = List.copyOf(slots);
   }
 
@@ -91,7 +101,7 @@ public record ServiceProgress(
     ChangeOutcome changeOutcome =
         new ChangeOutcome(ChangeOutcome.State.SUPERSEDED, "the service was removed");
     return new ServiceProgress(
-        service, false, 0, 0, List.of(), Duration.ZERO, false, "", "", changeOutcome);
+        service, false, 0, 0, List.of(), Duration.ZERO, false, "", "", changeOutcome, List.of());
   }
 
   /**
@@ -136,12 +146,24 @@ public record ServiceProgress(
    * modified the service.
    */
   public boolean isDone() {
-    return done >= total || changeOutcome.state() == ChangeOutcome.State.COMPLETED;
+    return (done >= total && !isPortUnavailable())
+        || changeOutcome.state() == ChangeOutcome.State.COMPLETED;
+  }
+
+  /** Returns whether the service publishes a port that no node can open. */
+  boolean isPortUnavailable() {
+    return waitingOn.contains(ServiceView.PORT_UNAVAILABLE);
+  }
+
+  /** Returns whether the service is on its way to the desired state and is not blocked. */
+  boolean isStarting() {
+    boolean awaitsDependency = waitingOn.contains("waiting for service ");
+    return !(isDone() || isStuck() || isRejected() || hasUnplaced() || awaitsDependency);
   }
 
   /**
    * Returns whether all unfinished slots have failed permanently because their restart policy is
-   * exhausted.
+   * exhausted, or whether only an unavailable port remains.
    */
   public boolean isStuck() {
     long ended =
@@ -229,18 +251,39 @@ public record ServiceProgress(
         job
             ? service.completed()
             : bySlot.values().stream().filter(slot -> isConverged(slot, isCurrent)).count();
-    Duration monitor = job ? Duration.ZERO : Duration.ofMillis(service.monitorMillis());
+    ChangeOutcome outcome = ChangeOutcome.of(service.name(), service.outcome());
     return new ServiceProgress(
         service.name(),
         job,
         done,
         total,
         slots,
-        monitor,
+        job ? Duration.ZERO : monitor(service),
         hasStoppingTask(service, tasks),
         service.waitingOn(),
         rollback(service),
-        ChangeOutcome.of(service.name(), service.outcome()));
+        outcome,
+        outcome.isAbandoned()
+            ? FailedTask.namedIn(outcome.reason(), tasks)
+            : lastFailures(bySlot, isCurrent));
+  }
+
+  private static Duration monitor(ServiceView service) {
+    boolean publishes = service.ports().stream().anyMatch(port -> port.mode().equals("ingress"));
+    return Duration.ofMillis(
+        Math.max(service.monitorMillis(), publishes ? MIN_PORT_MONITOR.toMillis() : 0));
+  }
+
+  private static List<FailedTask> lastFailures(
+      Map<String, List<TaskView>> bySlot, Predicate<TaskView> isCurrent) {
+    return bySlot.entrySet().stream()
+        .filter(slot -> !isConverged(slot.getValue(), isCurrent))
+        .flatMap(slot ->
+            slot.getValue().stream()
+                .filter(isCurrent.and(task -> EXITED_STATES.contains(task.state())))
+                .limit(1)
+                .map(task -> new FailedTask(slot.getKey(), task)))
+        .toList();
   }
 
   /**
@@ -342,7 +385,7 @@ public record ServiceProgress(
     return new Slot(
         label,
         newest.state(),
-        detail.replace('\n', ' '),
+        detail.replaceAll("\\p{Cc}", " "),
         isRejected(slot, isCurrent) ? Slot.Blocker.REJECTED : blocker(newest),
         termination(slot, isCurrent));
   }

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Determines after each poll whether services have converged. To converge, they must reach the
- * desired state and stay in it for the update monitoring period. The tracker stores only the last
- * observed progress and the times at which the services finished or became stuck.
+ * desired state and stay in it for the update monitoring period. The tracker stores the last
+ * observed progress, recent failures, and the times at which the services finished or became stuck.
  */
 public final class StabilityTracker {
   /**
@@ -39,6 +39,7 @@ public final class StabilityTracker {
    */
   static final Duration STOPPING_TIMEOUT = IDLE_TIMEOUT.plusMinutes(1);
 
+  private final CrashLoopDetector crashLoops = new CrashLoopDetector();
   private List<ServiceProgress> previous = List.of();
   private @Nullable Instant idleSince;
   private @Nullable Instant doneSince;
@@ -58,6 +59,9 @@ public final class StabilityTracker {
 
     /** A service cannot converge, so the wait should be aborted. */
     record Stuck(ServiceProgress cause) implements Status {}
+
+    /** The tasks of these services keep failing with the same error. */
+    record CrashLoop(List<ServiceProgress> cause) implements Status {}
 
     /**
      * Tasks of these services cannot be scheduled, and nothing is in progress that could free
@@ -80,6 +84,10 @@ public final class StabilityTracker {
     if (abandoned.isPresent()) {
       return new Status.Stuck(abandoned.get());
     }
+    List<ServiceProgress> looping = crashLoops.evaluate(services, now);
+    if (!looping.isEmpty()) {
+      return new Status.CrashLoop(looping);
+    }
     if (services.stream().allMatch(ServiceProgress::isDone)) {
       Instant since = doneSince == null ? now : doneSince;
       doneSince = since;
@@ -89,12 +97,19 @@ public final class StabilityTracker {
       return remaining.isPositive() ? new Status.Verifying(remaining) : new Status.Converged();
     }
     doneSince = null;
+    return findStuck(services, now)
+        .<Status>map(Status.Stuck::new)
+        .orElseGet(() -> checkIdle(services, allServices, now));
+  }
+
+  /** Returns a service that has been stuck or rejected for too long. */
+  private Optional<ServiceProgress> findStuck(List<ServiceProgress> services, Instant now) {
     ServiceProgress stuck =
         services.stream().filter(ServiceProgress::isStuck).findFirst().orElse(null);
     Instant since = stuckSince == null ? now : stuckSince;
     stuckSince = stuck == null ? null : since;
     if (stuck != null && Duration.between(since, now).compareTo(STUCK_TIMEOUT) >= 0) {
-      return new Status.Stuck(stuck);
+      return Optional.of(stuck);
     }
     ServiceProgress rejected =
         services.stream().filter(ServiceProgress::isRejected).findFirst().orElse(null);
@@ -102,9 +117,9 @@ public final class StabilityTracker {
     rejectedSince = rejected == null ? null : firstRejection;
     if (rejected != null
         && Duration.between(firstRejection, now).compareTo(REJECTION_TIMEOUT) >= 0) {
-      return new Status.Stuck(rejected);
+      return Optional.of(rejected);
     }
-    return checkIdle(services, allServices, now);
+    return Optional.empty();
   }
 
   /**

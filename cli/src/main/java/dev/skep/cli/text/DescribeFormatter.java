@@ -11,6 +11,7 @@ import dev.skep.api.wire.rest.NotificationView;
 import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
+import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.manifests.yaml.YamlWriter;
@@ -27,6 +28,9 @@ public final class DescribeFormatter {
   private final Tree description;
   private final Instant now;
   private final LineBuilder out = new LineBuilder();
+
+  /** An element of a description's {@code failures}: a failed task and the cause. */
+  public record Failure(TaskView task, TaskFailureView cause) {}
 
   private DescribeFormatter(Tree description, Instant now) {
     this.description = description;
@@ -67,6 +71,10 @@ public final class DescribeFormatter {
     health(object.at(description.at("kind").text()).at("health"));
     services(RecordMapper.readAll(description.at("services"), ServiceView.class));
     tasks(RecordMapper.readAll(description.at("tasks"), TaskView.class));
+    for (Failure failure : RecordMapper.readAll(description.at("failures"), Failure.class)) {
+      out.add("\nLast failure (" + HumanDuration.since(failure.task().since(), now) + "):");
+      out.add(FailureFormatter.format(failure.task(), failure.cause()).indent(1).stripTrailing());
+    }
     if (description.at("revisions").isPresent()) {
       out.add("\nRevisions:");
       List<StackView.Revision> revisions =

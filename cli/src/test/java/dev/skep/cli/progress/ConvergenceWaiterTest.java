@@ -41,7 +41,8 @@ class ConvergenceWaiterTest {
         stopping,
         "",
         "",
-        ServiceProgress.ChangeOutcome.OPEN);
+        ServiceProgress.ChangeOutcome.OPEN,
+        List.of());
   }
 
   /**

@@ -694,7 +694,8 @@ class ServiceProgressTest {
             false,
             reason,
             "",
-            ServiceProgress.ChangeOutcome.OPEN);
+            ServiceProgress.ChangeOutcome.OPEN,
+            List.of());
     assertThat(progress.hasUnplaced()).isTrue();
   }
 

@@ -64,6 +64,9 @@ public record ServiceView(
     long version,
     Instant createdAt,
     Instant updatedAt) {
+  /** The phrase in {@code waitingOn} that identifies a published port that no node can open. */
+  public static final String PORT_UNAVAILABLE = " is unavailable on every node";
+
   public ServiceView {
     ports = Immutable.list(ports);
     labels = WireDefaults.map(labels);

@@ -14,6 +14,7 @@ import dev.skep.cli.progress.ConvergenceWaiter;
 import dev.skep.cli.progress.DrainWaiter;
 import dev.skep.cli.progress.ProgressDisplay;
 import dev.skep.cli.progress.ServiceProgress;
+import dev.skep.cli.text.FailureFormatter;
 import dev.skep.cli.text.NaturalOrder;
 import java.time.Duration;
 import java.util.List;
@@ -67,6 +68,7 @@ public final class WaitOptions {
       throws InterruptedException {
     return run(
         invocation,
+        daemon,
         changes.stream()
             .<Supplier<List<ServiceProgress>>>map(
                 change -> () -> List.of(fetchProgress(daemon, change)))
@@ -122,6 +124,7 @@ public final class WaitOptions {
     String stackArgument = stacks.size() == 1 ? stacks.getFirst() : "STACK";
     return run(
         invocation,
+        daemon,
         stacks.stream()
             .<Supplier<List<ServiceProgress>>>map(
                 stack -> () -> fetchStackProgress(daemon, stack, report))
@@ -181,7 +184,10 @@ public final class WaitOptions {
   }
 
   private int run(
-      Invocation invocation, List<Supplier<List<ServiceProgress>>> pollers, String backgroundNotice)
+      Invocation invocation,
+      DaemonClient daemon,
+      List<Supplier<List<ServiceProgress>>> pollers,
+      String backgroundNotice)
       throws InterruptedException {
 
     invocation.out().flush();
@@ -196,8 +202,17 @@ public final class WaitOptions {
             throw new CliException(
                 ExitCode.NOT_CONVERGED,
                 notConverged.reason()
+                    + explain(daemon, waiter.failedTasks())
                     + (notConverged.stillInProgress() ? "\n" + backgroundNotice : ""));
       };
     }
+  }
+
+  /** Returns the cause of each task's failure, each preceded by a line break. */
+  private static String explain(DaemonClient daemon, List<TaskView> failed) {
+    return failed.stream()
+        .limit(FailureFormatter.MAX_FAILURES)
+        .map(task -> "\n" + FailureFormatter.format(task, daemon.failureOf(task)))
+        .collect(Collectors.joining());
   }
 }

@@ -187,21 +187,27 @@ public final class ServiceViews {
             .filter(port -> port.mode() == PublishMode.INGRESS)
             .map(port -> new Node.Port(port.protocol(), port.published()))
             .collect(Collectors.toSet());
-    return published.isEmpty()
-        ? Optional.empty()
-        : state
-            .nodes()
-            .filter(node -> node.status().state() == Node.State.READY)
-            .flatMap(node ->
-                node.description().conflictingPorts().stream()
-                    .filter(published::contains)
-                    .map(port ->
-                        "port "
-                            + port
-                            + " is unavailable on "
-                            + node.meta().name()
-                            + " because another process is using it"))
-            .min(Comparator.naturalOrder());
+    if (published.isEmpty()) {
+      return Optional.empty();
+    }
+    List<Node> nodes =
+        state.nodes().filter(node -> node.status().state() == Node.State.READY).toList();
+    return published.stream()
+        .filter(port -> !nodes.isEmpty() && nodes.stream().allMatch(node -> isInUse(node, port)))
+        .map(port -> "port " + port + ServiceView.PORT_UNAVAILABLE)
+        .min(Comparator.naturalOrder())
+        .or(() ->
+            nodes.stream()
+                .flatMap(node ->
+                    published.stream()
+                        .filter(port -> isInUse(node, port))
+                        .map(port -> "port " + port + " is unavailable on " + node.meta().name()))
+                .min(Comparator.naturalOrder()))
+        .map(problem -> problem + " because another process is using it");
+  }
+
+  private static boolean isInUse(Node node, Node.Port port) {
+    return node.description().conflictingPorts().contains(port);
   }
 
   private static ServiceView.@Nullable Update update(@Nullable UpdateStatus update) {

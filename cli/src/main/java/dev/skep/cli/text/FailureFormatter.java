@@ -1,0 +1,39 @@
+package dev.skep.cli.text;
+
+import dev.skep.api.wire.rest.TaskFailureView;
+import dev.skep.api.wire.rest.TaskView;
+import java.util.List;
+
+/** Formats the cause of a task's failure for commands that wait and for {@code skep describe}. */
+public final class FailureFormatter {
+  /**
+   * Maximum number of failures that a command explains. Each needs a request to a node and up to a
+   * screen of output.
+   */
+  public static final int MAX_FAILURES = 5;
+
+  private FailureFormatter() {}
+
+  /** Returns a heading and the indented details, without a final line break. */
+  public static String format(TaskView task, TaskFailureView failure) {
+    LineBuilder out = new LineBuilder();
+    String node = task.node().isEmpty() ? "" : " on " + task.node();
+    String error =
+        task.state().equals("complete")
+            ? "the container exited with code 0 instead of running"
+            : failure.error().replace('\n', ' ');
+    out.add("Task " + task.name() + " (" + task.id() + ") failed" + node + ":");
+    out.addIf(!error.isEmpty(), "  " + error);
+    addBlock(out, "Health check output:", failure.healthOutput().lines().toList());
+    addBlock(out, "Last log lines:", failure.logLines());
+    out.addIf(
+        failure.logLines().isEmpty() && failure.note().isEmpty(), "  The container wrote no logs.");
+    out.addIf(!failure.note().isEmpty(), "  Note: " + failure.note());
+    return out.text().stripTrailing();
+  }
+
+  private static void addBlock(LineBuilder out, String title, List<String> lines) {
+    out.addIf(!lines.isEmpty(), "  " + title);
+    lines.forEach(line -> out.add("    " + line));
+  }
+}

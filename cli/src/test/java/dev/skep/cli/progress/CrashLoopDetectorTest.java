@@ -1,0 +1,128 @@
+package dev.skep.cli.progress;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.wire.rest.TaskView;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Polls scripted services once per second. Each script maps the time in seconds to progress. */
+class CrashLoopDetectorTest {
+  /** When the attempts of a crashing task fail, in seconds, with the default restart backoff. */
+  private static final List<Integer> FAILURE_TIMES = List.of(1, 7, 18, 39, 70, 101);
+
+  private static final IntFunction<ServiceProgress> WEB = crashing("web", 0, _ -> "exit (1)");
+
+  private static ServiceProgress service(
+      String name, long done, long total, String waitingOn, List<FailedTask> failures) {
+    return new ServiceProgress(
+        name,
+        false,
+        done,
+        total,
+        List.of(),
+        Duration.ZERO,
+        false,
+        waitingOn,
+        "",
+        ServiceProgress.ChangeOutcome.OPEN,
+        failures);
+  }
+
+  /** Returns a service with one crashing slot and the given number of working slots. */
+  private static IntFunction<ServiceProgress> crashing(
+      String name, int working, IntFunction<String> errorOfAttempt) {
+    return second -> {
+      int attempt = (int) FAILURE_TIMES.stream().filter(time -> time <= second).count();
+      List<FailedTask> failures =
+          attempt == 0
+              ? List.of()
+              : List.of(new FailedTask(name, task(name + attempt, errorOfAttempt.apply(attempt))));
+      return service(name, working, working + 1L, "", failures);
+    };
+  }
+
+  private static TaskView task(String id, String error) {
+    Instant time = Instant.EPOCH;
+    return new TaskView(
+        id,
+        "",
+        "",
+        "",
+        "",
+        1,
+        "",
+        "",
+        "",
+        "shutdown",
+        "failed",
+        time,
+        "",
+        error,
+        "",
+        List.of(),
+        "",
+        1,
+        true,
+        time,
+        false);
+  }
+
+  private static IntFunction<ServiceProgress> runningAfter(int seconds) {
+    return second -> service("db", second >= seconds ? 1 : 0, 1, "", List.of());
+  }
+
+  /** Returns the second in which a crash loop is detected, or empty after two minutes. */
+  private static OptionalInt detectedAt(List<IntFunction<ServiceProgress>> scripts) {
+    CrashLoopDetector detector = new CrashLoopDetector();
+    return IntStream.range(0, 120)
+        .filter(second ->
+            !detector
+                .evaluate(
+                    scripts.stream().map(script -> script.apply(second)).toList(),
+                    Instant.EPOCH.plusSeconds(second))
+                .isEmpty())
+        .findFirst();
+  }
+
+  @Test
+  void detectsRepeatedFailureEvenIfEphemeralPortsDiffer() {
+    assertThat(detectedAt(List.of(WEB))).hasValue(7);
+    assertThat(detectedAt(List.of(crashing("web", 0, attempt -> "udp :4000" + attempt))))
+        .hasValue(7);
+  }
+
+  @Test
+  void keepsWaitingWhileErrorsDiffer() {
+    assertThat(detectedAt(List.of(crashing("web", 0, attempt -> "exit " + attempt)))).isEmpty();
+  }
+
+  @Test
+  void keepsWaitingWhileAnotherServiceStarts() {
+    assertThat(detectedAt(List.of(WEB, runningAfter(500)))).isEmpty();
+  }
+
+  @Test
+  void allowsAnotherAttemptAfterOtherServicesHaveWarmedUp() {
+    assertThat(detectedAt(List.of(WEB, runningAfter(1)))).hasValue(18);
+    assertThat(detectedAt(List.of(WEB, runningAfter(35)))).hasValue(70);
+  }
+
+  @Test
+  void doesNotWaitForServicesThatAlreadyRunOrAreBlocked() {
+    assertThat(detectedAt(List.of(WEB, runningAfter(0)))).hasValue(7);
+    assertThat(detectedAt(List.of(WEB, crashing("api", 0, _ -> "exit (2)")))).hasValue(7);
+    String gate = "1 task: waiting for service web to become healthy";
+    assertThat(detectedAt(List.of(WEB, _ -> service("proxy", 0, 1, gate, List.of())))).hasValue(7);
+  }
+
+  @Test
+  void allowsMoreAttemptsIfOtherReplicasWork() {
+    assertThat(detectedAt(List.of(crashing("web", 2, _ -> "exit (1)")))).hasValue(39);
+  }
+}
