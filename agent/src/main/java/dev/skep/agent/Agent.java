@@ -15,6 +15,8 @@ import dev.skep.api.wire.agent.SessionMessage.ImageUsageRequest;
 import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
+import dev.skep.api.wire.agent.SessionMessage.PullReport;
+import dev.skep.api.wire.agent.SessionMessage.PullRequests;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
 import dev.skep.net.DataPlane;
@@ -60,6 +62,8 @@ public final class Agent implements AutoCloseable {
   private final Optional<ImageGarbageCollector> images;
   private final VolumeReporter volumes;
   private final TaskExecutor taskExecutor;
+  private final PayloadStore payloads = new PayloadStore();
+  private final UpdateImagePuller updateImages;
   private final TaskWorkers workers;
   private List<ContainerRuntime.Watch> watches = List.of();
 
@@ -135,7 +139,6 @@ public final class Agent implements AutoCloseable {
         new NetworkReconciler(
             runtime, dataPlane, scheduler, this::onNetworksChanged, outbox::wakeSender);
     this.volumes = new VolumeReporter(runtime, scheduler, outbox::wakeSender);
-    PayloadStore payloads = new PayloadStore();
     this.images =
         runtime
             .images()
@@ -153,7 +156,9 @@ public final class Agent implements AutoCloseable {
             payloads,
             networks,
             name -> images.ifPresent(collector -> collector.pulled(name)),
+            this::hasUpdateImage,
             settings);
+    this.updateImages = new UpdateImagePuller(taskExecutor, scheduler, outbox::wakeSender);
     this.workers =
         new TaskWorkers(taskExecutor, payloads, leases, outbox, scheduler, this::scheduleCacheSave);
   }
@@ -342,6 +347,24 @@ public final class Agent implements AutoCloseable {
    */
   public void onUnusedImages(UnusedImages response) {
     images.ifPresent(collector -> collector.onUnusedImages(response.images()));
+  }
+
+  /** Pulls the images that updates need on this node, and cancels all other such pulls. */
+  public void onPullRequests(PullRequests message) {
+    payloads.add(message.payloads());
+    updateImages.request(message.templates());
+  }
+
+  /**
+   * Returns the results of the requested pulls if they have changed. The caller must send them
+   * immediately.
+   */
+  public Optional<PullReport> pollPullReport() {
+    return updateImages.pollReport();
+  }
+
+  private boolean hasUpdateImage(AssignedTask task) {
+    return updateImages.hasProvided(task);
   }
 
   /**

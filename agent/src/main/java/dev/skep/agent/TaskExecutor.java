@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,7 @@ final class TaskExecutor {
   private final PayloadStore payloads;
   private final NetworkReconciler networks;
   private final Consumer<String> onImagePulled;
+  private final Predicate<AssignedTask> pulledForUpdate;
   private final RuntimeReachability reachability = new RuntimeReachability();
   private final Semaphore taskPermits;
   private final Semaphore pullPermits;
@@ -48,6 +50,7 @@ final class TaskExecutor {
    * @param payloads holds secret and config data
    * @param networks tracks the cluster networks that are available on this node
    * @param onImagePulled called with the name of each pulled image that was not already present
+   * @param pulledForUpdate returns whether a task's image was pulled for its service's update
    * @param settings the concurrency limits
    */
   TaskExecutor(
@@ -55,11 +58,13 @@ final class TaskExecutor {
       PayloadStore payloads,
       NetworkReconciler networks,
       Consumer<String> onImagePulled,
+      Predicate<AssignedTask> pulledForUpdate,
       Agent.Settings settings) {
     this.runtime = runtime;
     this.payloads = payloads;
     this.networks = networks;
     this.onImagePulled = onImagePulled;
+    this.pulledForUpdate = pulledForUpdate;
     this.taskPermits = new Semaphore(settings.parallelTasks());
     this.pullPermits = new Semaphore(settings.parallelPulls());
     this.refreshPermits = new Semaphore(settings.parallelPulls());
@@ -139,6 +144,10 @@ final class TaskExecutor {
   /** Pulls the task's image. Returns the error message, or an empty string on success. */
   String pullImage(AssignedTask task) throws RuntimeFailure, InterruptedException {
     boolean wasPresent = runtime.hasImage(task);
+    if (wasPresent && pulledForUpdate.test(task)) {
+      // The old task might already have stopped, so do not wait for the registry again.
+      return "";
+    }
     Semaphore permits = wasPresent ? refreshPermits : pullPermits;
     taskPermits.release();
     try {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -27,6 +28,15 @@ import java.util.function.Function;
 
 /** Adds fault injection to a {@link SimulatedRuntime}. */
 final class FaultyRuntime implements ContainerRuntime {
+  /** The images that the node lacks until they are pulled. */
+  final Set<String> missingImages = ConcurrentHashMap.newKeySet();
+
+  /** The credentials of each pull so far. */
+  final List<Optional<Bytes>> pulls = new CopyOnWriteArrayList<>();
+
+  /** The error with which pulls fail, or an empty string if they succeed. */
+  volatile String pullError = "";
+
   private final SimulatedRuntime delegate = new SimulatedRuntime(Tasks.HOST);
   private final Function<AssignedTask, Behavior> behaviors;
   private final Map<Id, AssignedTask> tasks = new ConcurrentHashMap<>();
@@ -204,13 +214,20 @@ final class FaultyRuntime implements ContainerRuntime {
 
   @Override
   public boolean hasImage(AssignedTask task) throws RuntimeFailure {
-    return available().hasImage(task) && !behaviors.apply(task).endlessPull();
+    return available().hasImage(task)
+        && !missingImages.contains(task.spec().container().image())
+        && !behaviors.apply(task).endlessPull();
   }
 
   @Override
   public void pullImage(AssignedTask task, Optional<Bytes> credentials)
       throws RuntimeFailure, InterruptedException {
     available().pullImage(task, credentials);
+    pulls.add(credentials);
+    if (!pullError.isEmpty()) {
+      throw new RuntimeFailure.Rejected(pullError);
+    }
+    missingImages.remove(task.spec().container().image());
     if (behaviors.apply(task).endlessPull()) {
       new CountDownLatch(1).await();
     }

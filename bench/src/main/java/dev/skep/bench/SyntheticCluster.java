@@ -100,7 +100,8 @@ final class SyntheticCluster {
             "",
             List.of(),
             VolumeInventory.EMPTY,
-            null);
+            null,
+            false);
     return new Node(
         Metadata.of(nodeId(number), name, labels),
         Node.Role.WORKER,

@@ -61,6 +61,14 @@ public interface Controller<K, S> {
   }
 
   /**
+   * Returns the keys to reconcile after a node reported an image pull for a service. The result is
+   * only a scheduling hint and does not affect the plans.
+   */
+  default Set<K> affectedByPullResult(Id service) {
+    return Set.of();
+  }
+
+  /**
    * Returns the slice of the state that is relevant to a key, or empty if there is nothing to
    * reconcile.
    */

@@ -3,12 +3,15 @@ package dev.skep.controllers;
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.model.Node;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,18 +24,24 @@ import org.jspecify.annotations.Nullable;
  * @param until the last time a quorum confirmed this node's leadership; set by the driver
  * @param nodes the latest observation of each node, by node ID
  * @param probes the latest probe of each node that sends no heartbeats, by node ID
+ * @param pulls the results of the image pulls that updates have requested, by node ID
  */
 @Withers
 public record Observations(
-    Instant since, Instant until, Map<Id, NodeObservation> nodes, Map<Id, HostProbe> probes)
+    Instant since,
+    Instant until,
+    Map<Id, NodeObservation> nodes,
+    Map<Id, HostProbe> probes,
+    Map<Id, List<PullResult>> pulls)
     implements ObservationsBuilder.With {
   private static final Observations NONE =
-      new Observations(Instant.EPOCH, Instant.MAX, Map.of(), Map.of());
+      new Observations(Instant.EPOCH, Instant.MAX, Map.of(), Map.of(), Map.of());
 
   public Observations {
     // Sort the nodes so that iteration order, and therefore planning, is deterministic.
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
     probes = Collections.unmodifiableSortedMap(new TreeMap<>(probes));
+    pulls = Collections.unmodifiableSortedMap(new TreeMap<>(pulls));
   }
 
   /** Returns the observations of a leader that has no sessions yet. */
@@ -42,7 +51,7 @@ public record Observations(
 
   /** Creates a snapshot from the given node observations. */
   public static Observations of(Map<Id, NodeObservation> nodes) {
-    return new Observations(Instant.EPOCH, Instant.MAX, nodes, Map.of());
+    return new Observations(Instant.EPOCH, Instant.MAX, nodes, Map.of(), Map.of());
   }
 
   /** Returns the observation of a node, or empty if the node has not contacted this leader. */
@@ -53,6 +62,22 @@ public record Observations(
   /** Returns the latest probe of a node's host, or empty if there is none. */
   public Optional<HostProbe> probe(Id id) {
     return Optional.ofNullable(probes.get(id));
+  }
+
+  /** Returns a node's result for a pull request, or empty if the node has not reported one. */
+  public Optional<PullResult> pullResult(Id node, Id request) {
+    return pulls.getOrDefault(node, List.of()).stream()
+        .filter(result -> result.request().equals(request))
+        .findFirst();
+  }
+
+  /** Returns the IDs of the services with pull results that an earlier snapshot does not have. */
+  public Stream<Id> servicesWithPullResultsSince(Observations earlier) {
+    return pulls.entrySet().stream()
+        .filter(entry -> !entry.getValue().equals(earlier.pulls.get(entry.getKey())))
+        .flatMap(entry -> entry.getValue().stream())
+        .map(PullResult::service)
+        .distinct();
   }
 
   /** Returns a copy with the observation of one node replaced. */

@@ -21,12 +21,14 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.network.AllocationController;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -298,6 +300,14 @@ public final class ClusterFixture {
   /** Records the result of pinging a node's host. */
   public ClusterFixture probeHost(String node, Observations.HostProbe probe) {
     observations = observations.withProbes(Map.of(Samples.id(node), probe));
+    return this;
+  }
+
+  /** Records the only result of the image pulls on a node. */
+  public ClusterFixture observePull(String node, PullResult result) {
+    Map<Id, List<PullResult>> pulls = new HashMap<>(observations.pulls());
+    pulls.put(Samples.id(node), List.of(result));
+    observations = observations.withPulls(pulls);
     return this;
   }
 

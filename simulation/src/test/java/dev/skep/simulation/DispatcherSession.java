@@ -2,9 +2,11 @@ package dev.skep.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -15,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's side of one agent session. It sends the full set of assignments first and
@@ -30,6 +33,7 @@ final class DispatcherSession {
   private final Id node;
   private final TreeSet<Id> changedTasks = new TreeSet<>();
   private final TreeSet<Id> sent = new TreeSet<>();
+  private List<AssignedTask> sentPulls = List.of();
   private long sequence;
   private boolean sendScheduled;
   private boolean ended;
@@ -57,6 +61,33 @@ final class DispatcherSession {
     List<AssignedTask> all = assigned(store.state(), node);
     all.forEach(task -> sent.add(task.id()));
     connection.send(new Assignments(++sequence, true, all, List.of(), List.of()));
+    sendPulls(pullRequests());
+  }
+
+  void sendPullsIfChanged() {
+    List<AssignedTask> templates = pullRequests();
+    if (!templates.equals(sentPulls)) {
+      sendPulls(templates);
+    }
+  }
+
+  private void sendPulls(List<AssignedTask> templates) {
+    sentPulls = templates;
+    connection.send(new SessionMessage.PullRequests(templates, List.of()));
+  }
+
+  private List<AssignedTask> pullRequests() {
+    ClusterState state = store.state();
+    List<AssignedTask> templates = new ArrayList<>();
+    for (Service service : state.services().toList()) {
+      @Nullable ImagePull pull = service.update() == null ? null : service.update().pull();
+      if (pull != null && pull.nodes().contains(node)) {
+        Task task = Task.pending(pull.id(), service.id(), service.revision(), 0, TaskState.READY);
+        assigned(state, node, task.withNode(node)).ifPresent(templates::add);
+      }
+    }
+    templates.sort(Comparator.comparing(AssignedTask::id));
+    return templates;
   }
 
   void acknowledge(long report) {

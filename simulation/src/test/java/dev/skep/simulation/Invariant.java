@@ -34,6 +34,9 @@ interface Invariant {
    */
   default void onLeaseRenewed(Id task, long requestedAt) {}
 
+  /** Called when a node has pulled the image that an update requested. */
+  default void onImagePulled(Id request, Id node) {}
+
   /** Called when a volume is deleted on a host without the cluster's involvement. */
   default void onVolumeDeleted(SimHost host, String volume) {}
 

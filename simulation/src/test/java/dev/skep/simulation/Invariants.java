@@ -37,6 +37,7 @@ final class Invariants {
             new SingletonInvariant(eventQueue),
             new RollingUpdateInvariant(),
             new UpdateAvailabilityInvariant(),
+            new ImagePullInvariant(),
             new RollbackInvariant(),
             new StalledRolloutInvariant(eventQueue),
             new PlacementInvariant(),
@@ -112,6 +113,10 @@ final class Invariants {
 
   void onLeaseRenewed(Id task, long requestedAt) {
     invariants.forEach(invariant -> invariant.onLeaseRenewed(task, requestedAt));
+  }
+
+  void onImagePulled(Id request, Id node) {
+    invariants.forEach(invariant -> invariant.onImagePulled(request, node));
   }
 
   void onVolumeDeleted(SimHost host, String volume) {

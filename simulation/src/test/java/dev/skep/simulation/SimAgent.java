@@ -35,6 +35,7 @@ final class SimAgent {
   private final Id node;
   private final SimProcess process;
   private final TreeMap<Id, AgentTask> tasks = new TreeMap<>();
+  private final SimImagePuller images;
   private final AgentOutbox outbox = new AgentOutbox();
   private SimConnection.@Nullable Endpoint session;
   private boolean established;
@@ -57,6 +58,13 @@ final class SimAgent {
     this.host = host;
     this.node = node;
     this.process = process;
+    this.images = new SimImagePuller(world, process, this::sendIfEstablished);
+  }
+
+  private void sendIfEstablished(SessionMessage message) {
+    if (established && session != null) {
+      session.send(message);
+    }
   }
 
   void start() {
@@ -153,6 +161,7 @@ final class SimAgent {
         reconnect();
       }
       case Assignments change -> assigned(change);
+      case SessionMessage.PullRequests requests -> images.request(requests.templates());
       case SessionMessage.LeaseGrant response -> onLeaseGrant(response);
       case SessionMessage.ReportsAck ack -> {
         outbox.acknowledged(ack.number());

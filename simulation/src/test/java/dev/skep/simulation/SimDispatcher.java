@@ -3,6 +3,7 @@ package dev.skep.simulation;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.store.CommitResult;
@@ -51,6 +52,7 @@ final class SimDispatcher {
   private final TreeMap<Id, Long> lastHeartbeatAt = new TreeMap<>();
   private final TreeMap<Id, Long> publishedHeartbeatAt = new TreeMap<>();
   private final TreeMap<Id, HostProbe> probes = new TreeMap<>();
+  private final TreeMap<Id, List<SessionMessage.PullResult>> pulls = new TreeMap<>();
   private final TreeMap<Id, Long> lastReplyAt = new TreeMap<>();
   private final TreeMap<Id, Long> engineOutageSince = new TreeMap<>();
   private final TreeMap<Id, Long> publishedEngineOutageSince = new TreeMap<>();
@@ -127,7 +129,7 @@ final class SimDispatcher {
   }
 
   Observations observations() {
-    return Observations.of(nodeObservations).withProbes(probes);
+    return Observations.of(nodeObservations).withProbes(probes).withPulls(pulls);
   }
 
   void onLeadershipChange(Leadership.View changed) {
@@ -138,6 +140,7 @@ final class SimDispatcher {
       nodeObservations.clear();
       lastHeartbeatAt.clear();
       probes.clear();
+      pulls.clear();
       lastReplyAt.clear();
       silentSince.clear();
       engineOutageSince.clear();
@@ -267,6 +270,10 @@ final class SimDispatcher {
           schedulePublish();
         }
       }
+      case SessionMessage.PullReport report -> {
+        pulls.put(session.node(), report.results());
+        schedulePublish();
+      }
       case SessionMessage.Reports batch -> reports.add(session, batch);
       case SessionMessage.LeaseRequest request -> onLeaseRequest(session, request);
       default -> {}
@@ -358,6 +365,8 @@ final class SimDispatcher {
       switch (change) {
         case Change.Deleted(Node node) ->
             Optional.ofNullable(sessions.remove(node.id())).ifPresent(DispatcherSession::end);
+        case Change.Updated(Service _, Service _) ->
+            sessions.values().forEach(DispatcherSession::sendPullsIfChanged);
         // A task never moves to another node, so only its current node must be notified.
         case Change.Updated(Task before, Task after) -> markChanged(after.node(), after.id());
         case Change.Deleted(Task task) -> markChanged(task.node(), task.id());

@@ -111,7 +111,8 @@ final class SimWorld {
         "",
         List.of(),
         VolumeInventory.EMPTY,
-        null);
+        null,
+        true);
   }
 
   private void initialize() {
@@ -286,6 +287,10 @@ final class SimWorld {
    */
   void onLeaseRenewed(Id task, long requestedAt) {
     runCheck(() -> invariants.onLeaseRenewed(task, requestedAt));
+  }
+
+  void onImagePulled(Id request, Id node) {
+    invariants.onImagePulled(request, node);
   }
 
   void onContainerStarted() {

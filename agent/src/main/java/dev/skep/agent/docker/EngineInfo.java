@@ -49,7 +49,8 @@ final class EngineInfo {
         "",
         List.of(),
         null,
-        null);
+        null,
+        true);
   }
 
   /** Rejects a container that uses a feature that the engine would silently ignore. */

@@ -14,6 +14,8 @@ public final class EventReasons {
           "AttemptFailed",
           "ClockSkew",
           "EventsLost",
+          "ImagePullFailed",
+          "ImagePullTimedOut",
           "ManagerForceDemoted",
           "ManagerUnreachable",
           "NetworkProblem",

@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.ClusterTime;
@@ -224,6 +225,8 @@ public record Node(
    * @param volumes the named volumes on the engine, or null if the agent has not listed them yet
    * @param network the state of the node's networking, or null if the node does not configure
    *     cluster networks in a kernel
+   * @param pullsBeforeUpdates whether the agent pulls images on request, so that updates can wait
+   *     for it; false if its runtime has no images
    */
   @Withers
   public record Description(
@@ -241,7 +244,8 @@ public record Node(
       String dataPathAddress,
       List<Port> conflictingPorts,
       @Nullable VolumeInventory volumes,
-      @Nullable NodeNetworkStatus network)
+      @Nullable NodeNetworkStatus network,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean pullsBeforeUpdates)
       implements NodeDescriptionBuilder.With {
     public Description {
       genericResources = Immutable.map(genericResources);
@@ -255,7 +259,7 @@ public record Node(
     public static Description unknown(String hostname) {
       return new Description(
           hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null,
-          null);
+          null, false);
     }
 
     /**

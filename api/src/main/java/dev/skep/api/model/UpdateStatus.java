@@ -3,6 +3,7 @@ package dev.skep.api.model;
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  *     the failure ratio
  * @param failed the IDs of the tasks that count as failed because they failed within the policy's
  *     monitoring period; at most {@link #MAX_FAILED_TASKS}
+ * @param pull the request to pull the new image, or null if the update is not in progress or does
+ *     not need one
  */
 @Withers
 public record UpdateStatus(
@@ -31,7 +34,8 @@ public record UpdateStatus(
     @Nullable Instant completedAt,
     String message,
     int slots,
-    List<Id> failed)
+    List<Id> failed,
+    @Nullable ImagePull pull)
     implements UpdateStatusBuilder.With {
   /**
    * Maximum number of failed tasks that are tracked. An update with more failures is considered
@@ -39,8 +43,32 @@ public record UpdateStatus(
    */
   public static final int MAX_FAILED_TASKS = 1_000;
 
+  private static final String PULL_FAILURE = "failure to pull the image on node ";
+
   public UpdateStatus {
     failed = Immutable.list(failed);
+  }
+
+  /**
+   * A request to pull an update's image before the first task is replaced.
+   *
+   * @param id identifies the request in the results that the nodes report
+   * @param startedAt the time of the request
+   * @param nodes the IDs of the nodes that pull the image, which the scheduler then prefers
+   * @param finished whether the update has stopped waiting for the nodes
+   */
+  @Withers
+  public record ImagePull(Id id, Instant startedAt, List<Id> nodes, boolean finished)
+      implements UpdateStatusImagePullBuilder.With {
+    /**
+     * Maximum time that an update waits for its nodes. It then continues, because the remaining
+     * pulls are only slow: a node reports a stalled pull as failed much earlier.
+     */
+    public static final Duration TIMEOUT = Duration.ofMinutes(10);
+
+    public ImagePull {
+      nodes = Immutable.list(nodes);
+    }
   }
 
   /** The state of an update or rollback. */
@@ -66,7 +94,7 @@ public record UpdateStatus(
   /** Creates the status of an update that has just started. */
   public static UpdateStatus updating(Id revision, Instant now, int slots) {
     return new UpdateStatus(
-        State.UPDATING, revision, now, null, "update in progress", slots, List.of());
+        State.UPDATING, revision, now, null, "update in progress", slots, List.of(), null);
   }
 
   /**
@@ -75,7 +103,8 @@ public record UpdateStatus(
    * @param message the reason for the rollback, in Swarm's wording
    */
   public static UpdateStatus rollingBack(Id revision, Instant now, String message) {
-    return new UpdateStatus(State.ROLLBACK_STARTED, revision, now, null, message, 0, List.of());
+    return new UpdateStatus(
+        State.ROLLBACK_STARTED, revision, now, null, message, 0, List.of(), null);
   }
 
   /** Returns whether slots are still being updated, or a rollback is about to start. */
@@ -112,6 +141,11 @@ public record UpdateStatus(
     return startedAt.isAfter(commit) ? withStartedAt(commit) : this;
   }
 
+  /** Returns the IDs of the nodes that are requested to pull the update's image. */
+  public List<Id> pullingNodes() {
+    return pull == null ? List.of() : pull.nodes();
+  }
+
   /** Returns whether the update has failed and is waiting for the rollback controller. */
   public boolean awaitsRollback() {
     return state == State.FAILED;
@@ -122,6 +156,19 @@ public record UpdateStatus(
     return "failure or early termination of task " + failed.getLast();
   }
 
+  /** Describes a node's failure to get the image, in a form that can follow "due to". */
+  public static String pullFailure(String node, String error) {
+    return PULL_FAILURE + node + ": " + error;
+  }
+
+  /**
+   * Returns the message of a failed update without its details, as Swarm reports it. A pull failure
+   * keeps its details, because no task shows them.
+   */
+  public String failureSummary() {
+    return message.startsWith(PULL_FAILURE) ? message : message.split(": ", 2)[0];
+  }
+
   /**
    * Returns a copy that requests a rollback.
    *
@@ -129,14 +176,15 @@ public record UpdateStatus(
    *     it becomes the message
    */
   public UpdateStatus awaitingRollback(String failure) {
-    return withState(State.FAILED).withMessage(failure);
+    return withState(State.FAILED).withMessage(failure).withPull(null);
   }
 
   /** Returns a copy that is paused because of the described failure. */
   public UpdateStatus paused(String failure) {
     boolean rollback = isRollback();
     return withState(rollback ? State.ROLLBACK_PAUSED : State.PAUSED)
-        .withMessage((rollback ? "rollback" : "update") + " paused due to " + failure);
+        .withMessage((rollback ? "rollback" : "update") + " paused due to " + failure)
+        .withPull(null);
   }
 
   /**
@@ -155,6 +203,7 @@ public record UpdateStatus(
     return withState(rollback ? State.ROLLBACK_COMPLETED : State.COMPLETED)
         .withCompletedAt(now)
         .withMessage(rollback ? "rollback completed" : "update completed")
-        .withFailed(List.of());
+        .withFailed(List.of())
+        .withPull(null);
   }
 }

@@ -50,7 +50,8 @@ public final class Samples {
             "",
             List.of(),
             VolumeInventory.EMPTY,
-            null);
+            null,
+            false);
     return new Node(
         Metadata.of(id(name), name, Map.of()),
         Node.Role.MANAGER,

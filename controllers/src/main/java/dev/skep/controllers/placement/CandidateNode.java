@@ -27,6 +27,7 @@ final class CandidateNode implements Comparable<CandidateNode> {
   private int activeTasks;
   private int tasksOfService;
   private int failures;
+  private boolean preferred;
 
   /** Result of {@link #reservedTenthsWith} for the group of tasks that is being scheduled. */
   private int reservedTenths;
@@ -56,12 +57,13 @@ final class CandidateNode implements Comparable<CandidateNode> {
    * <ol>
    *   <li>fewer recent failures, if they reach the threshold
    *   <li>fewer tasks of the service
+   *   <li>selected for the service's update; see {@link ReplacementNodes}
    *   <li>a smaller fraction of resources reserved, in tenths
    *   <li>fewer tasks in total
    * </ol>
    *
-   * <p>The third criterion is specific to skep. It favors the node with the most free capacity
-   * where Swarm would compare only the total number of tasks.
+   * <p>The third and fourth criteria are specific to skep. The fourth favors the node with the most
+   * free capacity where Swarm would compare only the total number of tasks.
    */
   @Override
   public int compareTo(CandidateNode other) {
@@ -71,6 +73,9 @@ final class CandidateNode implements Comparable<CandidateNode> {
     }
     if (tasksOfService != other.tasksOfService) {
       return Integer.compare(tasksOfService, other.tasksOfService);
+    }
+    if (preferred != other.preferred) {
+      return preferred ? -1 : 1;
     }
     if (reservedTenths != other.reservedTenths) {
       return Integer.compare(reservedTenths, other.reservedTenths);
@@ -85,9 +90,15 @@ final class CandidateNode implements Comparable<CandidateNode> {
     return failures < FAILURE_THRESHOLD ? 0 : failures;
   }
 
-  /** Resets the task count before the next service is scheduled. */
+  /** Resets the task count and the preference before the next service is scheduled. */
   void resetService() {
     tasksOfService = 0;
+    preferred = false;
+  }
+
+  /** Sets whether the node is selected for the update of the service that is being scheduled. */
+  void setPreferred(boolean selected) {
+    preferred = selected;
   }
 
   /** Resets the failure count before the next revision is scheduled. */

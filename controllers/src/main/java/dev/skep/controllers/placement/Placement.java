@@ -137,6 +137,10 @@ public record Placement(
       List<Task> pending = state.unassignedTasks(service).sorted(BY_AGE).toList();
       List<Task> existing = state.tasksOfService(service).toList();
       candidates.values().forEach(CandidateNode::resetService);
+      state.service(service).map(Service::update).stream()
+          .flatMap(update -> update.pullingNodes().stream())
+          .flatMap(node -> Optional.ofNullable(candidates.get(node)).stream())
+          .forEach(candidate -> candidate.setPreferred(true));
       for (Task task : existing) {
         @Nullable CandidateNode candidate = candidateOf(task);
         if (candidate != null && task.occupiesNode() && task.shouldRun()) {

@@ -67,7 +67,11 @@ public final class PlacementCheck {
     return UnschedulableReason.forNode(withUpToDateTasks(node), requirements);
   }
 
-  private VolumeRequirement volumeRequirement(Task task) {
+  TaskRequirements requirements() {
+    return requirements;
+  }
+
+  VolumeRequirement volumeRequirement(Task task) {
     ServiceSpec spec = requirements.spec();
     return volumes.requirementOf(
         VolumeUse.of(service, spec, spec.mode(), task.slot()), requirements.constraints());

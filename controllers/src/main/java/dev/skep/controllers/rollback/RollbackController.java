@@ -72,7 +72,7 @@ public final class RollbackController implements Controller<Id, RollbackControll
     // The status has Swarm's wording. The cause also includes the details, such as the task's
     // error.
     String prefix = "update rolled back due to ";
-    String message = prefix + view.update().message().split(": ", 2)[0];
+    String message = prefix + view.update().failureSummary();
     Id id = Id.derive(service.revision(), "rollback");
     ServiceRevision revision =
         ServiceRevision.of(id, service.id(), service.number() + 1, target.spec())

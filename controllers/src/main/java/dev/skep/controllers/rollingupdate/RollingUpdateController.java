@@ -39,8 +39,9 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
    * A service that might need an update.
    *
    * @param state the state that the slots belong to, for checking where new tasks can run
+   * @param observations includes the results of the nodes' image pulls
    */
-  public record View(ServiceSlots slots, ClusterState state) {}
+  public record View(ServiceSlots slots, ClusterState state, Observations observations) {}
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -74,6 +75,11 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
     return affected;
   }
 
+  @Override
+  public Set<Id> affectedByPullResult(Id service) {
+    return Set.of(service);
+  }
+
   /** Returns whether a task has its service's current revision and no update is in progress. */
   private static boolean isUpToDate(ClusterState state, Task task) {
     return state
@@ -98,7 +104,7 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
         // A failed update belongs to the rollback controller.
         .filter(service -> service.update() == null || !service.update().awaitsRollback())
         .flatMap(service -> ServiceSlots.of(state, key))
-        .map(slots -> new View(slots, state));
+        .map(slots -> new View(slots, state, observations));
   }
 
   /**
@@ -126,8 +132,8 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
   @Override
   public Plan plan(View view, Instant now) {
     ServiceSlots slots = view.slots();
-    UpdateSteps steps =
-        new UpdateSteps(slots, new PlacementCheck(view.state(), slots.service().id()), now);
+    PlacementCheck placement = new PlacementCheck(view.state(), slots.service().id());
+    UpdateSteps steps = new UpdateSteps(slots, placement, now);
     List<PlacedTask> reusable = reusableTasks(view);
     if (!reusable.isEmpty()) {
       return steps.keep(reusable);
@@ -149,8 +155,8 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
     if (!slots.gate().isOpen()) {
       return steps.stopSuperseded(rollout, "update: " + slots.gate().reason());
     }
-    return steps.advance(
-        status.slots() == 0 ? Rollout.of(slots, status.withSlots(outdated)) : rollout);
+    Rollout counted = status.slots() == 0 ? Rollout.of(slots, status.withSlots(outdated)) : rollout;
+    return steps.advance(counted, PullPhase.of(counted, view, placement, now));
   }
 
   /**

@@ -63,8 +63,12 @@ final class UpdateSteps {
     return changes.toPlan();
   }
 
-  /** Plans the next steps of an update that is starting or in progress. */
-  Plan advance(Rollout rollout) {
+  /**
+   * Plans the next steps of an update that is starting or in progress.
+   *
+   * @param pull the image pull that must finish before a task is replaced, if there is one
+   */
+  Plan advance(Rollout rollout, Optional<PullPhase> pull) {
     UpdateStatus status = rollout.status();
     if (rollout.policy().onFailure() != FailureAction.CONTINUE) {
       List<Id> failed =
@@ -74,7 +78,8 @@ final class UpdateSteps {
       status = status.withFailed(failed);
       // Check the limit even without a new failure, because the policy might have become stricter.
       if (!failed.isEmpty() && rollout.exceedsFailureLimit(failed.size())) {
-        return handleFailure(rollout, status);
+        return handleFailure(
+            rollout, status, status.lastFailure() + errorSuffix(rollout, failed.getLast()));
       }
     }
     Optional<String> unsatisfiable = whyUnsatisfiable(rollout);
@@ -85,6 +90,9 @@ final class UpdateSteps {
       return toPlan("");
     }
     shutDown(rollout.supersededTasks());
+    if (pull.isPresent()) {
+      return awaitPull(rollout, status, pull.get());
+    }
     String waitReason = rollout.hasSurplus() ? "" : updateNextBatch(rollout);
     if (rollout.outdated().isEmpty() && changes.isEmpty()) {
       status = completeIfMonitored(rollout, status);
@@ -92,6 +100,33 @@ final class UpdateSteps {
     }
     report(status);
     return toPlan(waitReason);
+  }
+
+  /** Requests the image on the nodes that need it, and records when they have it or have failed. */
+  private Plan awaitPull(Rollout rollout, UpdateStatus status, PullPhase pull) {
+    UpdatePolicy policy = rollout.policy();
+    if (policy.onFailure() != FailureAction.CONTINUE && pull.exceeds(policy.maxFailureRatio())) {
+      return handleFailure(rollout, status, pull.describeFailure());
+    }
+    if (!pull.pending().isEmpty() && now.isBefore(pull.deadline())) {
+      String image = view.spec().task().container().image();
+      String message = "pulling image " + image + " on " + pull.describePending();
+      if (status.pull() == null) {
+        changes.event("ImagePullStarted", message);
+      }
+      report(status.withPull(pull.request()));
+      requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
+      return toPlan("update: " + message);
+    }
+    if (!pull.failures().isEmpty()) {
+      changes.event("ImagePullFailed", "continuing despite " + pull.describeFailure());
+    } else if (!pull.pending().isEmpty()) {
+      changes.event(
+          "ImagePullTimedOut", "continuing without the image on " + pull.describePending());
+    }
+    report(status.withPull(pull.finish()));
+    // The new status triggers the first batch, which replaces the wait reason.
+    return toPlan(view.waitReason());
   }
 
   /**
@@ -234,8 +269,7 @@ final class UpdateSteps {
    * Records that an update exceeded its failure limit. It is marked as failed if the policy
    * requires a rollback and it is not already a rollback. Otherwise it is paused.
    */
-  private Plan handleFailure(Rollout rollout, UpdateStatus status) {
-    String failure = status.lastFailure() + errorSuffix(rollout, status.failed().getLast());
+  private Plan handleFailure(Rollout rollout, UpdateStatus status, String failure) {
     if (rollout.policy().onFailure() == FailureAction.ROLLBACK && !status.isRollback()) {
       report(status.awaitingRollback(failure));
       return toPlan("");

@@ -10,6 +10,8 @@
  *   <li>A slot has two desired tasks only with {@code start-first}, and the older one is stopped as
  *       soon as the newer one runs.
  *   <li>A running task is not stopped if no node can take its replacement.
+ *   <li>An update that changes the image of a running task replaces no task until the nodes that it
+ *       needs have pulled the image. Rollbacks do not wait.
  *   <li>If only the constraints changed, running tasks on nodes that satisfy them are kept.
  *   <li>A paused update changes no slots until a user requests new tasks or changes the update
  *       policy.

@@ -152,6 +152,9 @@ public final class ControllerDriver {
             !latest.node(node).equals(before.node(node))
                 || !latest.probe(node).equals(before.probe(node)))
         .forEach(node -> forEachController(controller -> enqueueAffected(controller, node)));
+    latest
+        .servicesWithPullResultsSince(before)
+        .forEach(service -> forEachController(controller -> enqueuePulled(controller, service)));
   }
 
   /**
@@ -179,6 +182,12 @@ public final class ControllerDriver {
   private <K> void enqueueAffected(Controller<K, ?> controller, Id node) {
     controller
         .affectedByObservation(node)
+        .forEach(key -> queue.add(new WorkItem<>(controller, key)));
+  }
+
+  private <K> void enqueuePulled(Controller<K, ?> controller, Id service) {
+    controller
+        .affectedByPullResult(service)
         .forEach(key -> queue.add(new WorkItem<>(controller, key)));
   }
 

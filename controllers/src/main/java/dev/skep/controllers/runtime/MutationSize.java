@@ -43,7 +43,10 @@ final class MutationSize {
       case Mutation.AssignTask assign ->
           SMALL + assign.message().length() + LABEL * assign.volumes().size();
       case Mutation.SetDesiredState _, Mutation.SetTaskRevision _ -> SMALL;
-      case Mutation.ReportUpdate report -> EVENT + ID * report.update().failed().size();
+      case Mutation.ReportUpdate report ->
+          EVENT
+              + report.update().message().length()
+              + ID * (report.update().failed().size() + report.update().pullingNodes().size());
       case Mutation.ReportTask report ->
           EVENT + report.status().message().length() + report.status().error().length();
       case Mutation.ReportNode report -> SMALL + report.status().message().length();

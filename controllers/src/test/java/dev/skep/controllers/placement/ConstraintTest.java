@@ -40,7 +40,8 @@ class ConstraintTest {
                 "",
                 List.of(),
                 VolumeInventory.EMPTY,
-                null));
+                null,
+                false));
   }
 
   @ParameterizedTest(name = "{0}: {1}")

@@ -286,7 +286,8 @@ class NodeFilterTest {
             "",
             List.of(),
             VolumeInventory.EMPTY,
-            null));
+            null,
+            false));
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")

@@ -226,7 +226,8 @@ class ConstraintEnforcementControllerTest {
         "",
         List.of(),
         VolumeInventory.EMPTY,
-        null);
+        null,
+        false);
   }
 
   @Test

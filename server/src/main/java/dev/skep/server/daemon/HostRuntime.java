@@ -135,7 +135,8 @@ record HostRuntime(
         "",
         List.of(),
         VolumeInventory.EMPTY,
-        null);
+        null,
+        false);
   }
 
   /**

@@ -48,6 +48,11 @@ record InstrumentedController<K, S>(Controller<K, S> controller, DistributionDat
   }
 
   @Override
+  public Set<K> affectedByPullResult(Id service) {
+    return controller.affectedByPullResult(service);
+  }
+
+  @Override
   public Optional<TimedSlice<S>> observe(ClusterState state, Observations observations, K key) {
     long startNanos = System.nanoTime();
     return controller

@@ -149,7 +149,9 @@ final class SimulatedFleetNode implements SessionAgent {
 
   @Override
   public void onResponse(SessionMessage response) {
-    throw new IllegalStateException("unexpected response");
+    if (!(response instanceof SessionMessage.PullRequests)) {
+      throw new IllegalStateException("unexpected response");
+    }
   }
 
   /**

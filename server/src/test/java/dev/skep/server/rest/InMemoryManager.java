@@ -195,7 +195,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         "",
         List.of(),
         VolumeInventory.EMPTY,
-        null);
+        null,
+        false);
   }
 
   @Override

@@ -139,6 +139,7 @@ class WritersTest {
           "Task.slot",
           "Task.slotNode",
           "Task.partOfRollout",
+          "Task.precedingFailures",
           "Task.abandonedInRevision",
           // Written together with the desired state when the task is evicted.
           "Task.eviction");

@@ -10,6 +10,8 @@ import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.ClusterTime;
+import dev.skep.api.value.Immutable;
+import dev.skep.api.value.Strings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -36,6 +38,8 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.Networks.class, name = "networks"),
   @Type(value = SessionMessage.ImageUsageRequest.class, name = "image-usage-request"),
   @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
+  @Type(value = SessionMessage.PullRequests.class, name = "pull-requests"),
+  @Type(value = SessionMessage.PullReport.class, name = "pull-report"),
   @Type(value = SessionMessage.NetworkReport.class, name = "network-report"),
   @Type(value = SessionMessage.VolumeReport.class, name = "volume-report"),
   @Type(value = SessionMessage.EngineTunnelRequest.class, name = "engine-tunnel-request"),
@@ -252,6 +256,40 @@ public sealed interface SessionMessage {
   record UnusedImages(List<String> images) implements SessionMessage {
     public UnusedImages {
       images = List.copyOf(images);
+    }
+  }
+
+  /**
+   * Sent by the leader at the start of a session and whenever the images that the node must pull
+   * for updates change. It replaces all earlier requests.
+   *
+   * @param templates for each request, a task as the node would receive it, but with the request's
+   *     ID and without a slot
+   * @param payloads the registry credentials that have not been sent in this session yet
+   */
+  record PullRequests(List<AssignedTask> templates, List<Payload> payloads)
+      implements SessionMessage {
+    public PullRequests {
+      templates = List.copyOf(templates);
+      payloads = List.copyOf(payloads);
+    }
+  }
+
+  /** Sent by the agent with the results of all current {@link PullRequests} that have finished. */
+  record PullReport(List<PullResult> results) implements SessionMessage {
+    public PullReport {
+      results = List.copyOf(results);
+    }
+  }
+
+  /**
+   * The result of one pull request.
+   *
+   * @param error why the node does not have the image, or an empty string if it does
+   */
+  record PullResult(Id request, Id service, String error) {
+    public PullResult {
+      error = Strings.truncate(Immutable.string(error), Task.Status.MAX_MESSAGE_LENGTH);
     }
   }
 

@@ -3,12 +3,15 @@ package dev.skep.server.cluster.dispatcher;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
@@ -78,7 +81,38 @@ final class AssignmentView {
         });
   }
 
-  private static Optional<PayloadVersion> login(ClusterState state, Id service, TaskSpec task) {
+  /** Returns the image pull that a service's update requests, if there is one. */
+  static Optional<ImagePull> pull(Service service) {
+    return Optional.ofNullable(service.update())
+        .map(UpdateStatus::pull)
+        .filter(_ -> !service.isRemoving());
+  }
+
+  /** Returns a task template for each image that a node must pull for an update. */
+  static List<AssignedTask> pullRequests(ClusterState state, Id node) {
+    return state
+        .services()
+        .filter(service -> pull(service).filter(pull -> pull.nodes().contains(node)).isPresent())
+        .map(service -> {
+          ServiceSpec spec = state.spec(service.id()).orElseThrow();
+          return new AssignedTask(
+              pull(service).orElseThrow().id(),
+              service.id(),
+              spec.name(),
+              Map.of(),
+              0,
+              node,
+              TaskState.READY,
+              spec.task(),
+              List.of(),
+              List.of(),
+              login(state, service.id(), spec.task()).map(PayloadVersion::digest).orElse(""));
+        })
+        .toList();
+  }
+
+  /** Returns the registry credentials for pulling the image of a service's task. */
+  static Optional<PayloadVersion> login(ClusterState state, Id service, TaskSpec task) {
     return state
         .service(service)
         .flatMap(found ->

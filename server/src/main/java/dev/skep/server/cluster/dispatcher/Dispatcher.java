@@ -4,6 +4,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -42,6 +43,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -213,6 +215,9 @@ public final class Dispatcher implements AutoCloseable {
           mark(after.node(), after);
         }
       }
+      case Change.Updated(Service before, Service after)
+          when !AssignmentView.pull(before).equals(AssignmentView.pull(after)) ->
+          markPulls(before, after);
       case Change.Created(Node node) -> onNodeChange(Optional.empty(), Optional.of(node), state);
       case Change.Updated(Node before, Node after) ->
           onNodeChange(Optional.of(before), Optional.of(after), state);
@@ -229,6 +234,16 @@ public final class Dispatcher implements AutoCloseable {
     if (sessions.mark(node, task.id())) {
       sendTask.request();
     }
+  }
+
+  /** Marks the nodes whose pull requests a change to a service can affect. */
+  private void markPulls(Service before, Service after) {
+    Stream.of(before, after)
+        .flatMap(service -> AssignmentView.pull(service).stream())
+        .flatMap(pull -> pull.nodes().stream())
+        .distinct()
+        .filter(sessions::markPulls)
+        .forEach(_ -> sendTask.request());
   }
 
   private void onNodeChange(Optional<Node> before, Optional<Node> after, ClusterState state) {
@@ -378,6 +393,13 @@ public final class Dispatcher implements AutoCloseable {
   void onDescribed(Id node, Node.Description description) {
     observed.recordDescription(node, description);
     observeTask.request();
+  }
+
+  void onPullReport(Id node, SessionMessage.PullReport report) {
+    if (isLeader) {
+      observed.recordPulls(node, report.results());
+      observeTask.request();
+    }
   }
 
   void onDescriptionUpdate(Id node, UnaryOperator<Node.Description> update) {

@@ -53,6 +53,7 @@ final class NodeSession {
   private long sequenceNumber;
   private final Set<Id> changedTasks = new LinkedHashSet<>();
   private boolean fullSyncPending = true;
+  private boolean pullsPending = true;
   private final NetworkFeed networks;
   private final BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper;
   private final Function<PayloadVersion, Bytes> decryptPayload;
@@ -91,12 +92,24 @@ final class NodeSession {
   /** Records that changes were missed, so the complete set of assignments must be sent again. */
   synchronized void markFullSync() {
     fullSyncPending = true;
+    pullsPending = true;
     changedTasks.clear();
+  }
+
+  /** Records that the images that the node must pull for updates have changed. */
+  synchronized void markPulls() {
+    pullsPending = true;
+  }
+
+  private synchronized boolean takePulls() {
+    boolean due = pullsPending;
+    pullsPending = false;
+    return due;
   }
 
   /** Returns whether there are task changes that have not been sent yet. */
   synchronized boolean hasPendingChanges() {
-    return fullSyncPending || !changedTasks.isEmpty();
+    return fullSyncPending || pullsPending || !changedTasks.isEmpty();
   }
 
   private synchronized boolean takeFullSync() {
@@ -129,6 +142,9 @@ final class NodeSession {
       ClusterState current = state.get();
       sendTasks(current, true, AssignmentView.all(current, node()), List.of());
     }
+    if (takePulls()) {
+      sendPulls(state.get());
+    }
     while (!channel.isFull()) {
       List<Id> batch = takeChanged();
       if (batch.isEmpty()) {
@@ -137,6 +153,16 @@ final class NodeSession {
       sendChanges(state.get(), batch);
     }
     return true;
+  }
+
+  private void sendPulls(ClusterState state) {
+    List<AssignedTask> templates = AssignmentView.pullRequests(state, node());
+    List<Payload> logins =
+        templates.stream()
+            .flatMap(task -> AssignmentView.login(state, task.service(), task.spec()).stream())
+            .flatMap(login -> loadIfUnsent(login).stream())
+            .toList();
+    channel.send(new SessionMessage.PullRequests(templates, logins));
   }
 
   private void sendChanges(ClusterState state, List<Id> batch) {

@@ -5,6 +5,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
 import dev.skep.api.wire.agent.SessionMessage.Hello;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.api.wire.rest.HostView;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Observations.HostProbe;
@@ -43,6 +44,7 @@ final class ObservedNodes {
   private final Map<Id, NodeObservation> nodes = new ConcurrentHashMap<>();
   private final Map<Id, Instant> lastHeartbeats = new ConcurrentHashMap<>();
   private final Map<Id, HostProbe> probes = new ConcurrentHashMap<>();
+  private final Map<Id, List<PullResult>> pulls = new ConcurrentHashMap<>();
   private volatile Instant termStart;
 
   ObservedNodes(InstantSource clock) {
@@ -201,7 +203,13 @@ final class ObservedNodes {
     return (probe.reachable() || hasReplied) && !probe.equals(probes.put(node, probe));
   }
 
+  /** Replaces the results of a node's image pulls. */
+  void recordPulls(Id node, List<PullResult> results) {
+    pulls.put(node, results);
+  }
+
   void forget(Id node) {
+    pulls.remove(node);
     nodes.remove(node);
     lastHeartbeats.remove(node);
     probes.remove(node);
@@ -211,6 +219,7 @@ final class ObservedNodes {
     nodes.clear();
     lastHeartbeats.clear();
     probes.clear();
+    pulls.clear();
     termStart = clock.instant();
   }
 
@@ -219,6 +228,6 @@ final class ObservedNodes {
     probes
         .entrySet()
         .removeIf(probe -> !probe.getValue().silentSince().equals(silentSince(probe.getKey())));
-    return Observations.of(nodes).withProbes(probes);
+    return Observations.of(nodes).withProbes(probes).withPulls(pulls);
   }
 }

@@ -71,6 +71,11 @@ public final class SessionConnection {
       if (session.isPresent()) {
         dispatcher.onDescribed(node(), description);
       }
+    } else if (message instanceof SessionMessage.PullReport report) {
+      // The pulls of a large stack can finish in a burst, which must not fill the queue.
+      if (session.isPresent()) {
+        dispatcher.onPullReport(node(), report);
+      }
     } else if (message instanceof SessionMessage.TunnelRequest request) {
       // Tunnel requests can arrive in bursts and must not wait behind assignments.
       if (session.isPresent()) {

@@ -81,6 +81,17 @@ final class SessionRegistry {
     return true;
   }
 
+  /** Records that a node's pull requests changed. Returns whether the node has a session. */
+  boolean markPulls(Id node) {
+    @Nullable SessionConnection connection = sessions.get(node);
+    if (connection == null) {
+      return false;
+    }
+    connection.session().ifPresent(NodeSession::markPulls);
+    marked.add(connection);
+    return true;
+  }
+
   /** Marks a connection as having pending updates. */
   void mark(SessionConnection connection) {
     marked.add(connection);

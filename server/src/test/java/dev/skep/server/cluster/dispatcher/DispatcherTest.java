@@ -10,6 +10,8 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -41,6 +43,9 @@ import dev.skep.api.wire.agent.SessionMessage.Managers;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
 import dev.skep.api.wire.agent.SessionMessage.PortTunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.PullReport;
+import dev.skep.api.wire.agent.SessionMessage.PullRequests;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.api.wire.agent.SessionMessage.Redirect;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.ReportsAck;
@@ -49,7 +54,9 @@ import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
 import dev.skep.api.wire.agent.SessionMessage.Welcome;
+import dev.skep.api.wire.codec.SessionCodec;
 import dev.skep.controllers.Observations;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -199,6 +206,34 @@ class DispatcherTest {
     assertThat(withTask.put()).extracting(AssignedTask::login).containsExactly("login");
     assertThat(withTask.payloads()).extracting(Payload::digest).contains("login");
     assertThat(elsewhere.payloads()).isEmpty();
+  }
+
+  @Test
+  void relaysPullRequestsOfUpdatesAndTheirResults() {
+    Service web = fixture.store.state().serviceByName("web").orElseThrow();
+    PayloadVersion login = new PayloadVersion("login", Samples.id("blob"), 5);
+    fixture.commit(
+        new Mutation.Put(web.withLogins(List.of(new RegistryLogin("docker.io/web", login)))));
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection connection = sendHello(channel);
+    assertThat(channel.awaitMessage(PullRequests.class, 0).templates()).isEmpty();
+    ImagePull pull = new ImagePull(Samples.id("pull"), Instant.EPOCH, List.of(M2), false);
+    UpdateStatus update = UpdateStatus.updating(web.revision(), Instant.EPOCH, 1).withPull(pull);
+
+    fixture.commit(new Mutation.ReportUpdate(web.id(), update));
+
+    PullRequests requests = channel.awaitMessage(PullRequests.class, 1);
+    assertThat(requests.templates()).extracting(AssignedTask::id).containsExactly(pull.id());
+    assertThat(requests.payloads()).extracting(Payload::digest).containsExactly("login");
+    assertThat(SessionCodec.decode(SessionCodec.encode(requests))).isEqualTo(requests);
+    assertThat(connect(M1).awaitMessage(PullRequests.class, 0).templates()).isEmpty();
+
+    PullReport report = new PullReport(List.of(new PullResult(pull.id(), web.id(), "")));
+    connection.onMessage(SessionCodec.decode(SessionCodec.encode(report)));
+    Eventually.holds("the result", () -> observed.pullResult(M2, pull.id()).isPresent());
+
+    fixture.commit(new Mutation.ReportUpdate(web.id(), update.completed(Instant.EPOCH)));
+    assertThat(channel.awaitMessage(PullRequests.class, 2).templates()).isEmpty();
   }
 
   @Test

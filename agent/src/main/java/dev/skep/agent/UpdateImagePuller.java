@@ -1,0 +1,158 @@
+package dev.skep.agent;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.PullDecision;
+import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.util.CoalescingTask;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage.PullReport;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Pulls the images of updates before their tasks are created, and reports the results. A result is
+ * kept for as long as the managers request the image, so that a new leader receives it again.
+ */
+final class UpdateImagePuller {
+  /** Delay before a pull is attempted again because the engine was unavailable. */
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
+
+  private final TaskExecutor executor;
+  private final AgentScheduler scheduler;
+  private final Runnable onReportPending;
+
+  // The following fields, and those of each pull, are guarded by this object's monitor.
+  private Map<Id, Pull> pulls = Map.of();
+  private boolean reportPending;
+
+  private final class Pull {
+    private final AssignedTask template;
+    private final CoalescingTask job = scheduler.newJob(() -> run(this));
+    private @Nullable Thread thread;
+    private @Nullable PullResult result;
+
+    Pull(AssignedTask template) {
+      this.template = template;
+    }
+
+    boolean isRequested() {
+      return equals(pulls.get(template.id()));
+    }
+  }
+
+  /**
+   * Creates a puller that has no requests.
+   *
+   * @param onReportPending called when {@link #pollReport} has a report to send
+   */
+  UpdateImagePuller(TaskExecutor executor, AgentScheduler scheduler, Runnable onReportPending) {
+    this.executor = executor;
+    this.scheduler = scheduler;
+    this.onReportPending = onReportPending;
+  }
+
+  /** Replaces the requests. New ones are started, and those that are not listed are canceled. */
+  void request(List<AssignedTask> templates) {
+    List<Pull> added;
+    synchronized (this) {
+      Map<Id, Pull> before = pulls;
+      pulls = new LinkedHashMap<>();
+      for (AssignedTask template : templates) {
+        Pull known = before.get(template.id());
+        pulls.put(template.id(), known == null ? new Pull(template) : known);
+      }
+      for (Pull pull : before.values()) {
+        if (!pull.isRequested() && pull.thread != null) {
+          pull.thread.interrupt();
+        }
+      }
+      added = pulls.values().stream().filter(p -> !before.containsKey(p.template.id())).toList();
+      reportPending = pulls.values().stream().anyMatch(pull -> pull.result != null);
+    }
+    added.forEach(pull -> pull.job.request());
+    onReportPending.run();
+  }
+
+  /** Returns the results if the managers might not have all of them. */
+  synchronized Optional<PullReport> pollReport() {
+    if (!reportPending) {
+      return Optional.empty();
+    }
+    reportPending = false;
+    return Optional.of(
+        new PullReport(
+            pulls.values().stream().flatMap(p -> Optional.ofNullable(p.result).stream()).toList()));
+  }
+
+  /** Returns whether a task's image has been provided for the update of its service. */
+  synchronized boolean hasProvided(AssignedTask task) {
+    String image = task.spec().container().image();
+    return pulls.values().stream()
+        .filter(pull -> pull.result != null && pull.result.error().isEmpty())
+        .map(pull -> pull.template)
+        .anyMatch(template ->
+            template.service().equals(task.service())
+                && template.spec().container().image().equals(image));
+  }
+
+  private void run(Pull pull) {
+    synchronized (this) {
+      if (!pull.isRequested() || scheduler.isStopped()) {
+        return;
+      }
+      pull.thread = Thread.currentThread();
+    }
+    executor.acquirePermit();
+    try {
+      finish(pull, provideImage(pull.template));
+    } catch (RuntimeFailure.Rejected e) {
+      finish(pull, e.message());
+    } catch (RuntimeFailure | InterruptedException e) {
+      // The retry does nothing if the pull was canceled.
+      scheduler.schedule(RETRY_DELAY, pull.job::request);
+    } finally {
+      executor.releasePermit();
+      synchronized (this) {
+        pull.thread = null;
+        // Clear the interrupt flag, which was only intended to cancel the pull.
+        Thread.interrupted();
+      }
+    }
+  }
+
+  /**
+   * Pulls the image as a task would. Returns why it is missing, or an empty string if it is not.
+   */
+  private String provideImage(AssignedTask template) throws RuntimeFailure, InterruptedException {
+    ContainerSpec container = template.spec().container();
+    boolean mustPull =
+        switch (PullDecision.of(container)) {
+          case BEFORE_CREATE -> true;
+          case IF_MISSING -> !executor.hasImage(template);
+          case NEVER -> false;
+        };
+    String error = mustPull ? executor.pullImage(template) : "";
+    if (executor.hasImage(template)) {
+      return "";
+    }
+    String note = PullDecision.missingImageNote(container);
+    return error.isEmpty()
+        ? "No such image: %s (%s)"
+            .formatted(container.image(), note.isEmpty() ? "check 'pull_policy'" : note)
+        : error;
+  }
+
+  private void finish(Pull pull, String error) {
+    synchronized (this) {
+      pull.result = new PullResult(pull.template.id(), pull.template.service(), error);
+      reportPending |= pull.isRequested();
+    }
+    onReportPending.run();
+  }
+}

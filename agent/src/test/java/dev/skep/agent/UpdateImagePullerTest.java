@@ -1,0 +1,95 @@
+package dev.skep.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.model.EngineOptions.PullPolicy;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage.Payload;
+import dev.skep.api.wire.agent.SessionMessage.PullReport;
+import dev.skep.api.wire.agent.SessionMessage.PullRequests;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class UpdateImagePullerTest {
+  private final SimulatedNode node = new SimulatedNode();
+  private final AssignedTask task = Tasks.task(1, container -> container.image("web:2"));
+  private final AssignedTask template = task.withId(new Id(9, 9)).withSlot(0);
+
+  private void request(AssignedTask... templates) {
+    node.agent.onPullRequests(new PullRequests(List.of(templates), List.of()));
+  }
+
+  private List<String> reportedErrors() {
+    return node.agent.pollPullReport().map(PullReport::results).orElse(List.of()).stream()
+        .map(PullResult::error)
+        .toList();
+  }
+
+  @Test
+  void pullsOnceWithCredentialsAndRepeatsResultForNewLeader() {
+    node.runtime.missingImages.add("web:2");
+    Payload login = new Payload("login", Bytes.utf8("token"));
+    node.agent.onPullRequests(
+        new PullRequests(List.of(template.withLogin("login")), List.of(login)));
+    assertThat(reportedErrors()).containsExactly("");
+    assertThat(reportedErrors()).isEmpty();
+
+    request(template);
+
+    assertThat(reportedErrors()).containsExactly("");
+    assertThat(node.runtime.pulls).containsExactly(Optional.of(login.content()));
+  }
+
+  @Test
+  void tasksSkipRegistryOnlyDuringUpdate() {
+    request(template);
+    node.agent.assign(Tasks.fullAssignment(task));
+    assertThat(node.state(task)).isEqualTo("running");
+    assertThat(node.runtime.pulls).hasSize(1);
+
+    request();
+    node.agent.assign(Tasks.incrementalAssignment(2, task.withId(new Id(8, 8))));
+
+    assertThat(node.runtime.pulls).hasSize(2);
+  }
+
+  @Test
+  void reportsRegistryErrorOnlyIfImageIsMissing() {
+    node.runtime.pullError = "access denied";
+    request(template);
+    assertThat(reportedErrors()).containsExactly("");
+
+    node.runtime.missingImages.add("web:2");
+    request(template.withId(new Id(8, 8)));
+    assertThat(reportedErrors()).containsExactly("access denied");
+  }
+
+  @Test
+  void pullPolicyNeverOnlyChecksForImage() {
+    node.runtime.missingImages.add("web:2");
+    var container = template.spec().container();
+    request(
+        template.withContainer(
+            container.toBuilder().engine(container.engine().withPull(PullPolicy.NEVER)).build()));
+
+    assertThat(reportedErrors()).containsExactly("No such image: web:2 (check 'pull_policy')");
+    assertThat(node.runtime.pulls).isEmpty();
+  }
+
+  @Test
+  void retriesAfterEngineOutage() {
+    node.runtime.setOutage(true);
+    request(template);
+    assertThat(reportedErrors()).isEmpty();
+
+    node.runtime.setOutage(false);
+    node.advance(Duration.ofSeconds(2));
+
+    assertThat(reportedErrors()).containsExactly("");
+  }
+}
