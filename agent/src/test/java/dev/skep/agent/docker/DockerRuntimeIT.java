@@ -22,6 +22,9 @@ import dev.skep.api.value.Protocol;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.PullReport;
+import dev.skep.api.wire.agent.SessionMessage.PullRequests;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.testbed.Images;
 import dev.skep.testbed.testcontainers.EngineFixture;
 import java.io.IOException;
@@ -88,6 +91,25 @@ class DockerRuntimeIT {
     assertThat(description.engineVersion()).isNotEmpty();
     assertThat(description.plugins()).contains("Volume/local", "Network/bridge", "Log/json-file");
     assertThat(description.runtime()).isEqualTo("docker");
+  }
+
+  @Test
+  void pullsImagesForUpdatesAndReportsRegistryError() {
+    AssignedTask available = task(1, "skep/pause:1", container -> container);
+    AssignedTask missing = Tasks.task(2, container -> container.image("127.0.0.1:1/absent:1"));
+
+    node.agent.onPullRequests(new PullRequests(List.of(available, missing), List.of()));
+
+    List<PullResult> results =
+        await()
+            .atMost(TIMEOUT)
+            .until(
+                () -> node.agent.pollPullReport().map(PullReport::results).orElse(List.of()),
+                reported -> reported.size() == 2);
+    assertThat(node.agent.describe().pullsBeforeUpdates()).isTrue();
+    assertThat(results.getFirst().error()).isEmpty();
+    assertThat(results.getLast().error()).contains("connection refused");
+    assertThat(fixture.containers()).isEmpty();
   }
 
   @Test
