@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
+import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ErrorResponse;
@@ -13,9 +14,11 @@ import dev.skep.server.rest.InMemoryManager;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -149,6 +152,21 @@ class ObjectFeedTest {
     await("the slow subscribers", slow.stream(), "change 499");
     assertThat(slow).allSatisfy(reader -> assertThat(reader.messages).hasSize(2));
     assertThat(slow.getFirst().messages.getLast()).doesNotContain("change 498");
+  }
+
+  @Test
+  void sendsConditionThatChangesWithoutACommit() {
+    AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
+    ObjectFeed feed = new ObjectFeed(vertx, now::get, BATCH_INTERVAL, Duration.ofHours(1));
+    RecordingSink reader = reader(feed, false, manager.store().state().revision());
+    manager
+        .store()
+        .commit(Transaction.of(Id.random(RANDOM), Samples.create(Samples.spec("web", 1))));
+    await("the task", Stream.of(reader), "verifying that new tasks are stable");
+
+    now.set(Instant.now().plusSeconds(10));
+
+    await("the condition", Stream.of(reader), "1/1 tasks running");
   }
 
   @Test

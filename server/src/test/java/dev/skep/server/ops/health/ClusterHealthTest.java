@@ -1,0 +1,286 @@
+package dev.skep.server.ops.health;
+
+import static dev.skep.api.state.Samples.id;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.store.InMemoryStore;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.Protocol;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.HealthView;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the conditions against hand-written task histories and a manual clock. */
+class ClusterHealthTest {
+  private static final Id NODE = id("node-2");
+  private static final Map<String, String> SHOP = Map.of(Stack.NAMESPACE_LABEL, "shop");
+
+  private Instant now = Instant.parse("2026-11-20T12:00:00Z");
+  private final InMemoryStore store = new InMemoryStore(id("node-1"), () -> now, Runnable::run);
+  private int sequence;
+
+  ClusterHealthTest() {
+    commit(new Mutation.Put(Samples.node("node-1")), new Mutation.Put(Samples.node("node-2")));
+  }
+
+  private List<Change> commit(Mutation... mutations) {
+    Transaction transaction = Transaction.of(id("commit " + ++sequence), List.of(mutations));
+    return store.commit(transaction).toCompletableFuture().join().changes();
+  }
+
+  private void create(ServiceSpec spec) {
+    commit(Samples.create(spec).toArray(Mutation[]::new));
+  }
+
+  private Service service(String name) {
+    return store.state().serviceByName(name).orElseThrow();
+  }
+
+  private ServiceRevision nextRevision(ServiceSpec spec, String image) {
+    Service service = service(spec.name());
+    ContainerSpec container = spec.task().container().toBuilder().image(image).build();
+    return ServiceRevision.of(
+        id(image),
+        service.id(),
+        service.number() + 1,
+        spec.withTask(spec.task().withContainer(container)));
+  }
+
+  private void rollOut(ServiceRevision next) {
+    commit(
+        new Mutation.Put(next), new Mutation.Put(service(next.spec().name()).startRollout(next)));
+  }
+
+  private Id pendingTask(String name, TaskState desired) {
+    Id task = id("task " + ++sequence);
+    commit(new Mutation.Put(Task.pending(task, id(name), service(name).revision(), 1, desired)));
+    return task;
+  }
+
+  private Id start(String name) {
+    boolean job = store.state().spec(id(name)).orElseThrow().isJob();
+    Id task = pendingTask(name, job ? TaskState.COMPLETE : TaskState.RUNNING);
+    commit(new Mutation.AssignTask(task, NODE, "assigned"), report(task, TaskState.RUNNING, ""));
+    return task;
+  }
+
+  private static Mutation report(Id task, TaskState state, String error) {
+    return new Mutation.ReportTask(task, NODE, Task.Status.of(state, "").withError(error));
+  }
+
+  private List<Change> crash(Id task, int afterSeconds) {
+    elapse(afterSeconds);
+    return commit(
+        report(task, TaskState.FAILED, "task: non-zero exit (1)"),
+        new Mutation.SetDesiredState(task, TaskState.SHUTDOWN));
+  }
+
+  private void elapse(int seconds) {
+    now = now.plusSeconds(seconds);
+  }
+
+  private ClusterHealth health() {
+    return new ClusterHealth(store.state(), now);
+  }
+
+  private HealthView condition(String name) {
+    return health().of(service(name));
+  }
+
+  private static String summary(HealthView health) {
+    return health.state() + " " + health.reason();
+  }
+
+  private void assertService(String name, String expected) {
+    assertThat(summary(condition(name))).as("%s", condition(name)).isEqualTo(expected);
+  }
+
+  private Node node() {
+    return store.state().node(NODE).orElseThrow();
+  }
+
+  private void assertNode(String expected) {
+    assertThat(summary(health().of(node(), List.of()))).isEqualTo(expected);
+  }
+
+  @Test
+  void serviceIsHealthyOnlyAfterTheMonitorPeriod() {
+    create(Samples.spec("web", 1));
+    assertService("web", "Progressing Scaling");
+    start("web");
+    assertService("web", "Progressing Starting");
+    elapse(5);
+    HealthView healthy = HealthView.healthy("Running", "1/1 tasks running", now);
+    assertThat(condition("web")).isEqualTo(healthy);
+    elapse(600);
+    create(Samples.spec("other", 0));
+    assertThat(condition("web")).isEqualTo(healthy);
+    assertService("other", "Healthy ScaledToZero");
+  }
+
+  @Test
+  void crashLoopLastsUntilATaskOutlivesItsPredecessor() {
+    create(Samples.spec("web", 1));
+    crash(start("web"), 20);
+    Instant firstFailure = now;
+    Id second = start("web");
+    assertService("web", "Progressing Restarting");
+    crash(second, 20);
+    start("web");
+    elapse(39);
+    assertThat(condition("web"))
+        .isEqualTo(
+            HealthView.degraded(
+                "CrashLoop", "tasks keep failing: non-zero exit (1)", firstFailure));
+    elapse(1);
+    assertService("web", "Healthy Running");
+  }
+
+  @Test
+  void rareFailuresAreNotACrashLoop() {
+    create(Samples.spec("web", 1));
+    crash(start("web"), 3600);
+    crash(start("web"), 3600);
+    start("web");
+    assertService("web", "Progressing Restarting");
+  }
+
+  @Test
+  void newRevisionIsProgressingBeforeAnyControllerHasRun() {
+    ServiceSpec spec = Samples.spec("web", 1);
+    create(spec);
+    start("web");
+    elapse(60);
+    rollOut(nextRevision(spec, "web:2"));
+    assertService("web", "Progressing Updating");
+    commit(
+        new Mutation.ReportUpdate(
+            id("web"), UpdateStatus.updating(id("web:2"), now, 1).paused("a failure")));
+    assertService("web", "Degraded UpdatePaused");
+  }
+
+  @Test
+  void automaticRollbackLeavesTheServiceDegraded() {
+    ServiceSpec spec = Samples.spec("web", 1);
+    create(spec);
+    start("web");
+    elapse(60);
+    rollOut(nextRevision(spec, "web:1").withCause(ServiceRevision.Cause.failure("it failed")));
+    UpdateStatus rollback = UpdateStatus.rollingBack(id("web:1"), now, "");
+    commit(new Mutation.ReportUpdate(id("web"), rollback));
+    assertService("web", "Progressing RollingBack");
+    commit(new Mutation.ReportUpdate(id("web"), rollback.completed(now)));
+    assertThat(condition("web")).isEqualTo(HealthView.degraded("RolledBack", "it failed", now));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "no suitable node (insufficient resources on 2 nodes) | Degraded Unschedulable",
+        "waiting for volume data on node a, which is down | Degraded VolumeUnavailable",
+        "waiting for volume data, which is being moved from node a | Progressing WaitingForVolume"
+      })
+  void classifiesWaitReasons(String reason, String expected) {
+    create(Samples.spec("web", 1));
+    commit(new Mutation.SetWaitReason(Kind.TASK, pendingTask("web", TaskState.RUNNING), reason));
+    assertService("web", expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"failed to pull web:1: not found, ImageError", "no such user, TaskRejected"})
+  void rejectedTaskDegradesTheServiceAtOnce(String error, String reason) {
+    create(Samples.spec("web", 1));
+    Id task = pendingTask("web", TaskState.RUNNING);
+    commit(
+        new Mutation.AssignTask(task, NODE, "assigned"), report(task, TaskState.REJECTED, error));
+    assertThat(condition("web")).isEqualTo(HealthView.degraded(reason, error, now));
+  }
+
+  @Test
+  void failedMigrationDegradesTheUpdateThatWaitsForIt() {
+    ServiceSpec web = Samples.spec("web", 1).withLabels(SHOP);
+    commit(new Mutation.Put(Stack.of(Metadata.of(id("shop"), "shop", Map.of()), "{}", List.of())));
+    create(web);
+    start("web");
+    create(Samples.spec("migrate", 1).withLabels(SHOP).withMode(new Mode.ReplicatedJob(1, 1)));
+    Dependency migration =
+        new Dependency("migrate", Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY, true, false);
+    rollOut(nextRevision(web.withDependencies(List.of(migration)), "web:2"));
+    Id job = start("migrate");
+    assertService("migrate", "Progressing JobRunning");
+    assertService("web", "Progressing WaitingForDependency");
+
+    List<Change> changes = crash(job, 1);
+
+    assertService("migrate", "Degraded JobFailed");
+    assertService("web", "Degraded DependencyFailed");
+    assertThat(condition("web").message()).startsWith("tasks still run revision 1 (web:1); ");
+    assertThat(health().of(store.state().stackByName("shop").orElseThrow()).message())
+        .startsWith("migrate (and 1 more): non-zero exit (1)");
+    assertThat(HealthChanges.of(health(), changes, now))
+        .extracting(entry -> entry.getKey().meta().name())
+        .containsExactly("migrate", "web", "shop");
+  }
+
+  @Test
+  void completedJobIsHealthy() {
+    create(Samples.spec("job", 1).withMode(new Mode.ReplicatedJob(1, 1)));
+    commit(report(start("job"), TaskState.COMPLETE, ""));
+    assertService("job", "Healthy Completed");
+  }
+
+  @Test
+  void portThatANodeCannotOpenDegradesTheService() {
+    create(Samples.spec("web", 0, new PublishedPort(Protocol.TCP, 80, 8080, PublishMode.INGRESS)));
+    List<Node.Port> ports = List.of(new Node.Port(Protocol.TCP, 8080));
+    List<Change> changes =
+        commit(new Mutation.DescribeNode(NODE, node().description().withConflictingPorts(ports)));
+    assertThat(HealthChanges.of(health(), changes, now))
+        .extracting(entry -> entry.getValue().message())
+        .contains("another process is using port 8080/tcp on node-2");
+  }
+
+  @Test
+  void nodeIsDegradedOnlyByFailures() {
+    assertNode("Healthy Ready");
+    create(Samples.spec("web", 1));
+    Id task = start("web");
+    commit(new Mutation.Put(node().withAvailability(Node.Availability.DRAIN)));
+    assertNode("Progressing Draining");
+    crash(task, 1);
+    assertNode("Healthy Drained");
+    commit(new Mutation.Put(node().withManager(new Node.Manager("a:1", "a:2", false))));
+    assertNode("Degraded ManagerUnreachable");
+    commit(new Mutation.Put(node().withManager(new Node.Manager("a:1", "a:2", true))));
+    commit(new Mutation.ReportNode(NODE, node().status().withHeldUntil(now.plusSeconds(9))));
+    assertNode("Degraded Flapping");
+    commit(new Mutation.ReportNode(NODE, new Node.Status(Node.State.DISCONNECTED, "", "")));
+    assertNode("Degraded Disconnected");
+    commit(new Mutation.ReportNode(NODE, new Node.Status(Node.State.DOWN, "", "")));
+    assertNode("Degraded Down");
+  }
+}

@@ -1,0 +1,109 @@
+package dev.skep.server.ops.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.store.InMemoryStore;
+import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.NodeStatusView.Certificate;
+import dev.skep.api.wire.rest.NodeStatusView.Disk;
+import dev.skep.api.wire.rest.StatusView;
+import dev.skep.cli.text.StatusFormatter;
+import dev.skep.server.ops.health.ClusterHealth;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the status of a cluster with three managers. */
+class StatusViewsTest {
+  private static final Instant NOW = Instant.parse("2026-11-20T12:00:00Z");
+
+  private final InMemoryStore store = new InMemoryStore(Samples.id("a"), () -> NOW, Runnable::run);
+
+  StatusViewsTest() {
+    Stream.of("a", "b", "c")
+        .forEach(name -> commit(name, List.of(new Mutation.Put(Samples.node(name)))));
+  }
+
+  private void commit(String name, List<Mutation> mutations) {
+    store
+        .commit(Transaction.of(Samples.id("commit " + name), mutations))
+        .toCompletableFuture()
+        .join();
+  }
+
+  private StatusView status(boolean hasQuorum, NodeChecks checks) {
+    return StatusViews.of(new ClusterHealth(store.state(), NOW), hasQuorum, List.of(), checks);
+  }
+
+  private static List<String> reasons(StatusView status) {
+    return status.problems().stream().map(problem -> problem.health().reason()).toList();
+  }
+
+  @Test
+  void unreachableManagerUsesUpTheMargin() {
+    assertThat(status(true, NodeChecks.NONE).quorum())
+        .isEqualTo(new StatusView.Quorum(true, 3, 3, 1, "a"));
+    Node lost = Samples.node("c").withManager(new Node.Manager("c:1", "c:2", false));
+    commit("lost", List.of(new Mutation.Put(lost)));
+    commit("web", Samples.create(Samples.spec("web", 1)));
+
+    StatusView status = status(true, NodeChecks.NONE);
+
+    assertThat(status.quorum()).isEqualTo(new StatusView.Quorum(true, 3, 2, 0, "a"));
+    assertThat(reasons(status)).containsExactly("QuorumAtRisk", "ManagerUnreachable", "Scaling");
+  }
+
+  @Test
+  void namesTheManagersWithoutAQuorum() {
+    assertThat(StatusFormatter.format(status(false, NodeChecks.NONE), NOW))
+        .contains(
+            "cluster: Degraded (NoQuorum)",
+            "at least 2 of the managers a, b, c",
+            "last known state");
+    StatusView unloaded =
+        StatusViews.of(
+            new ClusterHealth(ClusterState.EMPTY, NOW), false, List.of(), NodeChecks.NONE);
+    assertThat(StatusFormatter.format(unloaded, NOW))
+        .contains("NoQuorum")
+        .doesNotContain("Services");
+  }
+
+  @Test
+  void outputIsBounded() {
+    IntStream.range(0, 210).forEach(i -> commit("s" + i, Samples.create(Samples.spec("s" + i, 1))));
+    StatusView status = status(true, NodeChecks.NONE);
+    assertThat(status.problems()).hasSize(StatusView.MAX_PROBLEMS);
+    assertThat(StatusFormatter.format(status, NOW)).contains("and 203 more").hasLineCount(24);
+  }
+
+  @Test
+  void reportsFullDisksAndExpiringCertificates() {
+    Certificate root = new Certificate("a", "root", Instant.EPOCH, NOW.plus(Duration.ofDays(30)));
+    Certificate overdue = new Certificate("a", "node", NOW.minusSeconds(900), NOW.plusSeconds(100));
+    Certificate valid = new Certificate("b", "node", NOW.minusSeconds(800), NOW.plusSeconds(200));
+    Map<Node, NodeStatusView> reports =
+        Map.of(
+            Samples.node("a"),
+                new NodeStatusView(List.of(new Disk("a", "state", 89, 0)), List.of(overdue, root)),
+            Samples.node("b"),
+                new NodeStatusView(List.of(new Disk("b", "images", 95, 0)), List.of(valid, root)));
+
+    StatusView status =
+        status(true, NodeChecks.NONE.next(reports, NOW).next(reports, NOW.plusSeconds(10)));
+
+    assertThat(status.problems())
+        .extracting(problem -> problem.kind() + " " + problem.name())
+        .containsExactly("cluster default", "certificate a", "disk b");
+    assertThat(status.problems().getLast().health().since()).isEqualTo(NOW);
+    assertThat(status.uncheckedNodes()).isEqualTo(1);
+  }
+}
