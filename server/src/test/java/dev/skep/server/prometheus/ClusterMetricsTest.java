@@ -5,7 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.store.InMemoryStore;
+import dev.skep.server.ops.health.ClusterHealth;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +23,18 @@ class ClusterMetricsTest {
     Node node = Samples.node(name);
     return node.withDescription(
         node.description().withNetwork(NodeNetworkStatus.healthy(1500).withConditions(conditions)));
+  }
+
+  @Test
+  void exportsHealthConditionsAsLabels() {
+    InMemoryStore store = new InMemoryStore(Samples.id("a"), () -> Instant.EPOCH, Runnable::run);
+    store.commit(Transaction.of(Samples.id("1"), List.of(new Mutation.Put(cutOff("a")))));
+    store.commit(Transaction.of(Samples.id("2"), Samples.create(Samples.spec("web", 0))));
+    assertThat(ClusterMetrics.of(new ClusterHealth(store.state(), Instant.EPOCH), List.of()))
+        .filteredOn(gauge -> gauge.getMetadata().getName().endsWith("_health"))
+        .flatExtracting(gauge -> gauge.getDataPoints())
+        .extracting(point -> point.getLabels().get("state") + " " + point.getLabels().get("reason"))
+        .containsExactly("Degraded NetworkProblem", "Healthy ScaledToZero");
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.skep.server.ops.status;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.ops.daemons.NodeApiClient;
 import java.time.Duration;
@@ -12,6 +13,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Collects the disks and certificates of the ready nodes. Thread-safe and non-blocking. */
 public final class NodeChecker {
@@ -22,6 +25,8 @@ public final class NodeChecker {
 
   /** How long a result is shared between clients. Disks and certificates change slowly. */
   private static final Duration CACHE_TTL = Duration.ofSeconds(10);
+
+  private static final Logger LOG = LoggerFactory.getLogger(NodeChecker.class);
 
   private final NodeApiClient client;
   private final InstantSource clock;
@@ -44,6 +49,11 @@ public final class NodeChecker {
     return result;
   }
 
+  private static Optional<NodeStatusView> skip(Node node, Throwable failure) {
+    LOG.debug("cannot check node {}: {}", node.meta().name(), Futures.unwrap(failure).getMessage());
+    return Optional.empty();
+  }
+
   private CompletionStage<NodeChecks> query(ClusterState state, Instant now) {
     Map<Node, CompletableFuture<Optional<NodeStatusView>>> pending = new LinkedHashMap<>();
     for (Node node : state.nodesById()) {
@@ -52,7 +62,8 @@ public final class NodeChecker {
             node,
             client
                 .get(node.id(), QUERY)
-                .handle((report, _) -> Optional.ofNullable(report))
+                .thenApply(Optional::of)
+                .exceptionally(failure -> skip(node, failure))
                 .toCompletableFuture());
       }
     }
