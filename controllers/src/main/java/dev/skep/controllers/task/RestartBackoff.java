@@ -46,13 +46,18 @@ final class RestartBackoff {
     return wasStable || !task.revision().equals(nextRevision) ? 1 : task.precedingFailures() + 1;
   }
 
-  /** Returns the delay before a task starts after the given number of consecutive failures. */
+  /**
+   * Returns the delay before a task starts after the given number of consecutive failures. If the
+   * policy limits the attempts within a window, those attempts have no back-off. Otherwise they
+   * might not fit in the window, and the slot would restart forever.
+   */
   static Duration delay(RestartPolicy policy, int failures) {
-    if (failures < 2 || policy.delay().compareTo(MAX_BACKOFF) >= 0) {
+    int withoutBackoff = policy.window().isZero() ? 1 : Math.max(1, policy.maxAttempts());
+    if (failures <= withoutBackoff || policy.delay().compareTo(MAX_BACKOFF) >= 0) {
       return policy.delay();
     }
     Duration base = Collections.max(List.of(policy.delay(), MIN_BASE));
-    return new Backoff(base, MAX_BACKOFF).delayAfter(failures);
+    return new Backoff(base, MAX_BACKOFF).delayAfter(failures - withoutBackoff + 1);
   }
 
   /**

@@ -29,9 +29,16 @@ class RestartBackoffTest {
       ClusterFixture.nodes("a", "b").settings(spec -> spec.withTaskHistoryLimit(1));
 
   private void deploy(long delaySeconds) {
+    deploy(delaySeconds, 0, 0);
+  }
+
+  private void deploy(long delaySeconds, int maxAttempts, long windowSeconds) {
     RestartPolicy policy =
         new RestartPolicy(
-            RestartPolicy.Condition.ANY, Duration.ofSeconds(delaySeconds), 0, Duration.ZERO);
+            RestartPolicy.Condition.ANY,
+            Duration.ofSeconds(delaySeconds),
+            maxAttempts,
+            Duration.ofSeconds(windowSeconds));
     fixture
         .service("web", 1, spec -> spec.withTask(spec.task().withRestart(policy)))
         .tasks("web", "1 running@a");
@@ -85,6 +92,22 @@ class RestartBackoffTest {
 
     fixture.advanceTime(Duration.ofSeconds(10)).reconcile(RESTART, SLOT);
     assertThat(fixture.waitReason(newest().id())).isEmpty();
+  }
+
+  @Test
+  void backoffDoesNotSpreadAttemptsBeyondTheirWindow() {
+    deploy(5, 5, 60);
+    crash(5);
+
+    fixture.reportTask(newest(), TaskState.FAILED).reconcile(RESTART, SLOT);
+
+    assertThat(newest().state()).as("the slot has used all attempts").isEqualTo(TaskState.FAILED);
+  }
+
+  @Test
+  void backoffStartsIfWindowNeverLimitsAttempts() {
+    deploy(5, 3, 1);
+    assertThat(crash(5)).containsExactly(5_000L, 5_000L, 5_000L, 10_000L, 20_000L);
   }
 
   @Test
