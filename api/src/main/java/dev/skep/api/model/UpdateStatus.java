@@ -146,6 +146,13 @@ public record UpdateStatus(
     return pull == null ? List.of() : pull.nodes();
   }
 
+  /** Returns whether the update is waiting for its image, or has stopped because a pull failed. */
+  public boolean lacksImage() {
+    return state == State.PAUSED || state == State.FAILED
+        ? message.contains(PULL_FAILURE)
+        : pull != null && !pull.finished();
+  }
+
   /** Returns whether the update has failed and is waiting for the rollback controller. */
   public boolean awaitsRollback() {
     return state == State.FAILED;

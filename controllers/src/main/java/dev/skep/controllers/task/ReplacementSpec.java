@@ -13,9 +13,10 @@ import java.util.Optional;
 /**
  * The service revision to use for the next task in a slot.
  *
- * @param revision normally the service's current revision. While its dependency gate is closed or
- *     no node can satisfy it, this is the revision that the slot last ran, so that a blocked update
- *     does not reduce availability. For an eviction, it is the revision of the evicted task
+ * @param revision normally the service's current revision. While its dependency gate is closed, its
+ *     image has not been pulled or no node can satisfy it, this is the revision that the slot last
+ *     ran, so that a blocked update does not reduce availability. For an eviction, it is the
+ *     revision of the evicted task
  * @param gate the dependency gate of that revision
  */
 public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
@@ -24,7 +25,8 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
   static ReplacementSpec forRestart(ClusterState state, Service service, Slot slot) {
     ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
     DependencyGate gate = DependencyGate.of(state, service, current);
-    if (slot.retainedTasks().isEmpty() || (gate.isOpen() && canUpdate(state, current, slot))) {
+    if (slot.retainedTasks().isEmpty()
+        || (gate.isOpen() && canUpdate(state, service, current, slot))) {
       return new ReplacementSpec(current, gate);
     }
     Optional<ServiceRevision> newest =
@@ -38,13 +40,16 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
     return fallback.orElseGet(() -> new ReplacementSpec(current, gate));
   }
 
-  /** Returns false if the slot's next task would have a new spec that no node can satisfy. */
-  private static boolean canUpdate(ClusterState state, ServiceRevision current, Slot slot) {
+  /** Returns false if the slot's next task would have a new spec that cannot run yet. */
+  private static boolean canUpdate(
+      ClusterState state, Service service, ServiceRevision current, Slot slot) {
+    boolean lacksImage = service.update() != null && service.update().lacksImage();
     Task newest = slot.retainedTasks().getLast().task();
     ServiceSpec spec = state.serviceRevision(newest.revision()).orElseThrow().spec();
     return current.spec().isJob()
         || spec.hasSameTaskConfig(current.spec())
-        || new PlacementCheck(state, current.service()).whyUnsatisfiable(newest).isEmpty();
+        || (!lacksImage
+            && new PlacementCheck(state, service.id()).whyUnsatisfiable(newest).isEmpty());
   }
 
   /**

@@ -7,6 +7,7 @@ import static dev.skep.controllers.rollingupdate.UpdateFixtures.WEB;
 import static dev.skep.controllers.rollingupdate.UpdateFixtures.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
@@ -14,9 +15,12 @@ import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.placement.Placement;
+import dev.skep.controllers.slots.SlotId;
+import dev.skep.controllers.task.RestartController;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -129,6 +133,36 @@ class UpdatePullTest {
     assertThat(status(fixture).message())
         .isEqualTo("update paused due to failure to pull the image on node a: " + DENIED);
     assertThat(pullingNodes()).isEmpty();
+  }
+
+  @Test
+  void taskThatCrashesDuringPullRestartsWithItsImageAndIsUpdatedLater() {
+    update(NEW_IMAGE);
+    Id old = fixture.newestTask("web", 1).revision();
+
+    assertThat(crashAndGetNextRevision()).isEqualTo(old);
+
+    report("a", "");
+    assertThat(fixture.newestTask("web", 1).revision())
+        .isEqualTo(fixture.service("web").revision());
+  }
+
+  @Test
+  void taskThatCrashesAfterFailedPullRestartsWithItsImage() {
+    update(NEW_IMAGE);
+    report("a", DENIED);
+    Id old = fixture.newestTask("web", 1).revision();
+
+    assertThat(crashAndGetNextRevision()).isEqualTo(old);
+  }
+
+  private Id crashAndGetNextRevision() {
+    fixture.reportTask(fixture.newestTask("web", 1), TaskState.FAILED);
+    reconcile();
+    fixture.reconcile(new RestartController(), new SlotId(WEB, 1));
+    fixture.placeTask(fixture.newestTask("web", 1), "a", TaskState.READY);
+    reconcile();
+    return fixture.newestTask("web", 1).revision();
   }
 
   @Test
