@@ -1,7 +1,10 @@
 package dev.skep.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.skep.agent.FaultyRuntime.Behavior;
+import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.EngineOptions.PullPolicy;
@@ -11,8 +14,11 @@ import dev.skep.api.wire.agent.SessionMessage.PullReport;
 import dev.skep.api.wire.agent.SessionMessage.PullRequests;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 
 class UpdateImagePullerTest {
@@ -79,6 +85,36 @@ class UpdateImagePullerTest {
 
     assertThat(reportedErrors()).containsExactly("No such image: web:2 (check 'pull_policy')");
     assertThat(node.runtime.pulls).isEmpty();
+  }
+
+  @Test
+  void supersededPullIsCanceledAndReleasesItsPermit() {
+    Behavior endlessPull = new Behavior("", "", false, false, true);
+    FaultyRuntime runtime =
+        new FaultyRuntime(pulled -> pulled.equals(template) ? endlessPull : Behavior.DEFAULT);
+    AssignedTask fix = Tasks.task(2, container -> container.image("web:3"));
+    runtime.missingImages.add("web:3");
+    InstantSource clock = InstantSource.system();
+    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    try (Agent agent =
+        new Agent(
+            new Agent.Settings(Duration.ofMinutes(1), Duration.ofMinutes(1), 1, 1, 0),
+            runtime,
+            AssignmentCache.none(),
+            new StatusOutbox(() -> {}),
+            new Agent.ExecutionContext(clock, (_, _) -> {}, threads),
+            LeaseManager.withoutWatchdog(clock::millis),
+            new FakeDataPlane())) {
+      agent.onPullRequests(new PullRequests(List.of(template), List.of()));
+      await().until(() -> runtime.pulls.size() == 1);
+
+      agent.onPullRequests(new PullRequests(List.of(fix), List.of()));
+
+      assertThat(await().until(agent::pollPullReport, Optional::isPresent))
+          .contains(new PullReport(List.of(new PullResult(fix.id(), fix.service(), ""))));
+    } finally {
+      threads.shutdownNow();
+    }
   }
 
   @Test

@@ -300,6 +300,35 @@ public class SwarmWorkflowsIT {
   }
 
   @Test
+  @Order(5)
+  void updateToMissingTagPausesWithoutTouchingContainers() {
+    String image = cluster().image("skep/pause:1");
+    runSkep("service", "create", "-d", "--name=typo", "--replicas=2", image);
+    cluster()
+        .await(
+            "both tasks to be reported as running",
+            () ->
+                tasks("typo").stream()
+                        .filter(task -> task.path("state").asString().equals("running"))
+                        .count()
+                    == 2);
+    List<String> before = running("typo");
+
+    ExecResult failed =
+        skep(managerHost(), "service", "update", "--image", image + "-typo", "typo");
+
+    assertThat(failed.exitCode()).isNotZero();
+    assertThat(failed.stderr())
+        .contains("update paused due to failure to pull the image on node node-")
+        .containsPattern("failed to pull .*1-typo: .*(unknown|not found)");
+    assertThat(running("typo")).hasSize(2).isEqualTo(before);
+    assertThat(tasks("typo"))
+        .hasSize(2)
+        .allMatch(task -> task.path("desired").asString().equals("running"));
+    runSkep("service", "rm", "typo");
+  }
+
+  @Test
   @Order(6)
   void tasksStartOnceDependenciesAreHealthyOrCompleted() throws IOException {
     Path manifest =
