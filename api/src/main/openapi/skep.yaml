@@ -1259,7 +1259,9 @@ paths:
       tags: [watch]
       operationId: listEvents
       summary: List events
-      description: Returns all retained events, or only the events for one object and the objects that belong to it.
+      description: |
+        Returns all retained events, or only the events for one object and the objects that belong to it. Repeats are
+        folded into one entry with a `count`.
       parameters:
         - name: kind
           in: query
@@ -1287,6 +1289,7 @@ paths:
 
         - `change` contains a `WatchEntry`. The last entry of each commit has an `id`, which is the revision of the
           commit. To resume a watch, pass that revision in `after` or in the `Last-Event-ID` header.
+        - `progress` has only an `id`. A filtered stream sends it for a commit that has no matching entry.
         - `compacted` means that the requested revision is no longer in the history, and ends the stream. It contains a
           `message` and, in `oldest`, the earliest revision that can be used for `after`.
 
@@ -1297,7 +1300,8 @@ paths:
         are sent in batches:
 
         - `objects` contains a list of `ViewChange` for all changes in one batch.
-        - `change` is sent only for cluster events, and only for the last 500 in each batch.
+        - `change` is sent only for cluster events, and only for the last 500 in each batch. Frequent repeats are
+          omitted.
         - `ping` is sent as a keep-alive every 15 seconds, because browsers do not expose comments to scripts.
 
         A batch covers 250 ms. A slow client receives longer batches and therefore skips intermediate states. A client
@@ -1316,6 +1320,26 @@ paths:
           in: query
           description: Send the changes after this revision. Defaults to the current revision.
           schema: { type: integer, format: int64, minimum: 0 }
+        - name: ref
+          in: query
+          description: |
+            Send only the entries for this stack, service, or node, and for the objects that belong to it. The value is
+            a name or an ID, optionally preceded by `stack/`, `service/`, or `node/`. Has no effect with `objects`.
+          schema: { type: string }
+        - name: summary
+          in: query
+          description: |
+            Send only events, leader elections, and task starts, and omit intermediate steps and frequent repeats. Has
+            no effect with `objects`.
+          schema: { type: boolean, default: false }
+        - name: warnings
+          in: query
+          description: Send only warnings. Has no effect with `objects`.
+          schema: { type: boolean, default: false }
+        - name: since
+          in: query
+          description: First send the stored events since this time. Has no effect with `objects` or when resuming.
+          schema: { type: string, format: date-time }
       responses:
         "200":
           description: A stream of server-sent events.

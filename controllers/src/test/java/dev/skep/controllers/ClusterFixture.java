@@ -275,10 +275,11 @@ public final class ClusterFixture {
     return sortedTasks(service).stream().filter(task -> slotName(task).equals(slot)).toList();
   }
 
-  /** Returns all events in the format {@code Reason name: message}, oldest first. */
+  /** Returns the events as {@code Reason name: message}, oldest first, except status reports. */
   public List<String> events() {
     return state
         .events()
+        .filter(event -> !event.source().equals("status"))
         .map(event -> event.reason() + " " + event.name() + ": " + event.message())
         .toList();
   }

@@ -7,6 +7,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.EventHistory;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.EvictionReason;
@@ -55,6 +56,10 @@ final class GrowthLimitInvariant implements Invariant {
     long events = state.events().count();
     if (events > ClusterState.MAX_EVENTS) {
       throw new InvariantViolation("the number of events is limited", events + " events");
+    }
+    long entries = state.history().entries().count();
+    if (entries > EventHistory.MAX_ENTRIES) {
+      throw new InvariantViolation("the number of events is limited", entries + " history entries");
     }
   }
 

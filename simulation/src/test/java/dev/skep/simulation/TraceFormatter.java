@@ -6,6 +6,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
+import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.store.CommitResult;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +56,7 @@ final class TraceFormatter {
                 names ->
                     names.of(id)
                         + (reason.isEmpty() ? " is no longer waiting" : " is waiting: " + reason));
-        case Change.EventRecorded(var event) ->
+        case Change.EventRecorded(HistoryEntry(var event, _, _, _, _)) ->
             trace.log(source, event.source() + ": " + event.name() + " " + event.message());
         case Change.TermStarted(long term, var leader) ->
             trace.log(source, names -> "term " + term + " started with leader " + names.of(leader));

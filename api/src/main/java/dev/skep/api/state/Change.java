@@ -1,7 +1,6 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Resource;
 import dev.skep.api.value.Kind;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +19,8 @@ public sealed interface Change {
   /** An object's wait reason changed. An empty reason means that it was cleared. */
   record WaitReasonChanged(Kind kind, Id id, String reason) implements Change {}
 
-  /** An event was recorded. */
-  record EventRecorded(Event event) implements Change {}
+  /** An event was recorded. The entry holds this occurrence and the count so far. */
+  record EventRecorded(HistoryEntry entry) implements Change {}
 
   /** A leader started a new term. */
   record TermStarted(long term, Id leader) implements Change {}

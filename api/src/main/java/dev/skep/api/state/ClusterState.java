@@ -53,7 +53,7 @@ public final class ClusterState {
    */
   public static final int TRANSACTION_WINDOW = 10_000;
 
-  /** Maximum number of retained events. The oldest events are dropped first. */
+  /** Maximum number of events that {@link #events} returns. The oldest are dropped first. */
   public static final int MAX_EVENTS = 1_000;
 
   /** The initial state, before any commit. */
@@ -393,7 +393,15 @@ public final class ClusterState {
         .map(WaitReasonEntry::reason);
   }
 
-  /** Returns the retained events, oldest first. */
+  /** Returns the event history for users, which folds repeats and is bounded for each object. */
+  public EventHistory history() {
+    return tables.history();
+  }
+
+  /**
+   * Returns every occurrence of the most recent events, oldest first and with consecutive numbers.
+   * Notifications are delivered from this sequence.
+   */
   public Stream<Event> events() {
     return tables.events().toJavaStream();
   }

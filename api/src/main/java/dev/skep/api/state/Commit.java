@@ -247,6 +247,7 @@ final class Commit {
         Task reported = task.withStatus(committed);
         draft.replace(task, reported);
         new VolumeRules(draft).afterReport(task, reported, report.node() != null);
+        TaskEvents.afterReport(draft, task, reported);
       }
     });
     return null;

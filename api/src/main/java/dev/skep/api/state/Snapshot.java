@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.index.PersistentIterators;
+import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Kind;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.Queue;
@@ -30,7 +31,8 @@ public final class Snapshot {
    * @param featureLevel the feature level that all managers support
    * @param time the commit time; see {@link ClusterState#time()}
    * @param waitReasons the wait reasons, sorted by object ID
-   * @param events the retained events, oldest first
+   * @param events the most recent events, oldest first
+   * @param history the entries of the event history, oldest first
    * @param window the transaction outcomes in the deduplication window, oldest first
    */
   public record Header(
@@ -41,7 +43,12 @@ public final class Snapshot {
       Instant time,
       List<WaitReasonEntry> waitReasons,
       List<Event> events,
-      List<RecordedOutcome> window) {}
+      List<HistoryEntry> history,
+      List<RecordedOutcome> window) {
+    public Header {
+      history = Immutable.list(history);
+    }
+  }
 
   /** The reason why an object is not progressing. */
   public record WaitReasonEntry(Kind kind, Id object, String reason) {}
@@ -71,6 +78,7 @@ public final class Snapshot {
         tables.time(),
         waitReasons,
         tables.events().toJavaList(),
+        tables.history().entries().toList(),
         window);
   }
 
@@ -92,6 +100,7 @@ public final class Snapshot {
             StateTables.EMPTY.resources(),
             HashMap.ofAll(header.waitReasons().stream(), WaitReasonEntry::object, entry -> entry),
             Queue.ofAll(header.events()),
+            EventHistory.of(header.history().stream()),
             new DeduplicationWindow(
                 HashMap.ofAll(
                     header.window().stream(),

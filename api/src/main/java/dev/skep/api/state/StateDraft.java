@@ -38,6 +38,7 @@ final class StateDraft {
   private ResourceMaps resources;
   private Map<Id, WaitReasonEntry> waitReasons;
   private Queue<Event> events;
+  private EventHistory history;
   private Indexes indexes;
   private long term;
   private @Nullable Id leader;
@@ -52,6 +53,7 @@ final class StateDraft {
     resources = tables.resources();
     waitReasons = tables.waitReasons();
     events = tables.events();
+    history = tables.history();
     indexes = before.indexes();
     term = tables.term();
     leader = tables.leader();
@@ -78,7 +80,16 @@ final class StateDraft {
     DeduplicationWindow window = before.tables().window().add(transaction, outcome);
     return before.next(
         new StateTables(
-            revision, term, leader, featureLevel, time, resources, waitReasons, events, window),
+            revision,
+            term,
+            leader,
+            featureLevel,
+            time,
+            resources,
+            waitReasons,
+            events,
+            history,
+            window),
         indexes);
   }
 
@@ -239,7 +250,17 @@ final class StateDraft {
     if (events.size() > ClusterState.MAX_EVENTS) {
       events = events.tail();
     }
-    changes.add(new Change.EventRecorded(event));
+    EventHistory.Addition addition = history.add(event, scopeOf(event));
+    history = addition.history();
+    changes.add(new Change.EventRecorded(addition.entry()));
+  }
+
+  /** Returns the scope of an event's object, which this transaction may already have deleted. */
+  private EventScope scopeOf(Event event) {
+    return find(event.kind(), event.object())
+        .or(() -> before.resource(event.kind(), event.object()))
+        .map(resource -> EventScope.of(resource, this::findService))
+        .orElseGet(() -> EventScope.standalone(event.object()));
   }
 
   @Nullable String startTerm(Mutation.StartTerm start) {
@@ -257,8 +278,8 @@ final class StateDraft {
 
   private void rewindTime() {
     List<Resource> all = Snapshot.resources(before).toList();
-    TimeRewind rewind =
-        TimeRewind.of(time, proposedAt, Stream.concat(all.stream(), events.toJavaStream()));
+    Stream<Object> allEvents = Stream.concat(events.toJavaStream(), history.entries());
+    TimeRewind rewind = TimeRewind.of(time, proposedAt, Stream.concat(all.stream(), allEvents));
     for (Resource resource : all) {
       Resource corrected = rewind.apply(resource);
       if (!corrected.equals(resource)) {
@@ -266,6 +287,7 @@ final class StateDraft {
       }
     }
     events = events.map(rewind::apply);
+    history = EventHistory.of(history.entries().map(rewind::apply));
     String message =
         "set back the time of the cluster, because the managers' clocks were "
             + ClusterTime.describeSkew(ClusterTime.skewSeconds(proposedAt, time));

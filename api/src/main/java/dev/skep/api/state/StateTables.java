@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param time the commit time
  * @param resources all resources
  * @param waitReasons the wait reasons, by object ID
- * @param events the retained events, oldest first
+ * @param events the most recent events, oldest first
+ * @param history the folded event history
  * @param window the outcomes of recent transactions
  */
 @Withers
@@ -34,6 +35,7 @@ public record StateTables(
     ResourceMaps resources,
     Map<Id, WaitReasonEntry> waitReasons,
     Queue<Event> events,
+    EventHistory history,
     DeduplicationWindow window)
     implements StateTablesBuilder.With {
 
@@ -47,5 +49,6 @@ public record StateTables(
           ResourceMaps.EMPTY,
           HashMap.empty(),
           Queue.empty(),
+          EventHistory.EMPTY,
           DeduplicationWindow.EMPTY);
 }

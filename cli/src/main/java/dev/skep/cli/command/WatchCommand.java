@@ -2,6 +2,7 @@ package dev.skep.cli.command;
 
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.cli.client.DaemonClient;
@@ -11,6 +12,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Reconnector;
+import dev.skep.cli.command.logs.LogTimeParser;
 import dev.skep.cli.text.WatchFormatter;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,9 +21,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/** Implements {@code skep watch}, which streams cluster changes and their reasons. */
-@Command(name = "watch", description = "Stream cluster changes and their reasons in real time")
+/** Implements {@code skep watch}, which streams what the cluster does and why. */
+@Command(
+    name = "watch",
+    description = "Follow the events of the cluster, a stack, a service or a node")
 final class WatchCommand extends ClientCommand {
   /**
    * Minimum time that a watch stream without events must stay open to count as healthy. A stream
@@ -34,6 +39,26 @@ final class WatchCommand extends ClientCommand {
     text,
     json
   }
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "STACK|SERVICE|NODE",
+      description = "Object to watch; write stack/NAME, service/NAME or node/NAME if names collide")
+  private String target = "";
+
+  @Option(
+      names = "--since",
+      paramLabel = "TIME",
+      description =
+          "Also show past events since a timestamp (such as 2026-01-31T12:00:00Z) or a relative"
+              + " time (such as 1h)")
+  private String since = "";
+
+  @Option(names = "--warnings", description = "Show only warnings")
+  private boolean warnings;
+
+  @Option(names = "--all", description = "Show every state change and every repeat of an event")
+  private boolean all;
 
   @Option(
       names = {"-o", "--output"},
@@ -52,11 +77,15 @@ final class WatchCommand extends ClientCommand {
 
   @Override
   public Integer call() throws InterruptedException {
+    Optional<Instant> start = LogTimeParser.parse("--since", since, now());
+    if (start.isPresent() && after != null) {
+      throw CliException.usage("--since and --after cannot be used together");
+    }
     DaemonClient cluster = clusterClient();
     Reconnector reconnector = new Reconnector(invocation(), cluster);
     // Stop when standard output is closed, as in 'skep watch | head'.
     while (!invocation().out().checkError()) {
-      try (EventStream events = cluster.events(path())) {
+      try (EventStream events = cluster.events(path(start))) {
         follow(events);
         reconnector.onConnected();
       } catch (DaemonException e) {
@@ -65,14 +94,27 @@ final class WatchCommand extends ClientCommand {
         }
         throw after == null
             ? e
-            : e.withMessage(e.getMessage() + "; resume with 'skep watch --after " + after + "'");
+            : e.withMessage(e.getMessage() + "; resume with '" + resumeCommand() + "'");
       }
     }
     return ok();
   }
 
-  private String path() {
-    return after == null ? "/watch" : "/watch?after=" + after;
+  private String path(Optional<Instant> start) {
+    return "/watch?summary="
+        + !all
+        + (target.isEmpty() ? "" : "&ref=" + DaemonClient.encode(target))
+        + (warnings ? "&warnings=true" : "")
+        + (after == null ? start.map(time -> "&since=" + time).orElse("") : "&after=" + after);
+  }
+
+  private String resumeCommand() {
+    return "skep watch"
+        + (target.isEmpty() ? "" : " " + target)
+        + (warnings ? " --warnings" : "")
+        + (all ? " --all" : "")
+        + " --after "
+        + after;
   }
 
   /**
@@ -81,7 +123,10 @@ final class WatchCommand extends ClientCommand {
    */
   private void follow(EventStream events) {
     openedAt = now();
-    after = after == null ? events.startRevision().orElse(null) : after;
+    // With --since, the watch can resume only after the last past event has arrived.
+    if (after == null && since.isEmpty()) {
+      after = events.startRevision().orElse(null);
+    }
     while (!invocation().out().checkError()) {
       Optional<EventStream.Event> event = next(events);
       if (event.isEmpty()) {
@@ -130,14 +175,22 @@ final class WatchCommand extends ClientCommand {
               + event.data().at("oldest").text()
               + ")");
     }
-    println(
-        format == Format.json
-            ? JsonWriter.compact(event.data())
-            : WatchFormatter.format(
-                RecordMapper.read(event.data(), WatchEntry.class), ZoneId.systemDefault()));
+    if (event.event().equals("change")) {
+      print(event.data());
+    }
     if (!event.id().isEmpty()) {
       after = Long.valueOf(event.id());
       receivedEvent = true;
+    }
+  }
+
+  private void print(Tree entry) {
+    if (format == Format.json) {
+      println(JsonWriter.compact(entry));
+    } else {
+      new WatchFormatter(now().atZone(ZoneId.systemDefault()), invocation().useColor())
+          .format(RecordMapper.read(entry, WatchEntry.class))
+          .ifPresent(this::println);
     }
   }
 }

@@ -227,12 +227,13 @@ public final class DescribeFormatter {
   private void events(List<WatchEntry> events) {
     out.add("\nEvents:" + (events.isEmpty() ? " none" : ""));
     if (!events.isEmpty()) {
-      TextTable table = TextTable.of("TIME", "OBJECT", "REASON", "SOURCE", "MESSAGE");
+      TextTable table = TextTable.of("TIME", "TYPE", "OBJECT", "REASON", "SOURCE", "MESSAGE");
       for (WatchEntry event : events) {
         table.addRow(
             HumanDuration.since(event.at(), now),
+            event.warning() ? "Warning" : "Normal",
             event.kind() + " " + event.name(),
-            event.summary(),
+            WatchFormatter.summaryWithCount(event),
             event.source(),
             event.reason().replace('\n', ' '));
       }

@@ -488,9 +488,12 @@ class RootCommandTest {
   void watchPrintsEachChangeAndResumesAfterDisconnect() {
     String first = "id: 7\nevent: change\ndata: " + entry("a") + "\n\n";
     String second = "id: 8\nevent: change\ndata: " + entry("b") + "\n\n";
-    daemon.raw("GET /watch?after=6", "HTTP/1.1 200 OK\r\n\r\n" + first);
-    daemon.raw("GET /watch?after=7", "HTTP/1.1 200 OK\r\n\r\n" + second);
-    daemon.json("GET /watch?after=8", 503, "{\"code\":\"not-manager\",\"message\":\"no more\"}");
+    daemon.raw("GET /watch?summary=true&after=6", "HTTP/1.1 200 OK\r\n\r\n" + first);
+    daemon.raw("GET /watch?summary=true&after=7", "HTTP/1.1 200 OK\r\n\r\n" + second);
+    daemon.json(
+        "GET /watch?summary=true&after=8",
+        503,
+        "{\"code\":\"not-manager\",\"message\":\"no more\"}");
     assertThat(skep("watch", "--after", "6", "-o", "json")).isEqualTo(1);
     assertThat(out().lines()).containsExactly(entry("a"), entry("b"));
     assertThat(err()).contains("no more");
@@ -499,17 +502,35 @@ class RootCommandTest {
   @Test
   void watchWithoutEventsResumesFromStartRevision() {
     tick = Duration.ofSeconds(2);
-    daemon.raw("GET /watch", "HTTP/1.1 200 OK\r\nSkep-Revision: 6\r\n\r\n:\n\n");
-    daemon.json("GET /watch?after=6", 503, "{\"code\":\"not-manager\",\"message\":\"no more\"}");
+    daemon.raw("GET /watch?summary=true", "HTTP/1.1 200 OK\r\nSkep-Revision: 6\r\n\r\n:\n\n");
+    daemon.json(
+        "GET /watch?summary=true&after=6",
+        503,
+        "{\"code\":\"not-manager\",\"message\":\"no more\"}");
     assertThat(skep("watch")).isEqualTo(1);
     assertThat(err()).contains("no more").contains("skep watch --after 6");
   }
 
   @Test
+  void watchSinceResumesFromTheLastProgressEvent() {
+    String path = "GET /watch?summary=true&ref=shop&warnings=true";
+    daemon.raw(
+        path + "&since=1970-01-01T00:00:00Z",
+        "HTTP/1.1 200 OK\r\nSkep-Revision: 6\r\n\r\nid: 9\nevent: progress\ndata: {}\n\n");
+    daemon.json(path + "&after=9", 503, "{\"code\":\"not-manager\",\"message\":\"no more\"}");
+    assertThat(skep("watch", "shop", "--warnings", "--since", "0", "-o", "json")).isEqualTo(1);
+    assertThat(out()).isEmpty();
+    assertThat(err()).contains("no more", "skep watch shop --warnings --after 9");
+  }
+
+  @Test
   void watchWaitsForOneMinuteWhileSkepdRestarts() {
     tick = Duration.ofSeconds(20);
-    daemon.raw("GET /watch", "HTTP/1.1 200 OK\r\nSkep-Revision: 6\r\n\r\n:\n\n");
-    daemon.json("GET /watch?after=6", 503, "{\"code\":\"no-quorum\",\"message\":\"no leader\"}");
+    daemon.raw("GET /watch?summary=true", "HTTP/1.1 200 OK\r\nSkep-Revision: 6\r\n\r\n:\n\n");
+    daemon.json(
+        "GET /watch?summary=true&after=6",
+        503,
+        "{\"code\":\"no-quorum\",\"message\":\"no leader\"}");
     assertThat(skep("watch")).isNotZero();
     assertThat(err()).containsOnlyOnce("; retrying").contains("skep watch --after 6");
   }
@@ -517,7 +538,7 @@ class RootCommandTest {
   @Test
   void watchReportsEarliestRevisionAfterCompaction() {
     daemon.raw(
-        "GET /watch?after=1",
+        "GET /watch?summary=true&after=1",
         "HTTP/1.1 200 OK\r\n\r\nevent: compacted\ndata: {\"message\":\"gone\",\"oldest\":9}\n\n");
     assertThat(skep("watch", "--after", "1")).isEqualTo(1);
     assertThat(err()).isEqualTo("Error: gone (the earliest available is --after 9)\n");

@@ -105,8 +105,8 @@ class TextFormattingTest {
             "task",
             1,
             false);
-    assertThat(WatchFormatter.format(entry, ZoneOffset.UTC))
-        .isEqualTo(
+    assertThat(new WatchFormatter(entry.at().atZone(ZoneOffset.UTC), false).format(entry))
+        .hasValue(
             "12:00:00.250  event    task web.3: TaskAssigned (node-2 has the fewest tasks)"
                 + " [task]");
   }
@@ -126,8 +126,28 @@ class TextFormattingTest {
             "",
             1,
             false);
-    assertThat(WatchFormatter.format(entry, ZoneOffset.UTC))
-        .isEqualTo("00:00:00.000  updated  service web: no longer waiting");
+    assertThat(new WatchFormatter(entry.at().atZone(ZoneOffset.UTC), false).format(entry))
+        .hasValue("00:00:00.000  updated  service web: no longer waiting");
+  }
+
+  @Test
+  void watchShowsDateAndCountAndRemovesControlCharacters() {
+    WatchEntry entry =
+        new WatchEntry(
+            7,
+            Instant.EPOCH,
+            "event",
+            "task",
+            "t",
+            "web.1",
+            "TaskFailed",
+            "a\n\u001bb",
+            "",
+            4,
+            true);
+    assertThat(
+            new WatchFormatter(entry.at().atZone(ZoneOffset.UTC).plusDays(1), false).format(entry))
+        .hasValue("1970-01-01 00:00:00.000  warning  task web.1: TaskFailed x4 (a b)");
   }
 
   @Test

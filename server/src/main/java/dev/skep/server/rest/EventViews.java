@@ -2,19 +2,19 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
-import dev.skep.api.model.Event;
-import dev.skep.api.model.Service;
-import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.EventScope;
+import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.WatchEntry;
-import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.view.WatchEntries;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Builds the API view of the event history, optionally filtered by object. A service's events
@@ -26,14 +26,35 @@ final class EventViews {
 
   /** Returns the events that match the request, oldest first. */
   static List<WatchEntry> of(ClusterState state, RequestContext context) {
-    return state.events().filter(requestedFilter(state, context)).map(WatchEntries::of).toList();
+    return Stream.concat(state.history().entries(), foldedTaskEvents(state, context))
+        .filter(requestedFilter(state, context))
+        .sorted(Comparator.comparingLong(entry -> entry.event().number()))
+        .map(WatchEntries::of)
+        .toList();
   }
 
-  private static Predicate<Event> requestedFilter(ClusterState state, RequestContext context) {
+  /**
+   * Returns the recent events that are no longer in the history, if the request is for one task.
+   * The history may have folded that task's events into those of a later task.
+   */
+  private static Stream<HistoryEntry> foldedTaskEvents(ClusterState state, RequestContext context) {
+    if (!context.queryParam("kind").orElse("").equals("task")) {
+      return Stream.empty();
+    }
+    Set<Long> retained =
+        state.history().entries().map(entry -> entry.event().number()).collect(Collectors.toSet());
+    return state
+        .events()
+        .filter(event -> !retained.contains(event.number()))
+        .map(event -> HistoryEntry.of(event, EventScope.standalone(event.object())));
+  }
+
+  private static Predicate<HistoryEntry> requestedFilter(
+      ClusterState state, RequestContext context) {
     Optional<String> kind = context.queryParam("kind");
     Optional<String> ref = context.queryParam("ref");
     if (kind.isEmpty() && ref.isEmpty()) {
-      return event -> true;
+      return _ -> true;
     }
     return filterFor(
         state,
@@ -50,16 +71,13 @@ final class EventViews {
                     + " by ID or name, for example ref=web")));
   }
 
-  private static Predicate<Event> filterFor(
+  private static Predicate<HistoryEntry> filterFor(
       ClusterState state, RequestContext context, String kind, String ref) {
     return switch (kind) {
-      case "service" -> ofServices(Set.of(ObjectLookup.service(state, ref)));
-      case "stack" -> ofStack(state, ObjectLookup.stack(state, ref));
-      case "node" -> {
-        Id node = NodeRoutes.node(state, context, ref).id();
-        Set<Id> tasks = state.tasksOnNode(node).map(task -> task.id()).collect(Collectors.toSet());
-        yield event -> event.object().equals(node) || tasks.contains(event.object());
-      }
+      case "service" ->
+          within(WatchTargets.service(ObjectLookup.service(state, ref).meta().name()));
+      case "stack" -> within(WatchTargets.stack(ObjectLookup.stack(state, ref).meta().name()));
+      case "node" -> within(WatchTargets.node(NodeRoutes.node(state, context, ref).id()));
       case "task" -> of(ServiceRoutes.task(state, ref).id());
       case "network" -> of(ObjectLookup.network(state, ref).id());
       case "secret" -> of(ObjectLookup.secret(state, ref).id());
@@ -82,34 +100,11 @@ final class EventViews {
     return state.idByName(kind, name).orElseThrow(() -> ObjectLookup.notFound(kind, name));
   }
 
-  private static Predicate<Event> of(Id object) {
-    return event -> event.object().equals(object);
+  private static Predicate<HistoryEntry> of(Id object) {
+    return entry -> entry.event().object().equals(object);
   }
 
-  private static Predicate<Event> ofStack(ClusterState state, Stack stack) {
-    Set<Service> services =
-        state
-            .services()
-            .filter(StackViews.belongsTo(stack.meta().name()))
-            .collect(Collectors.toSet());
-    return of(stack.id()).or(ofServices(services));
-  }
-
-  /**
-   * Matches the events of the services and their tasks. Tasks are matched by name ({@code
-   * service.slot}) because they may have been deleted.
-   */
-  private static Predicate<Event> ofServices(Set<Service> services) {
-    Set<Id> ids = services.stream().map(Service::id).collect(Collectors.toSet());
-    Set<String> names =
-        services.stream().map(service -> service.meta().name()).collect(Collectors.toSet());
-    return event ->
-        ids.contains(event.object())
-            || event.kind() == Kind.TASK && names.contains(serviceOf(event.name()));
-  }
-
-  private static String serviceOf(String task) {
-    int dot = task.indexOf('.');
-    return dot < 0 ? task : task.substring(0, dot);
+  private static Predicate<HistoryEntry> within(Predicate<EventScope> scope) {
+    return entry -> scope.test(entry.scope());
   }
 }

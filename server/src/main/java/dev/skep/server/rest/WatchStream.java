@@ -1,24 +1,32 @@
 package dev.skep.server.rest;
 
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.util.Futures;
+import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.server.http.EventStreams;
 import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.view.WatchEntries;
+import dev.skep.server.ops.view.WatchFilter;
 import dev.skep.server.ops.watch.EventSink;
 import dev.skep.server.ops.watch.SseEncoder;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,16 +52,16 @@ final class WatchStream {
 
   private final Context loop;
   private final EventSink sink;
-  private final WatchEventCache eventCache;
+  private final Function<CommitResult, Buffer> encoder;
   private final Queue<CommitResult> pending = new ConcurrentLinkedQueue<>();
   private final AtomicInteger pendingCount = new AtomicInteger();
   private final CoalescingTask drainTask;
   private boolean ended;
 
-  private WatchStream(Context loop, EventSink sink, WatchEventCache eventCache) {
+  private WatchStream(Context loop, EventSink sink, Function<CommitResult, Buffer> encoder) {
     this.loop = loop;
     this.sink = sink;
-    this.eventCache = eventCache;
+    this.encoder = encoder;
     this.drainTask = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::drain);
   }
 
@@ -61,7 +69,16 @@ final class WatchStream {
   static void open(RequestContext context) {
     HttpServerRequest request = context.routing().request();
     ClusterReader reader = context.reader();
-    Revision after = after(request).orElseGet(() -> reader.state().revision());
+    ClusterState state = reader.state();
+    Optional<Revision> resumeAfter = after(request);
+    Revision after = resumeAfter.orElse(state.revision());
+    WatchFilter filter = filter(state, context);
+    // A client that resumes has already received the history.
+    Optional<Instant> since = since(context).filter(_ -> resumeAfter.isEmpty());
+    Function<CommitResult, Buffer> encoder =
+        filter.equals(WatchFilter.ALL)
+            ? context.watchEvents()::get
+            : committed -> encode(WatchEntries.of(committed, filter), committed.revision());
     boolean objects = Boolean.parseBoolean(request.getParam("objects"));
     EventStreams.open(request, Map.of(NativeApi.REVISION_HEADER, after.toString()))
         .onFailure(context.routing()::fail)
@@ -69,14 +86,56 @@ final class WatchStream {
           if (objects) {
             reader.watchObjects(after, sink);
           } else {
-            startStream(context.routing().vertx(), context.watchEvents(), reader, after, sink);
+            since.ifPresent(start -> sink.write(encode(history(state, filter, start), after)));
+            startStream(context.routing().vertx(), encoder, reader, after, sink);
           }
         });
   }
 
+  private static WatchFilter filter(ClusterState state, RequestContext context) {
+    return new WatchFilter(
+        context.queryParam("ref").map(ref -> WatchTargets.resolve(state, ref)),
+        context.isSet("summary"),
+        context.isSet("warnings"));
+  }
+
+  private static Optional<Instant> since(RequestContext context) {
+    try {
+      return context.queryParam("since").map(Instant::parse);
+    } catch (DateTimeParseException e) {
+      throw ApiException.invalid(
+          "invalid since '" + e.getParsedString() + "': use a time such as 2026-01-31T12:00:00Z");
+    }
+  }
+
+  private static List<WatchEntry> history(ClusterState state, WatchFilter filter, Instant since) {
+    return state
+        .history()
+        .entries()
+        .filter(entry -> !entry.event().at().isBefore(since) && filter.accepts(entry))
+        .map(WatchEntries::of)
+        .toList();
+  }
+
+  /**
+   * Encodes the selected entries up to a revision. If there are none, a {@code progress} event
+   * carries the revision, so that the client never has to resume from a compacted one.
+   */
+  private static Buffer encode(List<WatchEntry> entries, Revision revision) {
+    List<String> events =
+        entries.isEmpty()
+            ? List.of(SseEncoder.encode("progress", Map.of()))
+            : entries.stream().map(entry -> SseEncoder.encode("change", entry)).toList();
+    return Buffer.buffer(SseEncoder.join(events, revision));
+  }
+
   private static void startStream(
-      Vertx vertx, WatchEventCache cache, ClusterReader reader, Revision after, EventSink sink) {
-    WatchStream stream = new WatchStream(vertx.getOrCreateContext(), sink, cache);
+      Vertx vertx,
+      Function<CommitResult, Buffer> encoder,
+      ClusterReader reader,
+      Revision after,
+      EventSink sink) {
+    WatchStream stream = new WatchStream(vertx.getOrCreateContext(), sink, encoder);
     Subscription subscription = reader.watch(after, stream::onCommit);
 
     sink.onDrain(stream::drain);
@@ -121,7 +180,7 @@ final class WatchStream {
       Buffer text = Buffer.buffer();
       while (text.length() < MAX_WRITE_BYTES && !pending.isEmpty()) {
         pendingCount.decrementAndGet();
-        text.appendBuffer(eventCache.get(pending.remove()));
+        text.appendBuffer(encoder.apply(pending.remove()));
       }
       if (text.length() == 0) {
         return;

@@ -10,6 +10,7 @@ import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.InMemoryStore;
@@ -51,6 +52,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -74,13 +76,15 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
       _ -> CompletableFuture.failedStage(new UnreachableException("node is down"));
   private static final RandomGenerator RANDOM = new SecureRandom();
 
-  private final InstantSource clock = InstantSource.system();
+  private volatile Duration skipped = Duration.ZERO;
+  private final InstantSource clock = () -> Instant.now().plus(skipped);
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
   private final Store store = new InMemoryStore(SELF, clock, thread);
   private final EnvelopeCipher envelope =
       new EnvelopeCipher(ClusterKey.generate(RandomGenerator.getDefault()), RANDOM);
   private final ClusterAccess access = new ClusterAccess(store, envelope, clock, RANDOM);
   private final ControllerDriver driver;
+  private Future<?> timer = CompletableFuture.completedFuture(null);
   private final Map<Id, FakeVolumeStore> volumes = new ConcurrentHashMap<>();
   private final NodeTunnels tunnels;
   private final String selfHostname;
@@ -165,6 +169,16 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     unavailableReason = reason;
   }
 
+  /** Advances the clock, and waits until the controllers have done the work that is due. */
+  synchronized void skipTime(Duration duration) {
+    skipped = skipped.plus(duration);
+    Revision before;
+    do {
+      before = store.state().revision();
+      CompletableFuture.runAsync(() -> driver.run(clock.instant()), thread).join();
+    } while (!before.equals(store.state().revision()));
+  }
+
   private void scheduleReconcile() {
     if (!thread.isShutdown()) {
       thread.execute(this::reconcile);
@@ -172,11 +186,12 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   }
 
   private void reconcile() {
+    timer.cancel(false);
     driver
         .run(clock.instant())
         .map(next -> Duration.between(clock.instant(), next).toMillis())
-        .ifPresent(
-            wait -> thread.schedule(this::reconcile, Math.max(1, wait), TimeUnit.MILLISECONDS));
+        .ifPresent(wait ->
+            timer = thread.schedule(this::reconcile, Math.max(1, wait), TimeUnit.MILLISECONDS));
   }
 
   private static Node.Description host(String name) {

@@ -114,7 +114,7 @@ public final class Demo {
     System.out.printf(
 """
   export SKEP_SOCKET=%s PATH="%s:$PATH"
-  skep watch                                   # show each change and its cause
+  skep watch                                   # show what happens, and why
   skep service scale voting_vote=9
   skep node update --availability drain node-1
   skep stack rm voting

@@ -80,6 +80,11 @@ public record Invocation(
     err.flush();
   }
 
+  /** Returns whether standard output is a terminal and {@code NO_COLOR} is empty or not set. */
+  public boolean useColor() {
+    return terminal && environment.getOrDefault("NO_COLOR", "").isEmpty();
+  }
+
   /** Returns the progress display for standard output, depending on whether it is a terminal. */
   public ProgressDisplay progressDisplay() {
     return terminal ? new TerminalDisplay(out) : new PlainDisplay(out);

@@ -103,10 +103,7 @@ abstract class LogCommand extends ClientCommand {
     Optional<Instant> end = LogTimeParser.parse("--until", until, now());
 
     DaemonClient daemon = follow ? clusterClient() : daemon();
-    boolean colored =
-        invocation().terminal()
-            && !raw
-            && invocation().environment().getOrDefault("NO_COLOR", "").isEmpty();
+    boolean colored = invocation().useColor() && !raw;
     LogFormatter formatter =
         new LogFormatter(!raw && !noPrefix, timestamps, details, colored, filter);
     String path =

@@ -17,7 +17,7 @@ import picocli.CommandLine.TypeConversionException;
  * Parses times in the formats that {@code docker logs} accepts: a relative duration, a Unix
  * timestamp or a date.
  */
-final class LogTimeParser {
+public final class LogTimeParser {
   private static final List<Function<String, Instant>> DATE_PARSERS =
       List.of(
           text -> OffsetDateTime.parse(text).toInstant(),
@@ -32,7 +32,7 @@ final class LogTimeParser {
    * @param option the option name, for the error message
    * @return the time, or empty if the value is empty
    */
-  static Optional<Instant> parse(String option, String text, Instant now) {
+  public static Optional<Instant> parse(String option, String text, Instant now) {
     if (text.isEmpty()) {
       return Optional.empty();
     }

@@ -8,6 +8,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.WatchEntry;
@@ -20,10 +21,23 @@ public final class WatchEntries {
 
   /** Returns one entry for each change in a commit, in order. */
   public static List<WatchEntry> of(CommitResult committed) {
+    return of(committed, WatchFilter.ALL);
+  }
+
+  /** Returns one entry for each change in a commit that passes the filter, in order. */
+  public static List<WatchEntry> of(CommitResult committed, WatchFilter filter) {
     return committed.changes().stream()
-        .filter(change -> !isCursorUpdate(change))
-        .map(change -> entry(committed, change))
+        .filter(change -> !isCursorUpdate(change) && filter.accepts(committed.state(), change))
+        .map(change ->
+            filter.summary() && change.resource() instanceof Task task
+                ? started(committed, task)
+                : entry(committed, change))
         .toList();
+  }
+
+  private static WatchEntry started(CommitResult committed, Task task) {
+    String summary = "running" + WatchSummaries.onNode(committed.state(), task.node());
+    return changed(committed, "updated", task, summary, "");
   }
 
   /**
@@ -58,7 +72,7 @@ public final class WatchEntries {
               state.resource(kind, id).map(r -> name(state, r)).orElse(id.toString()),
               reason.isEmpty() ? "no longer waiting" : "",
               reason);
-      case Change.EventRecorded(Event event) -> of(event);
+      case Change.EventRecorded(HistoryEntry recorded) -> of(recorded);
       case Change.TermStarted(long term, Id leader) ->
           entry(
               committed,
@@ -71,8 +85,9 @@ public final class WatchEntries {
     };
   }
 
-  /** Returns the entry for a committed event. */
-  public static WatchEntry of(Event event) {
+  /** Returns the entry for an event and its repeats. */
+  public static WatchEntry of(HistoryEntry entry) {
+    Event event = entry.event();
     return new WatchEntry(
         event.revision(),
         event.at(),
@@ -83,7 +98,7 @@ public final class WatchEntries {
         event.reason(),
         event.message(),
         event.source(),
-        1,
+        entry.count(),
         EventReasons.isWarning(event.reason()));
   }
 

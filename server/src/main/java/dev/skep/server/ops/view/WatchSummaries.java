@@ -7,6 +7,7 @@ import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
@@ -69,6 +70,8 @@ final class WatchSummaries {
             !Objects.equals(cluster.lastAllocation(), previous.lastAllocation()),
             "recorded a network allocation");
       }
+      case Network network when before instanceof Network previous ->
+          addIf(parts, previous.status() == null && network.status() != null, "subnet allocated");
       default -> {
         // Other kinds have no changes that can be summarized briefly.
       }
@@ -213,7 +216,7 @@ final class WatchSummaries {
     };
   }
 
-  private static String onNode(ClusterState state, @Nullable Id node) {
+  static String onNode(ClusterState state, @Nullable Id node) {
     return node == null ? "" : " on " + ObjectViews.name(state, Kind.NODE, node);
   }
 

@@ -1,10 +1,10 @@
 package dev.skep.server.ops.watch;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
 import java.util.ArrayDeque;
@@ -24,7 +24,7 @@ final class ChangeBatch {
 
   private final Map<Id, Change> objects = new LinkedHashMap<>();
   private final Map<Id, Change> waitReasons = new LinkedHashMap<>();
-  private final ArrayDeque<Event> events = new ArrayDeque<>();
+  private final ArrayDeque<HistoryEntry> events = new ArrayDeque<>();
   private ClusterState state = ClusterState.EMPTY;
   private Revision lastRevision = Revision.ZERO;
 
@@ -50,8 +50,10 @@ final class ChangeBatch {
           objects.merge(after.id(), change, ChangeBatch::merge);
       case Change.Deleted(Resource before) -> objects.put(before.id(), change);
       case Change.WaitReasonChanged(_, Id id, _) -> waitReasons.put(id, change);
-      case Change.EventRecorded(Event event) -> {
-        events.add(event);
+      case Change.EventRecorded(HistoryEntry entry) -> {
+        if (entry.announced()) {
+          events.add(entry);
+        }
         if (events.size() > MAX_EVENTS) {
           events.remove();
         }
@@ -92,8 +94,8 @@ final class ChangeBatch {
     return Stream.of(objects, waitReasons).map(Map::values).flatMap(Collection::stream).toList();
   }
 
-  /** Returns the most recent events, oldest first. */
-  List<Event> events() {
+  /** Returns the most recent announced events, oldest first. */
+  List<HistoryEntry> events() {
     return List.copyOf(events);
   }
 }

@@ -1,0 +1,45 @@
+package dev.skep.api.state;
+
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import java.util.Optional;
+
+/**
+ * Records a warning when a task terminates unexpectedly. The state machine records it together with
+ * the status report, because no controller acts on every failure, or acts without delay.
+ */
+final class TaskEvents {
+  private static final String SOURCE = "status";
+
+  private TaskEvents() {}
+
+  /** Records the event, if any, for a status report that changed a task. */
+  static void afterReport(StateDraft draft, Task before, Task after) {
+    if (before.state().isTerminal()) {
+      return;
+    }
+    if (after.state() == TaskState.FAILED || after.state() == TaskState.REJECTED) {
+      Task.Status status = after.status();
+      String cause = status.error().isEmpty() ? status.message() : status.error();
+      emit(draft, after, "TaskFailed", after.state().wireName(), cause);
+    } else if (after.state() == TaskState.COMPLETE
+        && after.desired() == TaskState.RUNNING
+        && draft.specOf(after.revision()).restart().condition() == RestartPolicy.Condition.ANY) {
+      emit(draft, after, "TaskExited", "exited", "exit code 0, but the task must keep running");
+    }
+  }
+
+  private static void emit(StateDraft draft, Task task, String reason, String verb, String cause) {
+    String service = draft.findService(task.service()).map(found -> found.meta().name()).orElse("");
+    String location =
+        Optional.ofNullable(task.node())
+            .flatMap(draft::findNode)
+            .map(node -> " on node " + node.meta().name())
+            .orElse("");
+    String message = verb + location + ": " + cause;
+    draft.emit(Event.of(SOURCE, Kind.TASK, task.id(), task.shortName(service), reason, message));
+  }
+}

@@ -1,0 +1,152 @@
+package dev.skep.api.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReasons;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.codec.StoreCodec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class EventHistoryTest {
+  private ClusterState state = ClusterState.EMPTY;
+  private Instant now = Instant.parse("2026-01-01T12:00:00Z");
+  private int transactions;
+
+  @BeforeEach
+  void createService() {
+    apply(Samples.create(Samples.spec("web", 2)));
+    apply(
+        List.of(
+            new Mutation.Put(Samples.task("web", 1)), new Mutation.Put(Samples.task("web", 2))));
+  }
+
+  @Test
+  void foldsWarningsAcrossTasksButNotAcrossErrors() {
+    task(1, "TaskFailed", "failed on node a: container 0a1b2c3d4e5f6a7b: exit (1) after 1.5s");
+    task(2, "TaskFailed", "failed on node b: container ffee11223344aabb: exit (1) after 20ms");
+    task(1, "TaskFailed", "failed on node a: container 0a1b2c3d4e5f6a7b: exit (137) after 1.5s");
+    assertThat(history()).containsExactly("web.2 TaskFailed 2", "web.1 TaskFailed 1");
+    assertThat(state.events()).as("events for notifications").hasSize(3);
+  }
+
+  @Test
+  void foldsRestartStepsWithinOneSlot() {
+    task(1, "TaskReplaced", "the replacement starts in 1 s");
+    task(2, "TaskReplaced", "the replacement starts in 1 s");
+    task(1, "TaskReplaced", "the replacement starts in 2 s");
+    assertThat(history()).containsExactly("web.2 TaskReplaced 1", "web.1 TaskReplaced 2");
+  }
+
+  @Test
+  void transitionOrLongPauseStartsANewCount() {
+    object("a", "NodeDown", "heartbeat failure");
+    object("a", "NodeReady", "");
+    object("a", "NodeDown", "heartbeat failure");
+    now = now.plus(Duration.ofMinutes(11));
+    object("a", "NodeDown", "heartbeat failure");
+    assertThat(history())
+        .containsExactly("a NodeDown 1", "a NodeReady 1", "a NodeDown 1", "a NodeDown 1");
+  }
+
+  @Test
+  void announcesThreeOccurrencesAndThenOneEveryThirtySeconds() {
+    List<Integer> announced = new ArrayList<>();
+    for (int i = 0; i < 70; i++) {
+      task(1, "TaskFailed", "exit (1)");
+      state
+          .history()
+          .entries()
+          .filter(HistoryEntry::announced)
+          .forEach(e -> announced.add(e.count()));
+      now = now.plusSeconds(1);
+    }
+    assertThat(announced).containsExactly(1, 2, 3, 33, 63);
+  }
+
+  @Test
+  void noisyServiceDisplacesOnlyItsOwnEntries() {
+    object("other", "NodeJoined", "");
+    for (int i = 0; i <= EventHistory.MAX_ENTRIES; i++) {
+      task(1 + i % 2, "TaskFailed", "exit (" + i + ")");
+    }
+    assertThat(history()).hasSize(1 + EventHistory.MAX_PER_OWNER).startsWith("other NodeJoined 1");
+  }
+
+  @Test
+  void restartStepsDoNotDisplaceOtherEntriesOfTheService() {
+    object("web", "ServiceCreated", "");
+    for (int i = 0; i < 2 * EventHistory.MAX_PER_OWNER; i++) {
+      task(1, "TaskAssigned", "step " + i);
+    }
+    assertThat(history()).hasSize(EventHistory.MAX_PER_OWNER).startsWith("web ServiceCreated 1");
+  }
+
+  @Test
+  void dropsOldestEntriesAtTheTotalLimit() {
+    for (int i = 0; i < EventHistory.MAX_ENTRIES + 2; i++) {
+      object("n" + i, "NodeJoined", "");
+    }
+    assertThat(history()).hasSize(EventHistory.MAX_ENTRIES).startsWith("n2 NodeJoined 1");
+  }
+
+  @Test
+  void foldingContinuesAfterRestoringASnapshot() throws IOException {
+    object("a", "NodeJoined", "");
+    task(1, "TaskFailed", "exit (1)");
+    ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+    StoreCodec.writeSnapshot(state, snapshot);
+    ClusterState restored =
+        StoreCodec.readSnapshot(new ByteArrayInputStream(snapshot.toByteArray()));
+    assertThat(restored.history()).isEqualTo(state.history());
+    state = restored;
+    task(2, "TaskFailed", "exit (1)");
+    assertThat(history()).containsExactly("a NodeJoined 1", "web.2 TaskFailed 2");
+  }
+
+  @Test
+  void referenceListsExactlyTheWarningReasons() throws IOException {
+    String page = Files.readString(Path.of("../docs/reference/events.md"));
+    String section = page.substring(page.indexOf("## Warnings"), page.indexOf("## Repeats"));
+    assertThat(Pattern.compile("`([A-Z]\\w+)`").matcher(section).results().map(m -> m.group(1)))
+        .containsExactlyInAnyOrderElementsOf(EventReasons.WARNINGS)
+        .allMatch(reason -> page.contains("| `" + reason + "` |"));
+  }
+
+  private void task(int slot, String reason, String message) {
+    emit(Kind.TASK, "web." + slot, reason, message);
+  }
+
+  private void object(String name, String reason, String message) {
+    emit(name.equals("web") ? Kind.SERVICE : Kind.NODE, name, reason, message);
+  }
+
+  private void emit(Kind kind, String name, String reason, String message) {
+    Event event = Event.of("test", kind, Samples.id(name), name, reason, message);
+    apply(List.of(new Mutation.EmitEvent(event)));
+  }
+
+  private void apply(List<Mutation> mutations) {
+    Transaction transaction = Transaction.of(Samples.id("tx" + transactions++), mutations);
+    state = state.apply(new LogEntry(transaction, now)).state();
+  }
+
+  private List<String> history() {
+    return state
+        .history()
+        .entries()
+        .map(entry -> entry.event().name() + " " + entry.event().reason() + " " + entry.count())
+        .toList();
+  }
+}

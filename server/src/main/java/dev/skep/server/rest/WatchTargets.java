@@ -1,0 +1,115 @@
+package dev.skep.server.rest;
+
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.api.Id;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.EventScope;
+import dev.skep.api.state.HistoryEntry;
+import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.api.value.Kind;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Resolves the name of the stack, service or node to watch. */
+final class WatchTargets {
+  /** The kinds that can be watched, in order of precedence. */
+  private static final List<Kind> KINDS = List.of(Kind.STACK, Kind.SERVICE, Kind.NODE);
+
+  private WatchTargets() {}
+
+  /**
+   * Returns a matcher for the events of an object. A deleted object is found for as long as the
+   * history has one of its events.
+   *
+   * @param target a name, an ID or a unique ID prefix, optionally preceded by the kind, as in
+   *     {@code node/web}
+   * @throws ApiException if no object matches
+   */
+  static Predicate<EventScope> resolve(ClusterState state, String target) {
+    Optional<Kind> explicit =
+        KINDS.stream().filter(kind -> target.startsWith(kind.displayName() + "/")).findFirst();
+    List<Kind> kinds = explicit.map(List::of).orElse(KINDS);
+    String ref = explicit.isPresent() ? target.substring(target.indexOf('/') + 1) : target;
+    return candidates(state, kinds)
+        .filter(candidate -> candidate.name().equals(ref))
+        .findFirst()
+        .map(candidate -> byName(state, candidate))
+        .or(() -> byId(state, kinds, ref))
+        .orElseThrow(() -> notFound(state, kinds, ref));
+  }
+
+  /** Matches a stack, its services and their tasks, and its networks, secrets and configs. */
+  static Predicate<EventScope> stack(String name) {
+    return scope -> scope.stack().equals(name);
+  }
+
+  /** Matches a service and its tasks. */
+  static Predicate<EventScope> service(String name) {
+    return scope -> scope.service().equals(name);
+  }
+
+  /** Matches a node and the tasks that are assigned to it. */
+  static Predicate<EventScope> node(Id id) {
+    return scope -> id.equals(scope.node());
+  }
+
+  private record Candidate(Kind kind, Id id, String name, boolean exists) {}
+
+  /** Returns the existing objects, followed by the objects that have events. */
+  private static Stream<Candidate> candidates(ClusterState state, List<Kind> kinds) {
+    return Stream.concat(
+        kinds.stream()
+            .flatMap(state::resources)
+            .map(found -> new Candidate(found.kind(), found.id(), found.meta().name(), true)),
+        state
+            .history()
+            .entries()
+            .map(HistoryEntry::event)
+            .filter(event -> kinds.contains(event.kind()))
+            .map(event -> new Candidate(event.kind(), event.object(), event.name(), false)));
+  }
+
+  private static Predicate<EventScope> byName(ClusterState state, Candidate candidate) {
+    return switch (candidate.kind()) {
+      case STACK -> stack(candidate.name());
+      case SERVICE -> service(candidate.name());
+      // Hostnames are not unique, so the lookup selects the current node or rejects the name.
+      default ->
+          node(
+              candidate.exists()
+                  ? ObjectLookup.node(state, candidate.name()).id()
+                  : candidate.id());
+    };
+  }
+
+  private static Optional<Predicate<EventScope>> byId(
+      ClusterState state, List<Kind> kinds, String prefix) {
+    List<Candidate> matches =
+        candidates(state, kinds)
+            .filter(candidate -> candidate.exists() && candidate.id().toString().startsWith(prefix))
+            .limit(2)
+            .toList();
+    if (matches.size() > 1) {
+      throw ApiException.invalid("ID prefix '" + prefix + "' is ambiguous: use the full ID");
+    }
+    return matches.stream()
+        .findFirst()
+        .map(match -> match.kind() == Kind.NODE ? node(match.id()) : byName(state, match));
+  }
+
+  private static ApiException notFound(ClusterState state, List<Kind> kinds, String ref) {
+    List<String> names = candidates(state, kinds).map(Candidate::name).distinct().toList();
+    // A common mistake is to omit the stack name from a service name.
+    String hint =
+        names.stream()
+            .filter(name -> name.endsWith("_" + ref))
+            .min(String::compareTo)
+            .or(() -> SpellingSuggester.findClosest(ref, names))
+            .map(name -> "; did you mean '" + name + "'?")
+            .orElse("");
+    String kind = kinds.size() == 1 ? kinds.getFirst().displayName() : "stack, service or node";
+    return ApiException.notFound("no such " + kind + ": " + ref + hint);
+  }
+}
