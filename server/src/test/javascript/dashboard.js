@@ -1,13 +1,14 @@
 // Unit tests for the dashboard's JavaScript modules. DashboardIT runs this file in the browser as the body of
 // an async function, which returns the list of failures.
-const { applyChange, buildCluster, countTasks, statusClass, tasksOf } = await import('/dashboard/model.js');
+const { applyChange, buildCluster, countTasks, hue, lastFailure, statusClass, tasksOf } = await import('/dashboard/model.js');
 const { mergeEvents } = await import('/dashboard/events.js');
 const { buildLanes } = await import('/dashboard/rollout.js');
-const { formatAge, formatBytes, shortName } = await import('/dashboard/format.js');
+const { formatAge, formatBytes, formatNanos, shortName } = await import('/dashboard/format.js');
 const { command } = await import('/dashboard/actions.js');
 const { follow, get, parseEvents, path } = await import('/dashboard/api.js');
 const { findLocalReferences } = await import('/dashboard/apply.js');
-const { nodeRef } = await import('/dashboard/node.js');
+const { diffLabels, nodeRef } = await import('/dashboard/node-actions.js');
+const { selectRows } = await import('/dashboard/table.js');
 const { html, render } = await import('/dashboard/preact.js');
 const { UsageCharts } = await import('/dashboard/usage.js');
 
@@ -35,6 +36,20 @@ applyChange(cluster, { op: 'deleted', kind: 'task', id: '1', fields: {} });
 applyChange(cluster, { op: 'updated', kind: 'task', id: '1', fields: { state: 'running' } });
 assertEqual('duplicate changes are idempotent', taskIdsOn('n1'), ['3']);
 assertEqual('maps task states to CSS classes', [task('4', { desired: 'shutdown' }), task('5', { state: 'failed' }), task('6', { state: 'preparing' })].map(statusClass), ['stopping', 'error', 'pending']);
+const failedAt = (id, since, state) => task(id, { state, error: 'exit 1', since: `2026-01-01T00:00:${since}Z` });
+assertEqual('finds the most recent failure', lastFailure([failedAt('1', '10', 'failed'), failedAt('2', '10.5', 'shutdown'), task('3')]).id, '2');
+assertEqual('never colors a service red or amber', Array.from({ length: 500 }, (_, i) => hue(i)).filter((each) => each < 110 || each > 315), []);
+
+const columns = [{ text: (row) => row.name }, { sortKey: (row) => row.size }];
+const rows = [{ name: 'node-10', size: 9 }, { name: 'node-2', size: 10 }, { name: 'Db', size: 9 }];
+const select = (query, index, descending) => selectRows(rows, columns, query, { index, descending }).map((row) => row.name);
+assertEqual('sorts names in natural order', select('', 0, false), ['Db', 'node-2', 'node-10']);
+assertEqual('sorts numbers by value, and ties by name', select('', 1, true), ['node-2', 'Db', 'node-10']);
+assertEqual('a row must match every word of the search', select(' 10 NODE ', 0, false), ['node-10']);
+
+const editLabels = (...entries) => diffLabels({ a: '1', b: '2', c: '3' }, entries.map(([key, value]) => ({ key, value })));
+assertEqual('sends only the labels that changed', editLabels(['a', '1'], ['b', '9'], ['d', ''], ['', '']).change, { labelsAdd: { b: '9', d: '' }, labelsRemove: ['c'] });
+assertEqual('rejects duplicate and missing label keys', [editLabels(['a', '1'], ['a', '2']), editLabels(['', '1']), editLabels(['a', '1'])].map((each) => Boolean(each.problem)), [true, true, false]);
 
 const realFetch = globalThis.fetch;
 const responses = [new Response(new ReadableStream({ start: (body) => body.error(new Error('connection reset')) })), Response.json(['all'])];
@@ -58,8 +73,8 @@ for (let microtask = 0; microtask < 100; microtask++) await undefined;
 globalThis.setTimeout = realSetTimeout;
 assertEqual('stops polling if the view is closed during a request', delays, []);
 
-const event = (revision) => ({ revision, id: 'a', summary: 'TaskAssigned' });
-assertEqual('merging events removes duplicates', mergeEvents([event(1), event(2)], [event(2), event(3)]).map((each) => each.revision), [1, 2, 3]);
+const event = (revision, count = 1) => ({ revision, count, id: 'a', summary: 'TaskAssigned' });
+assertEqual('merging events removes duplicates and repeats', mergeEvents([event(1), event(2)], [event(2), event(3), event(4, 2)]).map((each) => each.revision), [1, 2, 3]);
 
 const now = Date.parse('2026-01-01T00:01:40Z');
 const lanes = buildLanes(
@@ -71,6 +86,7 @@ assertEqual('a lane shows the old task followed by its replacement', lanes.map((
 
 assertEqual('formats ages', [formatAge('2026-01-01T00:00:00Z', now), formatAge('2025-12-30T00:00:00Z', now)], ['1m', '2d']);
 assertEqual('formats byte sizes', [formatBytes(0), formatBytes(1536), formatBytes(8 * 2 ** 30)], ['0 B', '1.5 KiB', '8.0 GiB']);
+assertEqual('formats durations', [0, 5e8, 1.5e9, 90e9, 3600e9].map(formatNanos), ['0s', '500ms', '1.5s', '1m30s', '1h']);
 assertEqual('shortens task names', [shortName('shop_web.3', 'shop'), shortName('web.3', ''), shortName('agent.7g2sa37avxml8zocalhmsfcyx', '')], ['web.3', 'web.3', 'agent']);
 assertEqual('quotes command arguments for the shell', command('service', 'scale', "it's=1"), "skep service scale 'it'\\''s=1'");
 assertEqual('URL-encodes path segments', path`/stacks/${'a/b?'}/tasks`, '/stacks/a%2Fb%3F/tasks');

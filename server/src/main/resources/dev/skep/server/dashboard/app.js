@@ -8,11 +8,19 @@ import { ServiceView } from './service.js';
 import { StackView } from './stack.js';
 import { TaskView } from './task.js';
 import { ApplyView } from './apply.js';
+import { ConfigsView, NetworksView, NodesView, SecretsView, ServicesView, StacksView, VolumesView } from './lists.js';
 import { ConnectionStatus } from './connection.js';
 
 /** Maps the first segment of a route, such as "service" in #/service/web, to its view. */
 const VIEWS = {
   '': ClusterView,
+  stacks: StacksView,
+  services: ServicesView,
+  nodes: NodesView,
+  volumes: VolumesView,
+  networks: NetworksView,
+  secrets: SecretsView,
+  configs: ConfigsView,
   node: NodeView,
   service: ServiceView,
   stack: StackView,
@@ -21,7 +29,21 @@ const VIEWS = {
   apply: ApplyView,
 };
 
-const NAV_ITEMS = [['', 'Cluster'], ['events', 'Events'], ['apply', 'Apply']];
+const NAV_ITEMS = [
+  ['', 'Overview'],
+  ['stacks', 'Stacks'],
+  ['services', 'Services'],
+  ['nodes', 'Nodes'],
+  ['volumes', 'Volumes'],
+  ['networks', 'Networks'],
+  ['secrets', 'Secrets'],
+  ['configs', 'Configs'],
+  ['events', 'Events'],
+  ['apply', 'Apply'],
+];
+
+/** The navigation item that each detail page belongs to. */
+const PARENTS = { stack: 'stacks', service: 'services', task: 'services', node: 'nodes' };
 
 function currentRoute() {
   const [, view = '', ref = ''] = location.hash.split('/');
@@ -41,7 +63,7 @@ function Page({ feed, route }) {
       <nav aria-label="Main">
         ${NAV_ITEMS.map(
           ([view, name]) =>
-            html`<a href=${`#/${view}`} aria-current=${view === route.view ? 'page' : undefined}>${name}</a>`,
+            html`<a href=${`#/${view}`} aria-current=${view === route.view ? 'page' : view === PARENTS[route.view] ? 'true' : undefined}>${name}</a>`,
         )}
       </nav>
       <${ConnectionStatus} connection=${feed.connection} />

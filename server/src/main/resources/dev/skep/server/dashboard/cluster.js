@@ -1,23 +1,27 @@
 import { Component, html, useState } from './preact.js';
-import { isStopping, statusClass, tasksOf, totalReservations } from './model.js';
+import { activeTasks, displayState, isStopping, roleOf, statusClass, tasksOf, totalReservations } from './model.js';
 import { Labels, memo } from './components.js';
 import { Meters, useUsage } from './usage.js';
-import { pluralize, shortName } from './format.js';
+import { compareText, pluralize, shortName } from './format.js';
+import { ClusterStatus } from './status.js';
 
 /** Maximum number of tasks that a node lists by name. Above this limit, tasks are drawn as small squares. */
 const MAX_NAMED_TASKS = 14;
 
-/** The cluster overview, with one card per node that lists the node's tasks. */
-export function ClusterView({ cluster }) {
+/** The first page, which shows the health of the cluster and then its nodes. */
+export const ClusterView = ({ cluster }) => html`<${ClusterStatus} cluster=${cluster} /><${NodeCards} cluster=${cluster} />`;
+
+/** One card per node that lists the node's tasks. */
+function NodeCards({ cluster }) {
   const [showTerminated, setShowTerminated] = useState(false);
   const usage = useUsage();
-  const nodes = [...cluster.nodes.values()].sort((a, b) => a.hostname.localeCompare(b.hostname, undefined, { numeric: true }));
+  const nodes = [...cluster.nodes.values()].sort((a, b) => compareText(a.hostname, b.hostname));
   const down = nodes.filter((node) => node.state === 'down').length;
   const unscheduled = tasksOf(cluster.tasksByNode, '', showTerminated);
   const dense = cluster.tasks.size > MAX_NAMED_TASKS * nodes.length;
-  return html`
+  return html`<div class="node-cards">
     <div class="title">
-      <h1>${pluralize(nodes.length, 'node')}${down > 0 && html`<span class="error">, ${down} down</span>`}</h1>
+      <h2>${pluralize(nodes.length, 'node')}${down > 0 && html`<span class="error">, ${down} down</span>`}</h2>
       <label><input type="checkbox" checked=${showTerminated} onChange=${(event) => setShowTerminated(event.target.checked)} /> Show terminated tasks</label>
     </div>
     ${unscheduled.length > 0 && html`<${UnscheduledTasks} tasks=${unscheduled} cluster=${cluster} />`}
@@ -33,7 +37,7 @@ export function ClusterView({ cluster }) {
         />`,
       )}
     </div>
-  `;
+  </div>`;
 }
 
 const UnscheduledTasks = ({ tasks, cluster }) => {
@@ -45,16 +49,15 @@ const UnscheduledTasks = ({ tasks, cluster }) => {
 
 const NodeCard = memo(({ cluster, node, showTerminated, usage }) => {
   const tasks = tasksOf(cluster.tasksByNode, node.id, showTerminated);
-  const role = node.manager?.leader ? 'leader' : node.role === 'manager' ? 'manager' : '';
   return html`<section class=${`node ${node.state} ${node.availability}`} aria-label=${node.hostname}>
     <header>
-      <h2><a href=${`#/node/${node.id}`}>${node.hostname}</a></h2>
+      <h3><a href=${`#/node/${node.id}`}>${node.hostname}</a></h3>
       ${node.state !== 'ready' && html`<span class="chip error">${node.state}</span>`}
-      ${node.conditions.length > 0 && html`<span class="chip error" title=${node.conditions.map((each) => each.message).join('\n')}>network</span>`}
       ${node.availability !== 'active' && html`<span class="chip">${node.availability}</span>`}
-      ${role && html`<span class="role">${role}</span>`}
+      ${node.role === 'manager' && html`<span class="role">${roleOf(node)}</span>`}
     </header>
-    ${node.state !== 'down' && html`<${Meters} node=${node} usage=${usage} reserved=${totalReservations(cluster, tasksOf(cluster.tasksByNode, node.id, false))} />`}
+    ${node.state !== 'down' && html`<${Meters} node=${node} usage=${usage} reserved=${totalReservations(cluster, activeTasks(cluster.tasksByNode, node.id))} />`}
+    ${node.conditions.map(({ message }) => html`<p class="condition" title=${message}>${message}</p>`)}
     <${Labels} labels=${node.labels} />
     <${TaskList} tasks=${tasks} cluster=${cluster} />
     ${node.state === 'down' && node.message && html`<p class="muted">${node.message}</p>`}
@@ -95,10 +98,10 @@ class TaskTile extends Component {
   }
 
   render({ task, hue, showName }) {
-    const description = `${task.name}, ${isStopping(task) ? 'stopping' : task.state}${task.waitingOn && `: ${task.waitingOn}`}`;
+    const description = `${task.name}, ${isStopping(task) ? 'stopping' : displayState(task)}${task.waitingOn && `: ${task.waitingOn}`}`;
     return html`<li>
       <a class=${statusClass(task)} style=${{ '--hue': hue }} href=${`#/task/${task.id}`} title=${description} aria-label=${description} data-service=${task.serviceId}>
-        ${showName && shortName(task.name, task.stack)}
+        ${showName && html`<span>${shortName(task.name, task.stack)}</span> <small>${task.stack}</small>`}
       </a>
     </li>`;
   }

@@ -1,7 +1,7 @@
 // Components and hooks that are shared by several views.
 
 import { Component, html, useEffect, useRef, useState } from './preact.js';
-import { statusClass } from './model.js';
+import { displayState, healthClass, severity, statusClass } from './model.js';
 import { formatAge, stripDigest } from './format.js';
 
 /** Wraps a component so that it re-renders only when one of its props changes. */
@@ -50,7 +50,66 @@ export function useRequest(load, key) {
   return result;
 }
 
-export const TaskState = ({ task }) => html`<span class=${`state ${statusClass(task)}`}>${task.state}</span>`;
+/** Default polling interval, which matches the interval at which nodes sample their resource usage. */
+const POLL_INTERVAL_MS = 10_000;
+/** Minimum delay between two polls, which limits the load that a frequently changing trigger can cause. */
+const MIN_POLL_DELAY_MS = 1000;
+
+/**
+ * Polls `load` while the page is visible, and polls early when `trigger` changes. Returns the latest `value`, and
+ * the `error` if the latest request failed. Stops if the API responds with 404.
+ */
+export function usePolling(load, trigger, interval = POLL_INTERVAL_MS) {
+  const [result, setResult] = useState({});
+  const poller = useRef({ mounted: true, startedAt: -Infinity }).current;
+  const schedule = (delay) => {
+    clearTimeout(poller.timer);
+    poller.timer = setTimeout(poll, Math.max(0, poller.startedAt + delay - performance.now()));
+  };
+  const poll = async () => {
+    poller.startedAt = performance.now();
+    if (document.hidden) return schedule(MIN_POLL_DELAY_MS);
+    poller.busy = true;
+    poller.stale = false;
+    const next = await load().then((value) => ({ value, error: undefined }), (error) => ({ error }));
+    poller.busy = false;
+    if (!poller.mounted) return;
+    setResult((previous) => ({ ...previous, ...next }));
+    if (next.error?.status !== 404) schedule(poller.stale ? MIN_POLL_DELAY_MS : interval);
+  };
+  useEffect(() => {
+    // A request that is in flight may have been answered before the change.
+    poller.stale = true;
+    if (!poller.busy) schedule(MIN_POLL_DELAY_MS);
+  }, [trigger]);
+  useEffect(() => () => {
+    poller.mounted = false;
+    clearTimeout(poller.timer);
+  }, []);
+  return result;
+}
+
+/** The route for each kind of object. Objects without their own page link to their list, filtered by name. */
+const ROUTES = { node: 'node', task: 'task', service: 'service', stack: 'stack', volume: 'volumes', network: 'networks', secret: 'secrets', config: 'configs' };
+
+/** Links to an object. Nodes and tasks are identified by `id`, because their names are not unique. */
+export function Link({ kind, id, name, label = name }) {
+  if (!Object.hasOwn(ROUTES, kind)) return label;
+  return html`<a href=${`#/${ROUTES[kind]}/${encodeURIComponent(kind === 'node' || kind === 'task' ? id : name)}`}>${label}</a>`;
+}
+
+export const Swatch = ({ hue }) => html`<i class="swatch" style=${{ '--hue': hue }}></i>`;
+
+export const Health = ({ health }) => html`<span class=${`health ${healthClass(health)}`}>${health.state}</span>`;
+
+/** Explains why an object is not healthy. Renders nothing for a healthy object. */
+export const HealthNotice = ({ health }) =>
+  severity(health) > 0 &&
+  html`<p class=${`warning ${healthClass(health)}`}>
+    <b>${health.reason}</b> ${health.message} <span class="muted">(for <${Age} time=${health.since} />)</span>
+  </p>`;
+
+export const TaskState = ({ task }) => html`<span class=${`state ${statusClass(task)}`}>${displayState(task)}</span>`;
 
 /** Returns the reason why a task is waiting or has terminated. */
 export const statusMessage = (task) => task.waitingOn || task.error || (task.state === 'running' ? '' : task.message);
@@ -63,18 +122,20 @@ export const Properties = ({ entries }) => html`
   </dl>
 `;
 
-/** Hides Docker's stack labels, which duplicate information that is already on the page. */
-const isVisibleLabel = ([key]) => !key.startsWith('com.docker.stack.');
+/** Formats labels as key=value. Omits Docker's stack labels, which duplicate information that is already on the page. */
+export const labelTexts = (labels) =>
+  Object.entries(labels).filter(([key]) => !key.startsWith('com.docker.stack.')).map(([key, value]) => (value ? `${key}=${value}` : key));
 
-export const Labels = ({ labels }) =>
-  html`<span class="labels">${Object.entries(labels).filter(isVisibleLabel).map(([key, value]) => html`<span>${key}${value && `=${value}`}</span>`)}</span>`;
+export const Labels = ({ labels }) => html`<span class="labels">${labelTexts(labels).map((text) => html`<span>${text}</span>`)}</span>`;
 
 export const Ports = ({ ports }) =>
   ports.map((port) => html`<span class="port" title=${`Target port ${port.target}/${port.protocol}, ${port.mode} mode`}>:${port.published || '…'}</span>`);
 
-export const Image = ({ name }) => html`<span class="image" title=${name}>${stripDigest(name)}</span>`;
+/** An image reference, which can wrap after each slash. */
+export const Image = ({ name }) =>
+  html`<span class="image" title=${name}>${stripDigest(name).split(/(?<=\/)/).map((part) => html`${part}<wbr />`)}</span>`;
 
-export const NotFound = ({ resource }) => html`<p class="muted">${resource} not found. <a href="#/">Back to cluster</a></p>`;
+export const NotFound = ({ resource }) => html`<p class="muted">${resource} not found. <a href="#/">Back to the overview</a></p>`;
 
 /** Renders a JSON value as a nested list. */
 export function Outline({ value }) {

@@ -1,9 +1,11 @@
 import { get, path } from './api.js';
 import { html, useState } from './preact.js';
-import { memo, useRequest } from './components.js';
+import { Link, memo, usePolling } from './components.js';
 import { formatTime, shortName } from './format.js';
 
 const MAX_VISIBLE_EVENTS = 300;
+/** How often the history is reloaded, which updates the counts of repeats that the watch does not report. */
+const RELOAD_INTERVAL_MS = 60_000;
 
 /**
  * Event sources that are controllers. Controllers only react to user requests and node changes, so the
@@ -12,26 +14,34 @@ const MAX_VISIBLE_EVENTS = 300;
 const CONTROLLERS = new Set(['service', 'task', 'nodeavailability', 'rollingupdate', 'rollback', 'network', 'gc']);
 const isCause = (event) => event.kind === 'node' || !CONTROLLERS.has(event.source);
 
-const eventKey = (event) => `${event.revision} ${event.id} ${event.summary}`;
+const eventKey = (event) => `${event.revision} ${event.id} ${event.summary} ${event.reason}`;
 
-/** Merges the fetched event history with the events from the watch, oldest first and without duplicates. */
+/**
+ * Appends the events from the watch that are newer than the fetched history. Repeats are omitted, because only the
+ * manager knows which entry they replace. They appear when the history is reloaded.
+ */
 export function mergeEvents(history, live) {
-  const known = new Set(history.map(eventKey));
-  return [...history, ...live.filter((event) => !known.has(eventKey(event)))];
+  const revision = history.at(-1)?.revision ?? 0;
+  return [...history, ...live.filter((event) => event.revision > revision && event.count === 1)];
 }
 
 const isAbout = (event, names) => names.some((name) => event.name === name || event.name.startsWith(`${name}.`) || event.id === name);
 
 /** Lists the events of one object, newest first. Without `kind`, lists the events of the whole cluster. */
 export function Timeline({ feed, kind, objectRef, names = [objectRef] }) {
-  const { value } = useRequest(() => get(kind ? path`/events?kind=${kind}&ref=${objectRef}` : '/events'), objectRef);
-  const [filter, setFilter] = useState('');
-  if (!value) return null;
   const live = kind ? feed.events.filter((event) => isAbout(event, names)) : feed.events;
-  const events = mergeEvents(value, live).filter((event) => !filter || `${event.name} ${event.reason} ${event.summary}`.toLowerCase().includes(filter));
+  const lastRepeat = live.findLast((event) => event.count > 1);
+  const { value } = usePolling(() => get(kind ? path`/events?kind=${kind}&ref=${objectRef}` : '/events'), lastRepeat, RELOAD_INTERVAL_MS);
+  const [filter, setFilter] = useState('');
+  const [warningsOnly, setWarningsOnly] = useState(false);
+  if (!value) return null;
+  const events = mergeEvents(value, live)
+    .filter((event) => event.warning || !warningsOnly)
+    .filter((event) => !filter || `${event.name} ${event.reason} ${event.summary}`.toLowerCase().includes(filter));
   return html`<section class="timeline" aria-label="Events">
     <header>
-      <h2>Events</h2>
+      ${kind ? html`<h2>Events</h2>` : html`<h1>Events</h1>`}
+      <label><input type="checkbox" checked=${warningsOnly} onChange=${(event) => setWarningsOnly(event.target.checked)} /> Warnings only</label>
       <input type="search" placeholder="Filter events" aria-label="Filter events" onInput=${(event) => setFilter(event.target.value.toLowerCase())} />
     </header>
     ${events.length === 0 && html`<p class="muted">No events found.</p>`}
@@ -39,17 +49,15 @@ export function Timeline({ feed, kind, objectRef, names = [objectRef] }) {
   </section>`;
 }
 
-const LINKED_KINDS = new Set(['node', 'service', 'stack', 'task']);
+const EventRow = memo(({ event }) => html`<li class=${event.warning ? 'warning' : isCause(event) ? 'cause' : ''}>
+  <time datetime=${event.at} title=${new Date(event.at).toLocaleString()}>${formatTime(event.at)}</time>
+  <span class="object"><${Link} kind=${event.kind} id=${event.id} name=${event.name} label=${shortName(event.name)} /></span>
+  <span class="message">
+    ${event.warning && html`<span class="chip severity">Warning</span>`}
+    ${event.count > 1 && html`<span class="chip repeats" title=${`Occurred ${event.count} times`}>×${event.count}</span>`}
+    ${event.reason || event.summary}
+  </span>
+  <span class="source">${event.source}</span>
+</li>`);
 
-const EventRow = memo(({ event }) => {
-  const target = event.kind === 'task' || event.kind === 'node' ? event.id : event.name;
-  const isLinked = LINKED_KINDS.has(event.kind);
-  return html`<li class=${isCause(event) ? 'cause' : ''}>
-    <time datetime=${event.at} title=${new Date(event.at).toLocaleString()}>${formatTime(event.at)}</time>
-    <span class="object">${isLinked ? html`<a href=${`#/${event.kind}/${encodeURIComponent(target)}`}>${shortName(event.name)}</a>` : shortName(event.name)}</span>
-    <span class="message">${event.reason || event.summary}</span>
-    <span class="source">${event.source}</span>
-  </li>`;
-});
-
-export const EventsView = ({ feed }) => html`<h1 class="sr-only">Events</h1><${Timeline} feed=${feed} />`;
+export const EventsView = ({ feed }) => html`<${Timeline} feed=${feed} />`;

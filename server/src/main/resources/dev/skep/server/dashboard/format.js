@@ -17,6 +17,25 @@ export function formatBytes(count) {
   return `${value < 10 && power ? value.toFixed(1) : Math.round(value)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
 }
 
+const DURATION_UNITS = [['h', 3600e9], ['m', 60e9], ['s', 1e9]];
+
+/** Formats a duration in nanoseconds in Compose syntax, such as 500ms or 1m30s. */
+export function formatNanos(nanos) {
+  if (nanos < 1e9) return nanos === 0 ? '0s' : `${nanos / 1e6}ms`;
+  let rest = nanos;
+  return DURATION_UNITS.map(([unit, size]) => {
+    const count = unit === 's' ? rest / size : Math.floor(rest / size);
+    rest -= count * size;
+    return count > 0 ? `${count}${unit}` : '';
+  }).join('');
+}
+
+/** Compares strings in natural order, in which node-2 comes before node-10. */
+export const compareText = new Intl.Collator(undefined, { numeric: true }).compare;
+
+/** Removes ANSI escape sequences, such as color codes. */
+export const stripAnsi = (text) => text.replace(/\x1b\[[0-9;?]*[A-Za-z]/g, '');
+
 /** Returns an image reference without its digest. */
 export const stripDigest = (name) => name.split('@')[0];
 

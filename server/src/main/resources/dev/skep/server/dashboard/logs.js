@@ -1,12 +1,10 @@
 import { follow, path, sleep } from './api.js';
 import { Component, html } from './preact.js';
-import { formatTime, shortName } from './format.js';
+import { formatTime, shortName, stripAnsi } from './format.js';
 
 const INITIAL_LINES = 200;
 const MAX_LINES = 2000;
 const RETRY_DELAY_MS = 2000;
-/** Matches ANSI escape sequences, such as color codes. */
-const ANSI_ESCAPES = /\x1b\[[0-9;?]*[A-Za-z]/g;
 
 /**
  * Streams the logs of a task or service. For performance, lines are appended directly to the DOM, bypassing
@@ -36,7 +34,7 @@ export class Logs extends Component {
       line: (line) => {
         if (line.time <= this.#since) return;
         this.#latestTime = line.time > this.#latestTime ? line.time : this.#latestTime;
-        this.#add(line.text.replace(ANSI_ESCAPES, ''), line);
+        this.#add(stripAnsi(line.text), line);
       },
       missing: ({ message }) => this.#add(message),
       error: async () => {

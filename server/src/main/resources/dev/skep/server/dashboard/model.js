@@ -1,7 +1,10 @@
+import { compareText } from './format.js';
+
 /**
  * Creates an empty client-side model of the cluster, which holds API objects and is updated from the watch.
  * Objects are replaced rather than mutated, so components can detect changes by identity. `changeCounts` holds
  * a counter per node and service that is incremented when the object or one of its tasks changes.
+ * `healthChanges` is incremented when the health of any object changes.
  */
 export const emptyCluster = () => ({
   nodes: new Map(),
@@ -11,6 +14,7 @@ export const emptyCluster = () => ({
   tasksByNode: new Map(),
   tasksByService: new Map(),
   changeCounts: new Map(),
+  healthChanges: 0,
   hues: new Map(),
 });
 
@@ -28,6 +32,7 @@ export function buildCluster(lists) {
 /** Applies one change from an `objects` event of the watch. */
 export function applyChange(cluster, { op, kind, id, fields }) {
   const existing = cluster[KINDS[kind]].get(id);
+  if (kind !== 'task' && (op === 'deleted' || fields.health)) cluster.healthChanges++;
   if (op === 'deleted') {
     if (existing) remove(cluster, kind, existing);
   } else if (op === 'created') {
@@ -73,26 +78,50 @@ function touch({ changeCounts }, { nodeId, serviceId }) {
   if (serviceId) changeCounts.set(serviceId, (changeCounts.get(serviceId) ?? 0) + 1);
 }
 
-/** Returns the hue for the nth service. Stepping by the golden angle keeps the colors far apart. */
-const hue = (number) => Math.round(75 + number * 137.508) % 360;
+/**
+ * Returns the nth hue. Hues range from green to violet, because red and amber are reserved for failures and
+ * warnings. Stepping by the golden ratio keeps consecutive hues far apart.
+ */
+export const hue = (number) => Math.round(115 + 195 * ((0.7 + number * 0.618034) % 1));
+
+const SEVERITIES = ['Healthy', 'Progressing', 'Degraded'];
+
+/** Returns 0 for a healthy object, 1 for a progressing one, and 2 for a degraded one. */
+export const severity = (health) => SEVERITIES.indexOf(health.state);
+
+/** Returns the CSS class for an object's health: ok, pending, or error. */
+export const healthClass = (health) => ['ok', 'pending', 'error'][severity(health)];
+
+export const roleOf = (node) => (node.manager?.leader ? 'leader' : node.role);
 
 const TERMINAL_STATES = new Set(['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned']);
 
 export const isTerminated = (task) => TERMINAL_STATES.has(task.state);
+
+/** Returns the state to show. Managers record a task that failed before it was asked to stop as shut down. */
+export const displayState = (task) => (task.state === 'shutdown' && task.error ? 'failed' : task.state);
+
+export const hasFailed = (task) => ['failed', 'rejected'].includes(displayState(task));
+
+/** Returns the task that failed most recently, or undefined if none has failed. */
+export const lastFailure = (tasks) =>
+  tasks.filter(hasFailed).reduce((last, task) => (last && Date.parse(last.since) >= Date.parse(task.since) ? last : task), undefined);
 
 /** Returns whether a task has been asked to stop but has not terminated yet. */
 export const isStopping = (task) => !isTerminated(task) && !['running', 'ready', 'complete'].includes(task.desired);
 
 /** Returns the CSS class for a task's status: ok, pending, stopping, error, or terminated. */
 export function statusClass(task) {
-  if (task.state === 'failed' || task.state === 'rejected') return 'error';
+  if (hasFailed(task)) return 'error';
   if (isTerminated(task)) return 'terminated';
   if (isStopping(task)) return 'stopping';
   return task.state === 'running' ? 'ok' : 'pending';
 }
 
-const byName = (a, b) =>
-  a.name.localeCompare(b.name, undefined, { numeric: true }) || a.createdAt.localeCompare(b.createdAt);
+const byName = (a, b) => compareText(a.name, b.name) || a.createdAt.localeCompare(b.createdAt);
+
+/** Returns the tasks under an index key that have not terminated, in no particular order. */
+export const activeTasks = (index, key) => [...(index.get(key)?.values() ?? [])].filter((task) => !isTerminated(task));
 
 /** Returns the tasks under an index key, sorted by name and creation time. */
 export function tasksOf(index, key, includeTerminated) {

@@ -49,7 +49,7 @@ export function Rollout({ service, tasks }) {
     <header>
       <h2>${update ? (HEADINGS[update.state] ?? update.state) : 'Tasks'}</h2>
       ${update && html`<p class="muted">${update.message} (${update.completedAt ? 'finished' : 'started'} <${Age} time=${update.completedAt ?? update.startedAt} /> ago)</p>`}
-      <p class="legend"><i class="bar old"></i> Previous revision <i class="bar ok"></i> Current revision</p>
+      <p class="legend"><i class="bar old"></i> Previous revision <i class="bar ok"></i> Current revision <i class="bar error"></i> Failed</p>
     </header>
     <ol>
       ${(showAll ? lanes : lanes.slice(0, MAX_VISIBLE_SLOTS)).map(

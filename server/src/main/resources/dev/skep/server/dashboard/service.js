@@ -1,40 +1,55 @@
-import { get, patch, path, post } from './api.js';
+import { patch, path, post } from './api.js';
 import { ActionButtons, command, DialogButton } from './actions.js';
 import { Timeline } from './events.js';
 import { Logs } from './logs.js';
-import { countTasks } from './model.js';
-import { Age, Image, Labels, NotFound, Outline, Ports, Properties, useRequest } from './components.js';
+import { countTasks, lastFailure } from './model.js';
+import { Age, Health, HealthNotice, Image, Link, NotFound, Ports, Properties } from './components.js';
+import { Configuration } from './configuration.js';
+import { Failure } from './failure.js';
 import { html, useState } from './preact.js';
 import { Rollout } from './rollout.js';
 import { stripDigest } from './format.js';
+
+/** How long a failure is considered the likely reason why a service is still progressing. */
+const RECENT_FAILURE_MS = 5 * 60_000;
+
+const isRelevant = (failed, { state }) =>
+  state === 'Degraded' || (state === 'Progressing' && Date.now() - Date.parse(failed.since) < RECENT_FAILURE_MS);
+
+const overlaps = (a, b) => a.includes(b) || b.includes(a);
 
 export function ServiceView({ feed, cluster, name }) {
   const service = [...cluster.services.values()].find((each) => each.name === name);
   if (!service) return html`<${NotFound} resource=${`Service ${name}`} />`;
   const { running, desired } = countTasks(cluster, service);
   const tasks = [...(cluster.tasksByService.get(service.id)?.values() ?? [])];
+  const failed = lastFailure(tasks);
   return html`
     <div class="title">
-      <h1>${service.name} <span class=${`state ${running < desired ? 'pending' : 'ok'}`}>${running}/${desired} running</span></h1>
+      <h1>${service.name}</h1>
+      <${Health} health=${service.health} />
+      <p class="muted">${running}/${desired} running</p>
       <p class="buttons">
         ${service.mode === 'replicated' && html`<${ScaleButton} service=${service} />`}
         <${UpdateImageButton} service=${service} />
+        <${RestartButton} service=${service} />
         <${RollbackButton} service=${service} />
       </p>
     </div>
-    ${service.waitingOn && html`<p class="warning">${service.waitingOn}</p>`}
+    <${HealthNotice} health=${service.health} />
+    ${service.waitingOn && !overlaps(service.waitingOn, service.health.message) && html`<p class="warning">${service.waitingOn}</p>`}
     <${Properties} entries=${[
-      ['Stack', service.stack && html`<a href=${`#/stack/${encodeURIComponent(service.stack)}`}>${service.stack}</a>`],
+      ['Stack', service.stack && html`<${Link} kind="stack" name=${service.stack} />`],
       ['Mode', service.mode],
       ['Image', html`<${Image} name=${service.image} />`],
       ['Ports', service.ports.length > 0 && html`<${Ports} ports=${service.ports} />`],
       ['Revision', html`${service.revision} (updated <${Age} time=${service.updatedAt} /> ago)`],
     ]} />
-    <${Labels} labels=${service.labels} />
+    ${failed && html`<${Failure} title="Last failure" task=${failed} expanded=${isRelevant(failed, service.health)} />`}
     <${Rollout} service=${service} tasks=${tasks} />
+    <${Configuration} service=${service} />
     <${Logs} kind="service" objectId=${service.id} stack=${service.stack} />
     <${Timeline} feed=${feed} kind="service" objectRef=${service.name} />
-    <${Spec} service=${service} />
   `;
 }
 
@@ -65,6 +80,14 @@ function UpdateImageForm({ service, close }) {
   </form>`;
 }
 
+const RestartButton = ({ service }) => html`<${DialogButton} label="Restart" title=${`Restart ${service.name}`}>
+  ${(close) => html`
+    <p>${service.mode.endsWith('-job') ? 'The job will run again.' : "All tasks will be replaced in a rolling update that follows the service's update policy."}</p>
+    <${ActionButtons} label="Restart" cli=${command('service', 'update', '--force', service.name)} close=${close}
+      action=${(query) => patch(path`/services/${service.id}` + query, { flags: { force: ['true'] } })} />
+  `}
+<//>`;
+
 const RollbackButton = ({ service }) => html`<${DialogButton} label="Roll back" title=${`Roll back ${service.name}`}>
   ${(close) => html`
     <p>The service will be reverted to its previous configuration.</p>
@@ -72,17 +95,3 @@ const RollbackButton = ({ service }) => html`<${DialogButton} label="Roll back" 
       action=${(query) => post(path`/services/${service.id}/rollback` + query)} />
   `}
 <//>`;
-
-/** The full service spec, which is fetched when the section is expanded. */
-function Spec({ service }) {
-  const [open, setOpen] = useState(false);
-  return html`<details class="spec" onToggle=${(event) => setOpen(event.target.open)}>
-    <summary>Service spec</summary>
-    ${open && html`<${SpecDetails} key=${service.revision} service=${service} />`}
-  </details>`;
-}
-
-function SpecDetails({ service }) {
-  const { value } = useRequest(() => get(path`/services/${service.id}`), service.revision);
-  return value && html`<${Outline} value=${value.swarm.Spec} />`;
-}

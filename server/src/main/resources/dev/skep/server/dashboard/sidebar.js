@@ -1,5 +1,5 @@
 import { html } from './preact.js';
-import { countTasks, groupByStack } from './model.js';
+import { countTasks, groupByStack, healthClass, severity } from './model.js';
 import { memo } from './components.js';
 import { shortName } from './format.js';
 
@@ -31,7 +31,7 @@ export function Sidebar({ cluster, route }) {
 
 const ServiceLink = memo(({ cluster, service, selected }) => {
   const { running, desired } = countTasks(cluster, service);
-  const warning = service.waitingOn || (running < desired ? 'Some tasks are not running' : '');
+  const warning = severity(service.health) > 0 && service.health.message;
   return html`<li>
     <a
       href=${`#/service/${encodeURIComponent(service.name)}`}
@@ -44,7 +44,7 @@ const ServiceLink = memo(({ cluster, service, selected }) => {
       <i class="swatch"></i>
       <span class="name">${shortName(service.name, service.stack)}</span>
       ${service.update?.state === 'updating' && html`<span class="updating" role="img" aria-label="Updating">↻</span>`}
-      <span class=${running < desired ? 'count degraded' : 'count'}>${running}/${desired}</span>
+      <span class=${`count ${healthClass(service.health)}`}>${running}/${desired}</span>
     </a>
   </li>`;
 });

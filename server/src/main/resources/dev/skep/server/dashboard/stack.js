@@ -2,8 +2,8 @@ import { get, path, post } from './api.js';
 import { ActionButtons, command, DialogButton, ErrorMessage } from './actions.js';
 import { Diff } from './diff.js';
 import { Timeline } from './events.js';
-import { countTasks, statusClass, tasksOf } from './model.js';
-import { Age, NotFound, Ports, useRequest } from './components.js';
+import { countTasks, hue, severity, statusClass, tasksOf } from './model.js';
+import { Age, Health, HealthNotice, NotFound, Ports, useRequest } from './components.js';
 import { html } from './preact.js';
 import { shortName } from './format.js';
 
@@ -14,9 +14,11 @@ export function StackView({ feed, cluster, name }) {
   return html`
     <div class="title">
       <h1>${name}</h1>
+      <${Health} health=${stack.health} />
       <p class="muted">Revision ${stack.revision}, applied <${Age} time=${stack.appliedAt} /> ago</p>
       <p class="buttons"><a class="button" href=${`#/apply/${encodeURIComponent(name)}`}>Edit</a></p>
     </div>
+    <${HealthNotice} health=${stack.health} />
     <${Topology} key=${stack.revision} cluster=${cluster} services=${services} />
     <${Revisions} name=${name} revision=${stack.revision} />
     <${Manifest} name=${name} revision=${stack.revision} />
@@ -31,16 +33,17 @@ function Topology({ cluster, services }) {
   const networks = [...new Set([...networksByService.values()].flat())].sort();
   return html`<div class="topology-frame" tabindex="0" role="region" aria-label="Services and networks"><table class="topology">
     <thead><tr><th><span class="sr-only">Published ports</span></th><th>Service</th>
-      ${networks.map((network, i) => html`<th class="network" style=${{ '--hue': 200 + 47 * i }}>${shortName(network, services[0]?.stack)}</th>`)}</tr></thead>
+      ${networks.map((network, i) => html`<th class="network" style=${{ '--hue': hue(i) }}>${shortName(network, services[0]?.stack)}</th>`)}</tr></thead>
     <tbody>
       ${services.map(
         (service) => html`<tr key=${service.id}>
           <td class="ports"><${Ports} ports=${service.ports} /></td>
           <td><a class="service-card" style=${{ '--hue': cluster.hues.get(service.id) }} href=${`#/service/${encodeURIComponent(service.name)}`}>
             <b>${shortName(service.name, service.stack)}</b>
+            ${severity(service.health) > 0 && html`<${Health} health=${service.health} />`}
             <span class="slots" role="img" aria-label=${runningLabel(countTasks(cluster, service))}>${tasksOf(cluster.tasksByService, service.id, false).map((task) => html`<i class=${statusClass(task)} title=${`${task.name}: ${task.state}`}></i>`)}</span>
           </a></td>
-          ${networks.map((network, i) => html`<td class="network" style=${{ '--hue': 200 + 47 * i }}>${networksByService.get(service.id)?.includes(network) && html`<i class="attachment" role="img" aria-label="Attached"></i>`}</td>`)}
+          ${networks.map((network, i) => html`<td class="network" style=${{ '--hue': hue(i) }}>${networksByService.get(service.id)?.includes(network) && html`<i class="attachment" role="img" aria-label="Attached"></i>`}</td>`)}
         </tr>`,
       )}
     </tbody>

@@ -1,19 +1,26 @@
 import { html } from './preact.js';
-import { Age, Image, memo, statusMessage, TaskState } from './components.js';
-import { shortName } from './format.js';
+import { Age, Image, Link, statusMessage, Swatch, TaskState } from './components.js';
+import { shortName, stripDigest } from './format.js';
+import { displayState } from './model.js';
+import { Table } from './table.js';
 
-/** A table of tasks with their state, image, and status message. */
-export const TaskTable = ({ cluster, tasks }) => html`
-  <table class="list" aria-label="Tasks">
-    <thead><tr><th>Task</th><th>State</th><th class="wide-only">Image</th><th>Message</th></tr></thead>
-    <tbody>${tasks.map((task) => html`<${Row} key=${task.id} task=${task} hue=${cluster.hues.get(task.serviceId)} />`)}</tbody>
-  </table>
-  ${tasks.length === 0 && html`<p class="muted">No tasks.</p>`}
-`;
+const columns = (cluster) => [
+  {
+    title: 'Task',
+    text: (task) => task.name,
+    sortKey: (task) => shortName(task.name, task.stack),
+    render: (task) => html`<${Swatch} hue=${cluster.hues.get(task.serviceId)} /><${Link} kind="task" id=${task.id} name=${shortName(task.name, task.stack)} />`,
+  },
+  { title: 'Stack', text: (task) => task.stack, render: (task) => task.stack && html`<${Link} kind="stack" name=${task.stack} />` },
+  {
+    title: 'State',
+    text: (task) => `${displayState(task)} ${statusMessage(task)}`,
+    render: (task) => html`<${TaskState} task=${task} /><p class="detail">${statusMessage(task)}</p>`,
+  },
+  { title: 'Since', sortKey: (task) => -Date.parse(task.since), render: (task) => html`<${Age} time=${task.since} /> ago` },
+  { title: 'Image', optional: true, text: (task) => stripDigest(task.image), render: (task) => html`<${Image} name=${task.image} />` },
+];
 
-const Row = memo(({ task, hue }) => html`<tr>
-  <th scope="row"><i class="swatch" style=${{ '--hue': hue }}></i><a href=${`#/task/${task.id}`}>${shortName(task.name)}</a></th>
-  <td><${TaskState} task=${task} /> <${Age} time=${task.since} /></td>
-  <td class="wide-only"><${Image} name=${task.image} /></td>
-  <td class="reason">${statusMessage(task)}</td>
-</tr>`);
+/** A table of tasks with their stack, state, and image. */
+export const TaskTable = ({ cluster, tasks }) =>
+  html`<${Table} heading=${html`<h2>Tasks</h2>`} noun="tasks" columns=${columns(cluster)} rows=${tasks} />`;

@@ -1,8 +1,9 @@
 import { command } from './actions.js';
 import { Timeline } from './events.js';
 import { Logs } from './logs.js';
-import { isTerminated } from './model.js';
-import { Age, Image, NotFound, Ports, Properties, statusMessage, TaskState } from './components.js';
+import { Failure } from './failure.js';
+import { displayState, hasFailed, isTerminated } from './model.js';
+import { Age, Image, Link, NotFound, Ports, Properties, statusMessage, TaskState } from './components.js';
 import { html, useState } from './preact.js';
 import { UsageCharts } from './usage.js';
 import { shortName } from './format.js';
@@ -32,11 +33,13 @@ export function TaskView({ feed, cluster, name }) {
       </p>`}
     </div>
     ${Terminal && html`<${Terminal} task=${task.id} name=${shortName(task.name)} />`}
-    ${statusMessage(task) && html`<p class=${task.waitingOn || task.error ? 'warning' : 'muted'}>${statusMessage(task)}</p>`}
+    ${hasFailed(task) && html`<${Failure} title="Failure" task=${task} />`}
+    ${!hasFailed(task) && statusMessage(task) && html`<p class=${task.waitingOn || task.error ? 'warning' : 'muted'}>${statusMessage(task)}</p>`}
     <${Properties} entries=${[
+      ['Stack', task.stack && html`<${Link} kind="stack" name=${task.stack} />`],
       ['Service', html`<a href=${`#/service/${encodeURIComponent(task.service)}`}>${task.service}</a>`],
       ['Node', task.node && html`<a href=${`#/node/${task.nodeId}`}>${task.node}</a>`],
-      ['State', html`${task.state} for <${Age} time=${task.since} />`],
+      ['State', html`${displayState(task)} for <${Age} time=${task.since} />`],
       ['Desired state', task.desired],
       ['Image', html`<${Image} name=${task.image} />`],
       ['Revision', task.upToDate ? 'current' : 'outdated'],

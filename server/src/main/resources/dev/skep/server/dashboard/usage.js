@@ -1,57 +1,36 @@
 import { get, path } from './api.js';
-import { html, useEffect, useState } from './preact.js';
+import { usePolling } from './components.js';
+import { html } from './preact.js';
 import { formatBytes } from './format.js';
-
-/** Polling interval, which matches the interval at which nodes sample their resource usage. */
-const POLL_INTERVAL_MS = 10_000;
-
-/** Polls `load` while the page is visible and returns the latest result. Stops if the API responds with 404. */
-function usePolling(load, initial) {
-  const [result, setResult] = useState(initial);
-  useEffect(() => {
-    let active = true;
-    let timer;
-    const poll = async () => {
-      if (!document.hidden) {
-        try {
-          setResult(await load());
-        } catch (error) {
-          if (error.status === 404) return;
-        }
-      }
-      if (active) timer = setTimeout(poll, POLL_INTERVAL_MS);
-    };
-    poll();
-    return () => {
-      active = false;
-      clearTimeout(timer);
-    };
-  }, []);
-  return result;
-}
 
 /** Returns the current resource usage of each node, keyed by node ID. */
 export const useUsage = () =>
-  usePolling(async () => new Map((await get('/usage?tasks=false')).nodes.map((node) => [node.node, node])), new Map());
+  usePolling(async () => new Map((await get('/usage?tasks=false')).nodes.map((node) => [node.node, node]))).value ?? new Map();
 
 /** Shows a node's CPU and memory usage and reservations relative to its capacity. */
-export function Meters({ node, usage, reserved }) {
-  const { nanoCpus, memoryBytes } = node.host;
-  if (!usage && !reserved.nanoCpus && !reserved.memoryBytes) return null;
-  return html`<div class="meters">
-    <${Meter} name="CPU" used=${usage?.cpu} reserved=${reserved.nanoCpus / 1e9} total=${usage?.cores ?? nanoCpus / 1e9} format=${formatCores} />
-    <${Meter} name="Memory" used=${usage?.memoryBytes} reserved=${reserved.memoryBytes} total=${usage?.memoryTotalBytes ?? memoryBytes} format=${formatBytes} />
-  </div>`;
+export const Meters = (props) => html`<div class="meters"><${CpuMeter} ...${props} /><${MemoryMeter} ...${props} /></div>`;
+
+const formatCores = (count) => `${Number(count.toFixed(2))} cores`;
+
+/** Formats two amounts as a ratio. A unit that they share is shown once, as in 1.5 / 8.0 GiB. */
+function formatRatio(part, total) {
+  const [number, unit] = part.split(' ');
+  return `${total.endsWith(` ${unit}`) ? number : part} / ${total}`;
 }
 
-const formatCores = (count) => Number(count.toFixed(1)).toString();
+export const CpuMeter = ({ node, usage, reserved }) =>
+  html`<${Meter} name="CPU" used=${usage?.cpu} reserved=${reserved.nanoCpus / 1e9} total=${usage?.cores ?? node.host.nanoCpus / 1e9} format=${formatCores} />`;
+
+export const MemoryMeter = ({ node, usage, reserved }) =>
+  html`<${Meter} name="Memory" used=${usage?.memoryBytes} reserved=${reserved.memoryBytes} total=${usage?.memoryTotalBytes ?? node.host.memoryBytes} format=${formatBytes} />`;
 
 function Meter({ name, used, reserved, total, format }) {
   const width = (amount) => ({ width: `${total > 0 ? Math.min(100, (100 * amount) / total) : 0}%` });
   const summary = [used !== undefined && `${format(used)} in use`, reserved > 0 && `${format(reserved)} reserved`].filter(Boolean).join(', ');
   const label = `${name}: ${summary || 'no data'} (${format(total)} total)`;
   return html`<span class="meter" role="img" aria-label=${label} title=${label}>
-    <span>${name}</span>
+    <span class="name">${name}</span>
+    <span class="figures">${formatRatio(used === undefined ? '–' : format(used), format(total))}</span>
     ${reserved > 0 && html`<b style=${width(reserved)}></b>`}
     <i class=${used > 0.9 * total ? 'full' : ''} style=${width(used ?? 0)}></i>
   </span>`;
@@ -59,7 +38,7 @@ function Meter({ name, used, reserved, total, format }) {
 
 /** Charts of a task's CPU, memory, and network usage over the last hour. */
 export function UsageCharts({ task }) {
-  const usage = usePolling(() => get(path`/tasks/${task}/usage`));
+  const { value: usage } = usePolling(() => get(path`/tasks/${task}/usage`));
   if (!usage?.samples.length) return null;
   const last = usage.samples.at(-1);
   return html`<div class="charts">

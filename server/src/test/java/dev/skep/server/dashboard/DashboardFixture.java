@@ -1,6 +1,7 @@
 package dev.skep.server.dashboard;
 
 import dev.skep.api.wire.rest.ApplyRequest;
+import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.HijackedConnection;
 import dev.skep.server.cluster.membership.InitRequest;
@@ -21,11 +22,15 @@ import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
@@ -36,6 +41,17 @@ final class DashboardFixture implements AutoCloseable {
   /** Route order that takes precedence over the regular API routes. */
   private static final int OVERRIDE_ROUTE_ORDER = -10;
 
+  /** The output of the health check of every failed container. */
+  static final String HEALTH_OUTPUT = "curl: (7) Failed to connect to localhost port 8080";
+
+  /** The logs of every failed container. */
+  static final List<String> CRASH_LOG =
+      List.of(
+          "INFO  Loading configuration from /etc/app/config.yml",
+          "INFO  Connecting to postgres://db:5432/shop",
+          "FATAL password authentication failed for user \"app\"");
+
+  private final Set<String> inspected = ConcurrentHashMap.newKeySet();
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
   private final InMemoryManager manager;
   private final FakeLogsEngine containers = new FakeLogsEngine();
@@ -57,6 +73,7 @@ final class DashboardFixture implements AutoCloseable {
     Path engine = directory.resolve("engine.sock");
     Router engineRouter = Router.router(vertx);
     containers.addTo(engineRouter);
+    engineRouter.getWithRegex(".*/containers/(?<id>[^/]+)/json").handler(this::inspect);
     UnixListener.listen(vertx, engine, engineRouter).await();
     EngineAddress address = EngineAddress.parse("unix://" + engine);
     ClusterLogs logs =
@@ -85,6 +102,16 @@ final class DashboardFixture implements AutoCloseable {
     server = UnixListener.listen(vertx, socket, router).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
     command = new DashboardCommandRunner(socket);
+  }
+
+  /** Describes a failed container. The manager inspects only containers that have failed. */
+  private void inspect(RoutingContext context) {
+    String container = context.pathParam("id");
+    if (inspected.add(container)) {
+      CRASH_LOG.forEach(line -> containers.write(container, 2, Instant.now(), line));
+    }
+    String health = "{\"Log\":[{\"ExitCode\":1,\"Output\":\"" + HEALTH_OUTPUT + "\"}]}";
+    context.response().end("{\"State\":{\"Health\":" + health + "}}");
   }
 
   /** Responds with synthetic resource usage, because the nodes have no real containers. */
@@ -147,6 +174,13 @@ final class DashboardFixture implements AutoCloseable {
   /** Sends Enter to {@code skep dashboard} to generate a new dashboard URL, and returns the URL. */
   String newLink() throws IOException {
     return command.newLink();
+  }
+
+  /** Creates an object of the given kind, which is {@code secret} or {@code config}. */
+  void createPayload(String kind, String name, String content) {
+    String encoded = Base64.getEncoder().encodeToString(content.getBytes(StandardCharsets.UTF_8));
+    new DaemonClient(socket)
+        .post("/" + kind + "s", new PayloadView.CreateRequest(name, Map.of(), "", encoded));
   }
 
   void apply(String stack, String text) {

@@ -303,6 +303,123 @@ class DashboardIT {
   }
 
   @Test
+  void firstPageListsCrashLoopingServicesAndLinksToTheCause() throws IOException {
+    String service = "{image: crash:1, deploy: {restart_policy: {delay: 100ms}}}";
+    show("");
+    bed.manager().breakImage("crash:1");
+    bed.apply("loop", "services: {a: %s, b: %s}".formatted(service, service));
+    try {
+      for (String name : List.of("loop_a", "loop_b")) {
+        browser.await(name, "document.querySelector('.problems .error [href$=" + name + "]')");
+      }
+      assertThat(
+              browser
+                  .evaluate(
+                      "document.querySelector('.problems').getBoundingClientRect().bottom < innerHeight")
+                  .isTrue())
+          .as("the problems are visible without scrolling")
+          .isTrue();
+      browser.click("loop_b");
+      browser.awaitText(DashboardFixture.HEALTH_OUTPUT);
+      browser.await("the logs", "document.querySelector('.failure').innerText.includes('FATAL')");
+      browser.await("a folded warning", "document.querySelector('.timeline .warning .repeats')");
+      assertThat(AccessibilityChecker.violations(browser)).isEmpty();
+      show("");
+    } finally {
+      bed.apply("loop", "services: {a: {image: fixed:1}, b: {image: fixed:1}}");
+    }
+    browser.await(
+        "the problems to be resolved",
+        "document.querySelector('.health') && !document.querySelector('.problems [href*=loop]')");
+    // The task history is short, so a failed task can be deleted before its details are requested.
+    browser.discardConsoleMessages("/failure");
+  }
+
+  @Test
+  void listsCanBeSearchedAndSorted() {
+    show("services");
+    browser.await("the services", "document.querySelector('[aria-label=services] tbody tr')");
+    browser.fill("[aria-label='Search services']", "SHOP/ replicated");
+    awaitRows("shop_cart,shop_report,shop_web");
+    browser.click("Tasks");
+    awaitRows("shop_report,shop_cart,shop_web");
+    browser.click("Tasks");
+    awaitRows("shop_web,shop_cart,shop_report");
+    show("networks/shop_");
+    awaitRows("shop_back,shop_front");
+    show("secrets/new_");
+    browser.awaitText("No secrets");
+    bed.createPayload("secret", "new_key", "hunter2");
+    awaitRows("new_key");
+  }
+
+  private static void awaitRows(String names) {
+    browser.await(
+        names,
+        "[...document.querySelectorAll('.table tbody th')].map(it => it.innerText.trim()).join() === '"
+            + names
+            + "'");
+  }
+
+  @Test
+  void servicePageShowsConfigurationAndRestartsTasks() {
+    bed.createPayload("secret", "token", "hunter2");
+    bed.apply(
+        "full",
+        """
+        services:
+          app:
+            image: app:1
+            environment: [PASSWORD=hunter2]
+            volumes: ["/srv:/data:ro"]
+            secrets: [token]
+            healthcheck: {test: check now, interval: 90s}
+            deploy:
+              placement: {constraints: [node.hostname == node-4]}
+              resources: {limits: {memory: 64M}}
+              update_config: {monitor: 10ms}
+        secrets: {token: {external: true}}
+        """);
+    show("service/full_app");
+    browser.awaitText("1/1 running");
+    browser.awaitText("full_default");
+    assertThat(browser.evaluate("document.querySelector('.configuration').innerText").text())
+        .contains(
+            "node.hostname == node-4",
+            "/srv → /data read-only",
+            "token → /run/secrets/token",
+            "check now",
+            "1m30s",
+            "64 MiB",
+            "10ms")
+        .doesNotContain("hunter2");
+    browser.click("Restart");
+    browser.awaitText("skep service update --force full_app");
+    browser.confirm();
+    browser.await("a new task", "document.querySelector('.lane .old + .ok')");
+  }
+
+  @Test
+  void nodeLabelsCanBeAddedAndRemoved() {
+    show("node/node-4");
+    browser.click("Edit labels");
+    browser.await("the form", "document.querySelector('dialog input')");
+    browser.fill("[aria-label='Key 1']", "rack");
+    browser.fill("[aria-label='Value 1']", "r 7");
+    browser.awaitText("skep node update --label-add 'rack=r 7' node-4");
+    browser.confirm();
+    browser.await(
+        "the label",
+        "!document.querySelector('dialog') && document.querySelector('.labels')?.innerText === 'rack=r 7'");
+    browser.click("Edit labels");
+    browser.await("the form", "document.querySelector('dialog input')");
+    browser.evaluate("document.querySelector('[aria-label=\"Remove label rack\"]').click()");
+    browser.awaitText("skep node update --label-rm rack node-4");
+    browser.confirm();
+    browser.await("the label to be removed", "!document.querySelector('dialog, .labels')");
+  }
+
+  @Test
   void invalidRouteFallsBackToClusterView() {
     show("constructor/%");
     browser.await("the cluster", "document.querySelector('.cluster')");
@@ -320,7 +437,15 @@ class DashboardIT {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"", "service/shop_web", "stack/shop", "node/node-1", "events", "apply/shop"})
+      strings = {
+        "",
+        "nodes",
+        "service/shop_web",
+        "stack/shop",
+        "node/node-1",
+        "events",
+        "apply/shop"
+      })
   void viewHasNoAccessibilityViolations(String view) throws IOException {
     show(view);
     browser.await("the view", "document.querySelector('main h1')");

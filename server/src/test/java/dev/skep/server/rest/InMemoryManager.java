@@ -49,9 +49,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -86,6 +88,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final ControllerDriver driver;
   private Future<?> timer = CompletableFuture.completedFuture(null);
   private final Map<Id, FakeVolumeStore> volumes = new ConcurrentHashMap<>();
+  private final Set<String> brokenImages = new CopyOnWriteArraySet<>(Set.of(BROKEN_IMAGE));
   private final NodeTunnels tunnels;
   private final String selfHostname;
   private final String otherHostname;
@@ -303,6 +306,11 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     return id;
   }
 
+  /** Makes new containers of an image fail immediately. */
+  public void breakImage(String image) {
+    brokenImages.add(image);
+  }
+
   /** Simulates a power failure: the node's lease expires and it sends no more reports. */
   public void failNode(Id node) {
     observe(node, Objects.requireNonNull(observations.get(node)).withLeaseExpiry(clock.instant()));
@@ -310,17 +318,19 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   /** Returns the volumes of a node, which reports them like an agent. */
   FakeVolumeStore volumes(Id node) {
-    return volumes.computeIfAbsent(node, _ -> new FakeVolumeStore(names -> report(node, names)));
+    return volumes.computeIfAbsent(
+        node, _ -> new FakeVolumeStore(names -> reportVolumes(node, names)));
   }
 
-  private void report(Id node, List<String> names) {
+  /** Reports the names of a node's volumes like an agent. */
+  public void reportVolumes(Id node, List<String> names) {
     Observations.NodeObservation before = Objects.requireNonNull(observations.get(node));
     VolumeInventory inventory = VolumeInventory.of(names, List.of());
     observe(node, before.withDescription(before.description().withVolumes(inventory)));
   }
 
   /** Reports a node's network status like an agent. */
-  void reportNetwork(Id node, NodeNetworkStatus status) {
+  public void reportNetwork(Id node, NodeNetworkStatus status) {
     Observations.NodeObservation before = Objects.requireNonNull(observations.get(node));
     observe(node, before.withDescription(before.description().withNetwork(status)));
   }
@@ -371,7 +381,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         store
             .state()
             .serviceRevision(task.revision())
-            .filter(r -> r.spec().task().container().image().equals(BROKEN_IMAGE))
+            .filter(r -> brokenImages.contains(r.spec().task().container().image()))
             .isPresent();
     return Optional.of(
         broken

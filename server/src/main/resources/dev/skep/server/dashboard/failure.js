@@ -1,0 +1,22 @@
+import { get, path } from './api.js';
+import { Age, Link, useRequest } from './components.js';
+import { shortName, stripAnsi } from './format.js';
+import { html } from './preact.js';
+
+/** Shows why a task failed: its error, the output of its health check, and its last log lines. */
+export function Failure({ title, task, expanded = true }) {
+  const { value, error } = useRequest(() => get(path`/tasks/${task.id}/failure`), task.id);
+  const note = error?.message ?? value?.note;
+  return html`<details class=${`failure panel ${expanded ? 'current' : ''}`} open=${expanded}>
+    <summary>${title} <span class="muted"><${Age} time=${task.since} /> ago</span></summary>
+    <p>
+      <${Link} kind="task" id=${task.id} name=${shortName(task.name, task.stack)} />
+      ${task.node && html` on <${Link} kind="node" id=${task.nodeId} name=${task.node} />`}: <span class="error">${task.error || task.message}</span>
+    </p>
+    <${Output} title="Health check output" text=${value?.healthOutput} />
+    <${Output} title="Last log lines" text=${value?.logLines.join('\n')} />
+    ${note && html`<p class="muted">${note}</p>`}
+  </details>`;
+}
+
+const Output = ({ title, text }) => text && html`<figure><figcaption>${title}</figcaption><pre>${stripAnsi(text)}</pre></figure>`;

@@ -1,0 +1,177 @@
+// The list pages. Each page defines its columns and passes them to the shared table.
+
+import { get } from './api.js';
+import { ErrorMessage } from './actions.js';
+import { Age, Health, Image, Labels, labelTexts, Link, Ports, Swatch, usePolling } from './components.js';
+import { formatBytes, stripDigest } from './format.js';
+import { activeTasks, countTasks, roleOf, severity, totalReservations } from './model.js';
+import { html } from './preact.js';
+import { Table } from './table.js';
+import { CpuMeter, MemoryMeter, useUsage } from './usage.js';
+
+const NAME = { title: 'Name', text: (row) => row.name };
+const STACK = { title: 'Stack', text: (row) => row.stack, render: (row) => row.stack && html`<${Link} kind="stack" name=${row.stack} />` };
+const LABELS = { title: 'Labels', optional: true, text: (row) => labelTexts(row.labels).join(' '), render: (row) => html`<${Labels} labels=${row.labels} />` };
+const HEALTH = {
+  title: 'Health',
+  text: ({ health }) => `${health.state} ${health.reason} ${health.message}`,
+  sortKey: ({ health }) => -severity(health),
+  render: ({ health }) => html`<${Health} health=${health} />${severity(health) > 0 && html`<p class="detail">${health.message}</p>`}`,
+};
+const TASKS = { title: 'Tasks', sortKey: (row) => row.running, render: (row) => `${row.running}/${row.desired}` };
+
+const numberColumn = (title, value, format = String) => ({ title, sortKey: value, render: (row) => format(value(row)) });
+
+const ageColumn = (title, field) => ({
+  title,
+  optional: true,
+  sortKey: (row) => -Date.parse(row[field]),
+  render: (row) => html`<${Age} time=${row[field]} /> ago`,
+});
+
+const ListPage = ({ title, name, columns, rows }) =>
+  html`<${Table} heading=${html`<h1>${title}</h1>`} noun=${title.toLowerCase()} initialQuery=${name} columns=${columns} rows=${rows} />`;
+
+const serviceRows = (cluster) =>
+  [...cluster.services.values()].map((service) => ({ ...service, ...countTasks(cluster, service), hue: cluster.hues.get(service.id) }));
+
+const publishedPorts = (row) => row.ports.map((port) => port.published);
+const PORTS = { title: 'Ports', optional: true, text: (row) => publishedPorts(row).join(' '), render: (row) => html`<${Ports} ports=${row.ports} />` };
+
+const STACK_COLUMNS = [
+  { ...NAME, render: (stack) => html`<${Link} kind="stack" name=${stack.name} />` },
+  HEALTH,
+  numberColumn('Services', (stack) => stack.services),
+  TASKS,
+  PORTS,
+  { ...numberColumn('Revision', (stack) => stack.revision), optional: true },
+  ageColumn('Applied', 'appliedAt'),
+];
+
+export function StacksView({ cluster, name }) {
+  const byStack = Map.groupBy(serviceRows(cluster), (service) => service.stack);
+  const rows = [...cluster.stacks.values()].map((stack) => {
+    const services = byStack.get(stack.name) ?? [];
+    const sum = (field) => services.reduce((total, service) => total + service[field], 0);
+    return { ...stack, running: sum('running'), desired: sum('desired'), ports: services.flatMap((service) => service.ports) };
+  });
+  return html`<${ListPage} title="Stacks" name=${name} columns=${STACK_COLUMNS} rows=${rows} />`;
+}
+
+const SERVICE_COLUMNS = [
+  { ...NAME, render: (service) => html`<${Swatch} hue=${service.hue} /><${Link} kind="service" name=${service.name} />` },
+  HEALTH,
+  TASKS,
+  { ...STACK, optional: true },
+  { title: 'Mode', optional: true, text: (service) => service.mode },
+  { title: 'Image', optional: true, text: (service) => stripDigest(service.image), render: (service) => html`<${Image} name=${service.image} />` },
+  PORTS,
+  ageColumn('Updated', 'updatedAt'),
+];
+
+export const ServicesView = ({ cluster, name }) =>
+  html`<${ListPage} title="Services" name=${name} columns=${SERVICE_COLUMNS} rows=${serviceRows(cluster)} />`;
+
+const meterColumn = (title, Meter, load) => ({
+  title,
+  optional: true,
+  sortKey: (node) => (node.usage ? load(node.usage) : -1),
+  render: (node) => node.state !== 'down' && html`<${Meter} node=${node} usage=${node.usage} reserved=${node.reserved} />`,
+});
+
+const NODE_COLUMNS = [
+  { title: 'Name', text: (node) => `${node.hostname} ${node.address}`, render: (node) => html`<${Link} kind="node" id=${node.id} name=${node.hostname} /><p class="detail">${node.address}</p>` },
+  HEALTH,
+  { title: 'Role', text: roleOf },
+  { title: 'Availability', optional: true, text: (node) => node.availability },
+  numberColumn('Tasks', (node) => node.tasks),
+  meterColumn('CPU', CpuMeter, (usage) => usage.cpu / usage.cores),
+  meterColumn('Memory', MemoryMeter, (usage) => usage.memoryBytes / usage.memoryTotalBytes),
+  { title: 'Engine', optional: true, text: (node) => node.host.engineVersion },
+  LABELS,
+];
+
+export function NodesView({ cluster, name }) {
+  const usage = useUsage();
+  const rows = [...cluster.nodes.values()].map((node) => {
+    const tasks = activeTasks(cluster.tasksByNode, node.id);
+    return { ...node, tasks: tasks.length, usage: usage.get(node.id), reserved: totalReservations(cluster, tasks) };
+  });
+  return html`<${ListPage} title="Nodes" name=${name} columns=${NODE_COLUMNS} rows=${rows} />`;
+}
+
+/**
+ * A list of objects that the feed does not mirror. The list is polled, and reloaded after each event of that
+ * `kind`. `toRows` converts an object to its rows.
+ */
+function PolledList({ feed, kind, toRows = (object) => [object], ...page }) {
+  const lastEvent = feed.events.findLast((event) => event.kind === kind);
+  const { value, error } = usePolling(() => get(`/${kind}s`), lastEvent);
+  return html`
+    ${error && html`<${ErrorMessage} error=${error} />`}
+    ${value && html`<${ListPage} ...${page} rows=${value.flatMap(toRows)} />`}
+  `;
+}
+
+/** Returns the state of a move or its error, which concern only the copy that the volume is bound to. */
+function volumeNote({ volume, nodeId }) {
+  if (nodeId !== volume.nodeId) return '';
+  return volume.move ? `Moving to ${volume.move.node}: ${volume.move.phase}` : volume.moveError || volume.startError;
+}
+
+const VOLUME_STATUS_CLASSES = { bound: 'ok', missing: 'error', incomplete: 'pending' };
+
+const VOLUME_COLUMNS = [
+  NAME,
+  {
+    title: 'Node',
+    text: (copy) => copy.node,
+    render: (copy) => html`<${Link} kind="node" id=${copy.nodeId} name=${copy.node} />${copy.nodeState !== 'ready' && html` <span class="chip error">${copy.nodeState}</span>`}`,
+  },
+  {
+    title: 'Status',
+    text: (copy) => `${copy.status} ${volumeNote(copy)}`,
+    render: (copy) => html`<span class=${`state ${VOLUME_STATUS_CLASSES[copy.status] ?? ''}`}>${copy.status}</span><p class="detail">${volumeNote(copy)}</p>`,
+  },
+  {
+    title: 'Used by',
+    text: (copy) => copy.services.join(' ') || 'unused',
+    render: (copy) => (copy.services.length === 0 ? html`<span class="muted">unused</span>` : copy.services.map((name, i) => html`${i > 0 && ', '}<${Link} kind="service" name=${name} />`)),
+  },
+];
+
+/** A volume with the same name can exist on several nodes, and each copy gets its own row. */
+const volumeRows = (volume) => volume.copies.map((copy) => ({ ...copy, id: `${volume.name}/${copy.nodeId}`, name: volume.name, volume }));
+
+export const VolumesView = ({ feed, name }) =>
+  html`<${PolledList} feed=${feed} kind="volume" title="Volumes" name=${name} columns=${VOLUME_COLUMNS} toRows=${volumeRows} />`;
+
+const NETWORK_COLUMNS = [
+  { ...NAME, render: (network) => html`${network.name}<p class="detail">${network.waitingOn}</p>` },
+  STACK,
+  { title: 'Driver', optional: true, text: (network) => network.driver },
+  { title: 'Subnet', text: (network) => network.pools.map((pool) => pool.subnet).join(', ') },
+  { title: 'Addresses', sortKey: (network) => network.used, render: (network) => network.capacity > 0 && `${network.used} of ${network.capacity.toLocaleString('en')}` },
+  { title: 'Options', optional: true, text: (network) => ['attachable', 'internal', 'encrypted', 'ipv6'].filter((option) => network[option]).join(', ') },
+  LABELS,
+  ageColumn('Created', 'createdAt'),
+];
+
+export const NetworksView = ({ feed, name }) =>
+  html`<${PolledList} feed=${feed} kind="network" title="Networks" name=${name} columns=${NETWORK_COLUMNS} />`;
+
+const PAYLOAD_COLUMNS = [
+  NAME,
+  STACK,
+  numberColumn('Size', (payload) => payload.sizeBytes, formatBytes),
+  numberColumn('Versions', (payload) => payload.versions),
+  LABELS,
+  ageColumn('Created', 'createdAt'),
+  ageColumn('Updated', 'updatedAt'),
+];
+
+export const SecretsView = ({ feed, name }) =>
+  html`<${PolledList} feed=${feed} kind="secret" title="Secrets" name=${name} columns=${PAYLOAD_COLUMNS} />`;
+
+export const ConfigsView = ({ feed, name }) =>
+  html`<${PolledList} feed=${feed} kind="config" title="Configs" name=${name} columns=${PAYLOAD_COLUMNS} />`;
