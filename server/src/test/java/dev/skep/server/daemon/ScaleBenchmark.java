@@ -215,6 +215,7 @@ public final class ScaleBenchmark implements AutoCloseable {
         "a write succeeds",
         () -> run(other, "service", "update", "-d", "--label-add", "a=b", "small0").succeeded());
     double writeSeconds = (System.nanoTime() - start) / 1e9;
+    System.err.printf("first write after %.1f s%n", writeSeconds);
     await("all nodes have their networks again", hasNetworks);
     double syncSeconds = (System.nanoTime() - start) / 1e9;
     Wait.until(OBSERVATION, () -> nodes.taskChanges() > changes);
