@@ -16,7 +16,7 @@ import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.PullReport;
-import dev.skep.api.wire.agent.SessionMessage.PullRequests;
+import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
 import dev.skep.net.DataPlane;
@@ -350,7 +350,7 @@ public final class Agent implements AutoCloseable {
   }
 
   /** Pulls the images that updates need on this node, and cancels all other such pulls. */
-  public void onPullRequests(PullRequests message) {
+  public void onRequestedPulls(RequestedPulls message) {
     payloads.add(message.payloads());
     updateImages.request(message.templates());
   }

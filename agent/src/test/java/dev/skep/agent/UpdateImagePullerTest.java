@@ -11,8 +11,8 @@ import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
 import dev.skep.api.wire.agent.SessionMessage.PullReport;
-import dev.skep.api.wire.agent.SessionMessage.PullRequests;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
+import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -27,7 +27,7 @@ class UpdateImagePullerTest {
   private final AssignedTask template = task.withId(new Id(9, 9)).withSlot(0);
 
   private void request(AssignedTask... templates) {
-    node.agent.onPullRequests(new PullRequests(List.of(templates), List.of()));
+    node.agent.onRequestedPulls(new RequestedPulls(List.of(templates), List.of()));
   }
 
   private List<String> reportedErrors() {
@@ -40,8 +40,8 @@ class UpdateImagePullerTest {
   void pullsOnceWithCredentialsAndRepeatsResultForNewLeader() {
     node.runtime.missingImages.add("web:2");
     Payload login = new Payload("login", Bytes.utf8("token"));
-    node.agent.onPullRequests(
-        new PullRequests(List.of(template.withLogin("login")), List.of(login)));
+    node.agent.onRequestedPulls(
+        new RequestedPulls(List.of(template.withLogin("login")), List.of(login)));
     assertThat(reportedErrors()).containsExactly("");
     assertThat(reportedErrors()).isEmpty();
 
@@ -105,10 +105,10 @@ class UpdateImagePullerTest {
             new Agent.ExecutionContext(clock, (_, _) -> {}, threads),
             LeaseManager.withoutWatchdog(clock::millis),
             new FakeDataPlane())) {
-      agent.onPullRequests(new PullRequests(List.of(template), List.of()));
+      agent.onRequestedPulls(new RequestedPulls(List.of(template), List.of()));
       await().until(() -> runtime.pulls.size() == 1);
 
-      agent.onPullRequests(new PullRequests(List.of(fix), List.of()));
+      agent.onRequestedPulls(new RequestedPulls(List.of(fix), List.of()));
 
       assertThat(await().until(agent::pollPullReport, Optional::isPresent))
           .contains(new PullReport(List.of(new PullResult(fix.id(), fix.service(), ""))));

@@ -64,7 +64,9 @@ public record Observations(
     return Optional.ofNullable(probes.get(id));
   }
 
-  /** Returns a node's result for a pull request, or empty if the node has not reported one. */
+  /**
+   * Returns a node's result for a requested image pull, or empty if the node has not reported one.
+   */
   public Optional<PullResult> pullResult(Id node, Id request) {
     return pulls.getOrDefault(node, List.of()).stream()
         .filter(result -> result.request().equals(request))

@@ -61,11 +61,11 @@ final class DispatcherSession {
     List<AssignedTask> all = assigned(store.state(), node);
     all.forEach(task -> sent.add(task.id()));
     connection.send(new Assignments(++sequence, true, all, List.of(), List.of()));
-    sendPulls(pullRequests());
+    sendPulls(requestedPulls());
   }
 
   void sendPullsIfChanged() {
-    List<AssignedTask> templates = pullRequests();
+    List<AssignedTask> templates = requestedPulls();
     if (!templates.equals(sentPulls)) {
       sendPulls(templates);
     }
@@ -73,10 +73,10 @@ final class DispatcherSession {
 
   private void sendPulls(List<AssignedTask> templates) {
     sentPulls = templates;
-    connection.send(new SessionMessage.PullRequests(templates, List.of()));
+    connection.send(new SessionMessage.RequestedPulls(templates, List.of()));
   }
 
-  private List<AssignedTask> pullRequests() {
+  private List<AssignedTask> requestedPulls() {
     ClusterState state = store.state();
     List<AssignedTask> templates = new ArrayList<>();
     for (Service service : state.services().toList()) {

@@ -161,7 +161,7 @@ final class SimAgent {
         reconnect();
       }
       case Assignments change -> assigned(change);
-      case SessionMessage.PullRequests requests -> images.request(requests.templates());
+      case SessionMessage.RequestedPulls requests -> images.request(requests.templates());
       case SessionMessage.LeaseGrant response -> onLeaseGrant(response);
       case SessionMessage.ReportsAck ack -> {
         outbox.acknowledged(ack.number());

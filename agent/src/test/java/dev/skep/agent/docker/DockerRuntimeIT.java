@@ -23,8 +23,8 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.PullReport;
-import dev.skep.api.wire.agent.SessionMessage.PullRequests;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
+import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.testbed.Images;
 import dev.skep.testbed.testcontainers.EngineFixture;
 import java.io.IOException;
@@ -98,7 +98,7 @@ class DockerRuntimeIT {
     AssignedTask available = task(1, "skep/pause:1", container -> container);
     AssignedTask missing = Tasks.task(2, container -> container.image("127.0.0.1:1/absent:1"));
 
-    node.agent.onPullRequests(new PullRequests(List.of(available, missing), List.of()));
+    node.agent.onRequestedPulls(new RequestedPulls(List.of(available, missing), List.of()));
 
     List<PullResult> results =
         await()

@@ -144,7 +144,7 @@ public final class EventHistory {
     Instant announcedAt = earlier.map(HistoryEntry::announcedAt).orElse(event.at());
     boolean due =
         count <= ANNOUNCED_OCCURRENCES || !event.at().isBefore(announcedAt.plus(ANNOUNCE_INTERVAL));
-    // During a crash loop, the count of the warning stands for the restarts.
+    // During a crash loop, the warning's count already shows how often the tasks restarted.
     boolean announced =
         due && !(first.isRestartStep() && isCrashLooping(scope.owner(), event.at()));
     HistoryEntry entry =
@@ -160,9 +160,9 @@ public final class EventHistory {
   }
 
   /**
-   * Enforces the bounds. An owner at its limit loses one of its own entries. Restart steps are
-   * dropped first while they fill more than half of that limit, so that starting many replicas does
-   * not erase a service's updates and warnings.
+   * Enforces the bounds. If an owner exceeds its limit, its oldest entry is dropped. Restart steps
+   * are dropped first while they fill more than half of that limit, so that starting many replicas
+   * does not erase a service's updates and warnings.
    */
   private EventHistory trimmed(Id owner) {
     List<Item> items = itemsOf(owner);

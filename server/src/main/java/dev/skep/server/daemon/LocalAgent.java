@@ -17,8 +17,8 @@ import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
 import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
-import dev.skep.api.wire.agent.SessionMessage.PullRequests;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.net.probe.PeerProbingDataPlane;
@@ -249,7 +249,7 @@ final class LocalAgent implements NodeAgent {
   public void onResponse(SessionMessage response) {
     switch (response) {
       case LeaseGrant granted -> agent.onLeasesGranted(granted);
-      case PullRequests requests -> agent.onPullRequests(requests);
+      case RequestedPulls requests -> agent.onRequestedPulls(requests);
       case UnusedImages images -> agent.onUnusedImages(images);
       default -> throw new IllegalArgumentException("unexpected response type");
     }
@@ -262,7 +262,7 @@ final class LocalAgent implements NodeAgent {
 
   @Override
   public boolean drain(Duration timeout) {
-    agent.onPullRequests(new PullRequests(List.of(), List.of()));
+    agent.onRequestedPulls(new RequestedPulls(List.of(), List.of()));
     agent.assign(new Assignments(1, true, List.of(), List.of(), List.of()));
     boolean idle = waitFor(agent::isIdle, timeout);
     // Leftover networks would cause conflicts when this node joins a cluster again.

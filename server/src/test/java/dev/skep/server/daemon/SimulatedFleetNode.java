@@ -149,7 +149,7 @@ final class SimulatedFleetNode implements SessionAgent {
 
   @Override
   public void onResponse(SessionMessage response) {
-    if (!(response instanceof SessionMessage.PullRequests)) {
+    if (!(response instanceof SessionMessage.RequestedPulls)) {
       throw new IllegalStateException("unexpected response");
     }
   }

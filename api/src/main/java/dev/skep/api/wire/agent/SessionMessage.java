@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.Networks.class, name = "networks"),
   @Type(value = SessionMessage.ImageUsageRequest.class, name = "image-usage-request"),
   @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
-  @Type(value = SessionMessage.PullRequests.class, name = "pull-requests"),
+  @Type(value = SessionMessage.RequestedPulls.class, name = "requested-pulls"),
   @Type(value = SessionMessage.PullReport.class, name = "pull-report"),
   @Type(value = SessionMessage.NetworkReport.class, name = "network-report"),
   @Type(value = SessionMessage.VolumeReport.class, name = "volume-report"),
@@ -267,15 +267,17 @@ public sealed interface SessionMessage {
    *     ID and without a slot
    * @param payloads the registry credentials that have not been sent in this session yet
    */
-  record PullRequests(List<AssignedTask> templates, List<Payload> payloads)
+  record RequestedPulls(List<AssignedTask> templates, List<Payload> payloads)
       implements SessionMessage {
-    public PullRequests {
+    public RequestedPulls {
       templates = List.copyOf(templates);
       payloads = List.copyOf(payloads);
     }
   }
 
-  /** Sent by the agent with the results of all current {@link PullRequests} that have finished. */
+  /**
+   * Sent by the agent with the results of all current {@link RequestedPulls} that have finished.
+   */
   record PullReport(List<PullResult> results) implements SessionMessage {
     public PullReport {
       results = List.copyOf(results);
@@ -283,7 +285,7 @@ public sealed interface SessionMessage {
   }
 
   /**
-   * The result of one pull request.
+   * The result of one requested image pull.
    *
    * @param error why the node does not have the image, or an empty string if it does
    */

@@ -89,7 +89,7 @@ final class AssignmentView {
   }
 
   /** Returns a task template for each image that a node must pull for an update. */
-  static List<AssignedTask> pullRequests(ClusterState state, Id node) {
+  static List<AssignedTask> requestedPulls(ClusterState state, Id node) {
     return state
         .services()
         .filter(service -> pull(service).filter(pull -> pull.nodes().contains(node)).isPresent())

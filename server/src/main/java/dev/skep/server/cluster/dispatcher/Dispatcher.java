@@ -236,7 +236,7 @@ public final class Dispatcher implements AutoCloseable {
     }
   }
 
-  /** Marks the nodes whose pull requests a change to a service can affect. */
+  /** Marks the nodes whose requested image pulls a change to a service can affect. */
   private void markPulls(Service before, Service after) {
     Stream.of(before, after)
         .flatMap(service -> AssignmentView.pull(service).stream())

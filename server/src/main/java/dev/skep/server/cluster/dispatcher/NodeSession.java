@@ -156,13 +156,13 @@ final class NodeSession {
   }
 
   private void sendPulls(ClusterState state) {
-    List<AssignedTask> templates = AssignmentView.pullRequests(state, node());
+    List<AssignedTask> templates = AssignmentView.requestedPulls(state, node());
     List<Payload> logins =
         templates.stream()
             .flatMap(task -> AssignmentView.login(state, task.service(), task.spec()).stream())
             .flatMap(login -> loadIfUnsent(login).stream())
             .toList();
-    channel.send(new SessionMessage.PullRequests(templates, logins));
+    channel.send(new SessionMessage.RequestedPulls(templates, logins));
   }
 
   private void sendChanges(ClusterState state, List<Id> batch) {

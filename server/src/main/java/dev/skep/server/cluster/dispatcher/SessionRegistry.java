@@ -81,7 +81,9 @@ final class SessionRegistry {
     return true;
   }
 
-  /** Records that a node's pull requests changed. Returns whether the node has a session. */
+  /**
+   * Records that a node's requested image pulls changed. Returns whether the node has a session.
+   */
   boolean markPulls(Id node) {
     @Nullable SessionConnection connection = sessions.get(node);
     if (connection == null) {

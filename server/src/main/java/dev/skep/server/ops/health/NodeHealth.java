@@ -9,6 +9,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.HealthView;
@@ -33,7 +34,9 @@ final class NodeHealth {
   NodeHealth(ClusterState state) {
     this.state = state;
     state
-        .events()
+        .history()
+        .entries()
+        .map(HistoryEntry::event)
         .filter(event -> event.kind() == Kind.NODE)
         .forEach(event -> lastEvents.merge(event.object(), event.at(), NodeHealth::latest));
   }

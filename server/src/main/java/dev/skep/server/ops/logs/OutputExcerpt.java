@@ -23,7 +23,7 @@ final class OutputExcerpt {
 
   private final Deque<String> lines = new ArrayDeque<>();
 
-  /** Returns the excerpt of a text, without leading and trailing white space. */
+  /** Returns the excerpt of a string, without leading and trailing whitespace. */
   static String of(String text) {
     OutputExcerpt excerpt = new OutputExcerpt();
     excerpt.add(text);

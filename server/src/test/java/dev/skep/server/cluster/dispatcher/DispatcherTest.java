@@ -44,11 +44,11 @@ import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
 import dev.skep.api.wire.agent.SessionMessage.PortTunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.PullReport;
-import dev.skep.api.wire.agent.SessionMessage.PullRequests;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.api.wire.agent.SessionMessage.Redirect;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.ReportsAck;
+import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
@@ -209,31 +209,31 @@ class DispatcherTest {
   }
 
   @Test
-  void relaysPullRequestsOfUpdatesAndTheirResults() {
+  void relaysRequestedPullsOfUpdatesAndTheirResults() {
     Service web = fixture.store.state().serviceByName("web").orElseThrow();
     PayloadVersion login = new PayloadVersion("login", Samples.id("blob"), 5);
     fixture.commit(
         new Mutation.Put(web.withLogins(List.of(new RegistryLogin("docker.io/web", login)))));
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
     SessionConnection connection = sendHello(channel);
-    assertThat(channel.awaitMessage(PullRequests.class, 0).templates()).isEmpty();
+    assertThat(channel.awaitMessage(RequestedPulls.class, 0).templates()).isEmpty();
     ImagePull pull = new ImagePull(Samples.id("pull"), Instant.EPOCH, List.of(M2), false);
     UpdateStatus update = UpdateStatus.updating(web.revision(), Instant.EPOCH, 1).withPull(pull);
 
     fixture.commit(new Mutation.ReportUpdate(web.id(), update));
 
-    PullRequests requests = channel.awaitMessage(PullRequests.class, 1);
+    RequestedPulls requests = channel.awaitMessage(RequestedPulls.class, 1);
     assertThat(requests.templates()).extracting(AssignedTask::id).containsExactly(pull.id());
     assertThat(requests.payloads()).extracting(Payload::digest).containsExactly("login");
     assertThat(SessionCodec.decode(SessionCodec.encode(requests))).isEqualTo(requests);
-    assertThat(connect(M1).awaitMessage(PullRequests.class, 0).templates()).isEmpty();
+    assertThat(connect(M1).awaitMessage(RequestedPulls.class, 0).templates()).isEmpty();
 
     PullReport report = new PullReport(List.of(new PullResult(pull.id(), web.id(), "")));
     connection.onMessage(SessionCodec.decode(SessionCodec.encode(report)));
     Eventually.holds("the result", () -> observed.pullResult(M2, pull.id()).isPresent());
 
     fixture.commit(new Mutation.ReportUpdate(web.id(), update.completed(Instant.EPOCH)));
-    assertThat(channel.awaitMessage(PullRequests.class, 2).templates()).isEmpty();
+    assertThat(channel.awaitMessage(RequestedPulls.class, 2).templates()).isEmpty();
   }
 
   @Test

@@ -50,7 +50,10 @@ public interface SessionAgent {
    */
   List<SessionMessage> pendingRequests(boolean due);
 
-  /** Handles a manager's pull requests, or its response to a request sent in this session. */
+  /**
+   * Handles the image pulls that a manager requests, or its response to a request sent in this
+   * session.
+   */
   void onResponse(SessionMessage response);
 
   /** Called when this session's reports up to the given number have been committed. */

@@ -10,10 +10,10 @@ import dev.skep.api.wire.agent.SessionMessage.Hello;
 import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import dev.skep.api.wire.agent.SessionMessage.Managers;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
-import dev.skep.api.wire.agent.SessionMessage.PullRequests;
 import dev.skep.api.wire.agent.SessionMessage.Redirect;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.ReportsAck;
+import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
@@ -365,7 +365,7 @@ public final class SessionClient implements AutoCloseable {
           agent.onAcknowledged(number);
           unacknowledgedReport = number >= unacknowledgedReport ? 0 : unacknowledgedReport;
         }
-        case LeaseGrant _, UnusedImages _, PullRequests _ -> agent.onResponse(message);
+        case LeaseGrant _, UnusedImages _, RequestedPulls _ -> agent.onResponse(message);
         case TunnelCommand order -> tunnels.connectBack(order);
         case TunnelRejected rejection -> tunnels.onRejected(rejection);
         case Managers(List<SessionMessage.ManagerAddress> addresses) -> managers.update(addresses);
