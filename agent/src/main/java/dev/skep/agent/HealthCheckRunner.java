@@ -4,6 +4,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,18 +25,10 @@ final class HealthCheckRunner {
   /** The earliest start of the next probe. Guarded by this object's monitor. */
   private Instant nextSlot = Instant.MIN;
 
-  /** Runs a command in a container, blocks until it exits, and returns whether it succeeded. */
+  /** Runs a command in a container, blocks until it exits, and returns its exit code. */
   @FunctionalInterface
   interface Exec {
-    boolean run(String container, List<String> command) throws RuntimeFailure, InterruptedException;
-  }
-
-  /** The outcome of one probe. */
-  enum Result {
-    PASSED,
-    FAILED,
-    /** The engine could not run the command, for example because the container is paused. */
-    UNKNOWN
+    int run(String container, List<String> command) throws RuntimeFailure, InterruptedException;
   }
 
   HealthCheckRunner(Exec exec, AgentScheduler scheduler) {
@@ -54,21 +47,24 @@ final class HealthCheckRunner {
     scheduler.scheduleAt(slot, callback);
   }
 
-  /** Starts a probe, and passes its result to the callback when the command has exited. */
-  void start(String container, List<String> command, Consumer<Result> onExit) {
+  /**
+   * Starts a probe, and passes its exit code to the callback. The code is empty if the engine could
+   * not run the command, for example because the container is paused.
+   */
+  void start(String container, List<String> command, Consumer<OptionalInt> onExit) {
     scheduler.newJob(() -> onExit.accept(run(container, command))).request();
   }
 
-  private Result run(String container, List<String> command) {
+  private OptionalInt run(String container, List<String> command) {
     try {
-      return exec.run(container, command) ? Result.PASSED : Result.FAILED;
+      return OptionalInt.of(exec.run(container, command));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return Result.UNKNOWN;
+      return OptionalInt.empty();
     } catch (RuntimeFailure | RuntimeException e) {
       // The engine's own checks still decide the container's health.
       LOG.debug("cannot run the health check of container {}", container, e);
-      return Result.UNKNOWN;
+      return OptionalInt.empty();
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.skep.agent;
 
-import dev.skep.agent.HealthCheckRunner.Result;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.ObservedContainer.Exited;
 import dev.skep.agent.task.ObservedContainer.Health;
@@ -8,9 +7,11 @@ import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.agent.task.PendingHealthCheck;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.value.TaskStatusMessages;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,10 +27,23 @@ import org.jspecify.annotations.Nullable;
  *       minutes.
  * </ol>
  *
+ * <p>If the first success takes long, the task's status message says how the check fails. The
+ * message is stored in the Raft log, so it never contains the check's output, which can hold
+ * secrets.
+ *
  * <p>The Engine API cannot kill an exec. A probe that exceeds its timeout therefore keeps running,
  * and later probes fail without starting another process until it has exited.
  */
 final class StartupProbe {
+  /** The age at which a container that has not passed its check gets a status message. */
+  private static final Duration MESSAGE_DELAY = Duration.ofSeconds(10);
+
+  /** Maximum number of status messages for one run of a container. Each is a Raft commit. */
+  private static final int MAX_MESSAGES = 3;
+
+  /** The exit code that the engine also records for a check that did not finish. */
+  private static final int UNFINISHED = -1;
+
   private final TaskRecord record;
   private final HealthCheckRunner runner;
   private final AgentScheduler scheduler;
@@ -49,6 +63,10 @@ final class StartupProbe {
     int completedProbes;
     int consecutiveFailures;
     boolean commandRunning;
+    int lastExitCode;
+    boolean overdue;
+    String message = "";
+    int messageCount;
 
     Target(String container, PendingHealthCheck check, Health health) {
       this.container = container;
@@ -60,7 +78,8 @@ final class StartupProbe {
   /**
    * Creates a probe that is idle until it sees a container whose health check is pending.
    *
-   * @param onHealthChanged called when {@link #apply} would return a different health
+   * @param onHealthChanged called when {@link #apply} would return a different health, or the
+   *     status message may have changed
    */
   StartupProbe(
       TaskRecord record,
@@ -95,8 +114,52 @@ final class StartupProbe {
       boolean passed = target == null && record.lastStatus().state() == TaskState.RUNNING;
       target = new Target(running.container(), check, passed ? Health.HEALTHY : Health.STARTING);
       scheduleNext(target);
+      Target started = target;
+      scheduler.scheduleAt(check.startedAt().plus(MESSAGE_DELAY), () -> onOverdue(started));
     }
+    if (target.lastExitCode == 0) {
+      target.lastExitCode = running.pendingExitCode();
+    }
+    updateMessage(target);
     return withHealth(observed, target.health);
+  }
+
+  private void onOverdue(Target probed) {
+    synchronized (this) {
+      if (!probed.equals(target) || probed.health != Health.STARTING) {
+        return;
+      }
+      probed.overdue = true;
+    }
+    onHealthChanged.run();
+  }
+
+  /** Updates the task's status message, and returns whether it changed. */
+  private boolean updateMessage(Target probed) {
+    if (!probed.overdue || probed.health != Health.STARTING) {
+      return false;
+    }
+    String message = TaskStatusMessages.WAITING_FOR_HEALTH_CHECK + describe(probed.lastExitCode);
+    if (message.equals(probed.message) || probed.messageCount == MAX_MESSAGES) {
+      return false;
+    }
+    probed.message = message;
+    probed.messageCount++;
+    record.healthCheckMessage(message);
+    return true;
+  }
+
+  private static String describe(int exitCode) {
+    return switch (exitCode) {
+      case 0 -> "";
+      case UNFINISHED -> ": its command timed out or could not be started";
+      // Shells use these codes, and so does the engine when it cannot start the program.
+      case 126, 127 ->
+          ": its command was not found in the container or is not executable (exit code "
+              + exitCode
+              + ")";
+      default -> ": its command exited with code " + exitCode;
+    };
   }
 
   private static ObservedContainer withHealth(ObservedContainer observed, Health health) {
@@ -139,10 +202,11 @@ final class StartupProbe {
       probed.commandRunning = true;
     }
     if (blocked) {
-      complete(probed, number, Result.FAILED);
+      complete(probed, number, OptionalInt.of(UNFINISHED));
       return;
     }
-    scheduler.schedule(probed.check.timeout(), () -> complete(probed, number, Result.FAILED));
+    scheduler.schedule(
+        probed.check.timeout(), () -> complete(probed, number, OptionalInt.of(UNFINISHED)));
     runner.start(
         probed.container,
         probed.check.command(),
@@ -155,7 +219,7 @@ final class StartupProbe {
   }
 
   /** Records the result of a probe, unless the probe has already completed or timed out. */
-  private void complete(Target probed, int number, Result result) {
+  private void complete(Target probed, int number, OptionalInt exitCode) {
     boolean changed;
     synchronized (this) {
       if (!probed.equals(target) || number != probed.completedProbes) {
@@ -163,15 +227,16 @@ final class StartupProbe {
       }
       probed.completedProbes++;
       Health before = probed.health;
-      if (result == Result.PASSED) {
+      probed.lastExitCode = exitCode.orElse(probed.lastExitCode);
+      if (exitCode.equals(OptionalInt.of(0))) {
         probed.health = Health.HEALTHY;
         probed.consecutiveFailures = 0;
-      } else if (result == Result.FAILED
+      } else if (exitCode.isPresent()
           && before == Health.HEALTHY
           && ++probed.consecutiveFailures >= probed.check.retries()) {
         probed.health = Health.UNHEALTHY;
       }
-      changed = probed.health != before;
+      changed = updateMessage(probed) || probed.health != before;
       scheduleNext(probed);
     }
     if (changed) {

@@ -48,6 +48,8 @@ final class TaskRecord {
   private boolean interrupted;
   private boolean released;
   private boolean unconfirmed;
+  private boolean noEarlierStart;
+  private String healthCheckMessage = "";
   private LeaseStatus leaseStatus = LeaseStatus.unrestricted();
 
   /** Creates a record for a task that has no assignment yet. */
@@ -141,6 +143,16 @@ final class TaskRecord {
     signaledAt = at;
   }
 
+  /** Records that no earlier agent process can have started the task's container. */
+  synchronized void markNoEarlierStart() {
+    noEarlierStart = true;
+  }
+
+  /** Sets the status message of a task whose health check has not passed yet. */
+  synchronized void healthCheckMessage(String message) {
+    healthCheckMessage = message;
+  }
+
   /** Marks the task as new. It cannot have a container yet, so no inspection is needed. */
   synchronized void markNew() {
     observationValid = true;
@@ -190,6 +202,7 @@ final class TaskRecord {
   synchronized void recordCreated(ObservedContainer found) {
     createdContainerId =
         found instanceof ObservedContainer.Present present ? present.container() : "";
+    noEarlierStart = true;
     observed(found);
   }
 
@@ -258,6 +271,8 @@ final class TaskRecord {
         interrupted,
         observed instanceof ObservedContainer.Created created
             && !created.container().equals(createdContainerId),
+        noEarlierStart,
+        healthCheckMessage,
         released,
         unconfirmed ? "waiting for a manager to confirm the assignment" : leaseStatus.holdReason(),
         observed instanceof ObservedContainer.Present ? leaseStatus.fenceReason() : "",

@@ -5,6 +5,7 @@ import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.TaskGoal;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.util.CoalescingTask;
@@ -119,6 +120,10 @@ final class TaskWorkers {
     worker.assign(task);
     if (isNew) {
       worker.record().markNew();
+    }
+    if (TaskGoal.of(task.desired()) == TaskGoal.PREPARE) {
+      // The desired state never moves backward, so no agent has been told to start this task.
+      worker.record().markNoEarlierStart();
     }
     Task.Status lastStatus = worker.record().lastStatus();
     if (assignmentSource != AssignmentSource.MANAGER

@@ -278,6 +278,34 @@ class AgentTest {
   }
 
   @Test
+  void prunedContainerOfReadyTaskIsCreatedAgain() {
+    SimulatedNode node = new SimulatedNode();
+    node.agent.assign(fullAssignment(ONE.withDesired(TaskState.READY)));
+
+    node.runtime.removeExternally(ONE.id());
+    assertThat(node.state(ONE)).isEqualTo("ready");
+
+    node.agent.assign(fullAssignment(ONE));
+    assertThat(node.state(ONE)).isEqualTo("running");
+  }
+
+  @Test
+  void restartedAgentRecreatesContainerOnlyIfItCannotHaveStarted() {
+    AssignmentCache cache = cache();
+    SimulatedNode before = new SimulatedNode(task -> Behavior.DEFAULT, cache);
+    before.agent.assign(
+        fullAssignment(ONE.withDesired(TaskState.READY), TWO.withDesired(TaskState.READY)));
+    before.agent.close();
+
+    SimulatedNode after = new SimulatedNode(task -> Behavior.DEFAULT, cache);
+    after.agent.assign(fullAssignment(ONE.withDesired(TaskState.READY), TWO));
+    after.agent.assign(fullAssignment(ONE, TWO));
+
+    assertThat(after.state(ONE)).isEqualTo("running");
+    assertThat(after.state(TWO)).isEqualTo("rejected: task: the container was removed externally");
+  }
+
+  @Test
   void restartedAgentAdoptsAndReportsExistingContainers() {
     SimulatedNode node = new SimulatedNode();
     node.agent.assign(fullAssignment(ONE, TWO));

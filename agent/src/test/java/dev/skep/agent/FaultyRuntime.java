@@ -264,7 +264,7 @@ final class FaultyRuntime implements ContainerRuntime {
   }
 
   @Override
-  public boolean runHealthCheck(String container, List<String> command) throws RuntimeFailure {
+  public int runHealthCheck(String container, List<String> command) throws RuntimeFailure {
     return available().runHealthCheck(container, command);
   }
 

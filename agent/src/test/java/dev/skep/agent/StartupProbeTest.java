@@ -33,6 +33,7 @@ class StartupProbeTest {
   private Duration commandDuration = Duration.ZERO;
   private boolean ready;
   private boolean paused;
+  private int exitCode = 1;
 
   /** The times at which probes ended, in milliseconds since the container started. */
   private final List<Long> probes = new ArrayList<>();
@@ -198,6 +199,36 @@ class StartupProbeTest {
     assertThat(probes).containsExactly(500L, 500 + HealthCheckRunner.MIN_SPACING.toMillis());
   }
 
+  @Test
+  void slowStartIsExplainedAtMostThreeTimes() {
+    exitCode = 127;
+    start(Duration.ofSeconds(1));
+    advanceTo(9_999);
+    assertThat(message()).isEmpty();
+    advanceTo(10_000);
+    assertThat(message()).startsWith("waiting for the health check: its command was not found");
+
+    for (exitCode = 1; exitCode < 5; exitCode++) {
+      advanceTo(10_000 + exitCode * 1_000L);
+    }
+
+    assertThat(message()).isEqualTo("waiting for the health check: its command exited with code 2");
+  }
+
+  @Test
+  void slowStartIsExplainedByEngineResultIfAgentDoesNotProbe() {
+    start(INTERVAL);
+    container = new Running("c1", 1, Health.STARTING, List.of(), container.pendingCheck(), 7);
+
+    advanceTo(10_000);
+
+    assertThat(message()).endsWith("exited with code 7");
+  }
+
+  private String message() {
+    return record.toContext("").healthCheckMessage();
+  }
+
   private static Running starting(@Nullable Duration engineStartInterval) {
     PendingHealthCheck check =
         new PendingHealthCheck(
@@ -208,7 +239,7 @@ class StartupProbeTest {
             START_PERIOD,
             engineStartInterval,
             Instant.EPOCH);
-    return new Running("c1", 1, Health.STARTING, List.of(), check);
+    return new Running("c1", 1, Health.STARTING, List.of(), check, 0);
   }
 
   private void start(@Nullable Duration startInterval) {
@@ -221,12 +252,12 @@ class StartupProbeTest {
     health = ((Running) probe.apply(container)).health();
   }
 
-  private boolean exec() throws RuntimeFailure {
+  private int exec() throws RuntimeFailure {
     if (paused) {
       throw new RuntimeFailure.Rejected("container is paused");
     }
     probes.add(now.toEpochMilli());
-    return ready;
+    return ready ? 0 : exitCode;
   }
 
   private void advanceTo(long millis) {

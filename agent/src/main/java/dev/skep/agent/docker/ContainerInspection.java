@@ -58,7 +58,10 @@ final class ContainerInspection {
               ports(inspection.getNetworkSettings()),
               health(state.getHealth()) == Health.STARTING
                   ? HealthChecks.of(inspection).orElse(null)
-                  : null);
+                  : null,
+              health(state.getHealth()) == Health.STARTING
+                  ? HealthChecks.lastExitCode(state.getHealth())
+                  : 0);
     };
   }
 

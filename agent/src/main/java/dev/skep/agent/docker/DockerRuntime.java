@@ -377,7 +377,7 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   @Override
-  public boolean runHealthCheck(String container, List<String> command)
+  public int runHealthCheck(String container, List<String> command)
       throws RuntimeFailure, InterruptedException {
     return HealthChecks.run(engine, container, command);
   }

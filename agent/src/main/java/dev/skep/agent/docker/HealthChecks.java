@@ -65,11 +65,18 @@ final class HealthChecks {
     return state != null && orZero(state.getFailingStreak()) >= retries(check);
   }
 
+  /** Returns the exit code of the engine's last check, or 0 if it has not run one. */
+  static int lastExitCode(@Nullable HealthState state) {
+    return state == null || orEmpty(state.getLog()).isEmpty()
+        ? 0
+        : (int) orZero(state.getLog().getLast().getExitCodeLong());
+  }
+
   /**
-   * Runs a command in a container and returns whether it exited with code 0. An exec inherits the
-   * container's user, environment and working directory, as the engine's own checks do.
+   * Runs a command in a container and returns its exit code, or -1 if it has none. An exec inherits
+   * the container's user, environment and working directory, as the engine's own checks do.
    */
-  static boolean run(DockerEngine engine, String container, List<String> command)
+  static int run(DockerEngine engine, String container, List<String> command)
       throws RuntimeFailure, InterruptedException {
     // The output is attached only so that the response ends when the command exits.
     String exec =
@@ -83,8 +90,9 @@ final class HealthChecks {
             .getId();
     engine.stream(
         docker -> docker.execStartCmd(exec), DockerEngine.NO_IDLE_TIMEOUT, () -> {}, _ -> {});
-    return Objects.equals(
-        engine.query(docker -> docker.inspectExecCmd(exec)).getExitCodeLong(), 0L);
+    return Objects.requireNonNullElse(
+            engine.query(docker -> docker.inspectExecCmd(exec)).getExitCodeLong(), -1L)
+        .intValue();
   }
 
   private static int retries(@Nullable HealthCheck check) {

@@ -139,13 +139,13 @@ public interface ContainerRuntime extends AutoCloseable {
   void start(ContainerHandle handle) throws RuntimeFailure;
 
   /**
-   * Runs a health check command in a container and returns whether it succeeded. This method blocks
-   * until the command exits, without a timeout. The engine's health status does not change.
+   * Runs a health check command in a container and returns its exit code. This method blocks until
+   * the command exits, without a timeout. The engine's health status does not change.
    *
    * @param container the engine's ID for the container
    * @throws RuntimeFailure.Rejected if the container is not running
    */
-  boolean runHealthCheck(String container, List<String> command)
+  int runHealthCheck(String container, List<String> command)
       throws RuntimeFailure, InterruptedException;
 
   /** Sends the stop signal to the container if it is running. */

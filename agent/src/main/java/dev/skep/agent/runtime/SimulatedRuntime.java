@@ -177,8 +177,8 @@ public final class SimulatedRuntime implements ContainerRuntime {
   }
 
   @Override
-  public boolean runHealthCheck(String container, List<String> command) {
-    return true;
+  public int runHealthCheck(String container, List<String> command) {
+    return 0;
   }
 
   @Override

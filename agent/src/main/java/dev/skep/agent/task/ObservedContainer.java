@@ -58,13 +58,16 @@ public sealed interface ObservedContainer {
    * @param health the result of its health check
    * @param ports the host ports that are published for it
    * @param pendingCheck its health check, or null if it has none or the engine has a result
+   * @param pendingExitCode the exit code of the engine's last run of the pending check, -1 if that
+   *     run did not finish, or 0 if there has been none
    */
   record Running(
       String container,
       int pid,
       Health health,
       List<Task.HostPort> ports,
-      @Nullable PendingHealthCheck pendingCheck)
+      @Nullable PendingHealthCheck pendingCheck,
+      int pendingExitCode)
       implements Present {
     public Running {
       ports = List.copyOf(ports);
@@ -72,12 +75,12 @@ public sealed interface ObservedContainer {
 
     /** Creates a container that has no pending health check. */
     public Running(String container, int pid, Health health, List<Task.HostPort> ports) {
-      this(container, pid, health, ports, null);
+      this(container, pid, health, ports, null, 0);
     }
 
     /** Returns a copy with the given health. */
     public Running withHealth(Health result) {
-      return new Running(container, pid, result, ports, pendingCheck);
+      return new Running(container, pid, result, ports, pendingCheck, pendingExitCode);
     }
   }
 

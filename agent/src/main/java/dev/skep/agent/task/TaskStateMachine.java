@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * task that was reported as terminated stays terminated, and its container is stopped if it is
  * still running.
  *
- * <p>There are two exceptions:
+ * <p>There are three exceptions:
  *
  * <ul>
  *   <li>An {@code interrupted} task starts again. Its host went down and no manager is reachable,
@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A container that has never started is used only if this agent process created it or its
  *       task was reported as ready. Otherwise it is recreated, because creation can take several
  *       engine calls and a partially created container could run without one of its networks.
+ *   <li>If the container of a ready task is removed, for example by {@code docker container prune},
+ *       it is created again when the task should start, provided that it cannot have run.
  * </ul>
  */
 public final class TaskStateMachine {
@@ -79,9 +81,10 @@ public final class TaskStateMachine {
     }
     boolean started =
         running.health() != Health.STARTING || context.lastStatus().state() == TaskState.RUNNING;
+    String message = context.healthCheckMessage();
     return started
         ? report(context, time, TaskState.RUNNING, "started", "")
-        : report(context, time, TaskState.STARTING, "starting", "");
+        : report(context, time, TaskState.STARTING, message.isEmpty() ? "starting" : message, "");
   }
 
   /** Sends the stop signal first, and kills the container once the grace period has elapsed. */
@@ -116,8 +119,7 @@ public final class TaskStateMachine {
       case Exited exited when !stoppedAsRequested(context, exited) -> errorOf(context, exited);
       case Created created when !created.startError().isEmpty() ->
           startFailure(created.startError()).error();
-      case Absent ignored when context.lastStatus().state().isAfter(TaskState.PREPARING) ->
-          CONTAINER_REMOVED;
+      case Absent ignored when mayHaveStarted(context) -> CONTAINER_REMOVED;
       default -> "";
     };
   }
@@ -157,17 +159,34 @@ public final class TaskStateMachine {
    * must have been complete, because a start was attempted.
    */
   private static boolean mayBeIncomplete(TaskContext context, Created container) {
+    Status last = context.lastStatus();
+    boolean recreated =
+        last.state() == TaskState.READY
+            && last.container() != null
+            && !last.container().equals(container(container));
     return context.adopted()
-        && TaskState.READY.isAfter(context.lastStatus().state())
+        && (TaskState.READY.isAfter(last.state()) || recreated)
         && container.startError().isEmpty();
+  }
+
+  /** Returns whether a container that no longer exists may have run. */
+  private static boolean mayHaveStarted(TaskContext context) {
+    TaskState lastState = context.lastStatus().state();
+    return lastState == TaskState.READY
+        ? !context.noEarlierStart()
+        : lastState.isAfter(TaskState.READY);
   }
 
   private static TaskAction whenAbsent(TaskContext context, Instant time) {
     TaskState lastState = context.lastStatus().state();
-    if (lastState.isAfter(TaskState.PREPARING)) {
+    if (lastState == TaskState.READY && context.goal() == TaskGoal.PREPARE) {
+      // A prune that is still in progress could remove the new container's image or networks.
+      return IDLE;
+    }
+    if (mayHaveStarted(context)) {
       return fail(context, time, new Failure(CONTAINER_REMOVED, ""));
     }
-    if (lastState == TaskState.PREPARING) {
+    if (lastState == TaskState.PREPARING || lastState == TaskState.READY) {
       String message = context.waitingFor().isEmpty() ? "" : "waiting for " + context.waitingFor();
       return message.isEmpty()
           ? new TaskAction.Create()

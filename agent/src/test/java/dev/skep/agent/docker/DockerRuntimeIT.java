@@ -624,6 +624,22 @@ class DockerRuntimeIT {
   }
 
   @Test
+  void missingHealthCheckProgramIsReportedWhileTaskStarts() {
+    HealthCheck check =
+        new HealthCheck(
+            List.of("CMD", "no-such-program"), null, null, Duration.ofHours(1), null, 0);
+    AssignedTask task = task(1, "skep/pause:1", container -> container.healthCheck(check));
+
+    node.agent.assign(fullAssignment(task));
+    node.awaitState(task, "starting");
+
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> assertThat(node.status(task).message()).contains("its command was not found"));
+  }
+
+  @Test
   void startIntervalAppliesOnEveryEngineVersion() {
     Duration hour = Duration.ofHours(1);
     HealthCheck check =

@@ -110,7 +110,27 @@ class TaskStateMachineTest {
             at(TaskState.RUNNING),
             "report failed 'running': task: the container was removed externally"),
         of(
-            "a ready task is rejected if its container is removed externally",
+            "a starting task is never recreated",
+            at(TaskState.STARTING).noEarlierStart(),
+            "report failed 'starting': task: the container was removed externally"),
+        of(
+            "a ready task whose container never started is recreated",
+            at(TaskState.READY).noEarlierStart(),
+            "create"),
+        of(
+            "the removal of a container that never started is not a shutdown error",
+            at(TaskState.READY).noEarlierStart().goal(TaskGoal.STOP),
+            "report shutdown 'shutdown'"),
+        of(
+            "a recreated container that may be incomplete is removed",
+            at(TaskState.READY).observedAndReported().observed(new Created("c2", "")).found(),
+            "remove"),
+        of(
+            "a starting task reports why its health check has not passed",
+            at(TaskState.STARTING).observed(running(Health.STARTING)).healthCheckMessage("waiting"),
+            "report starting 'waiting'"),
+        of(
+            "a ready task is rejected if an earlier agent may have started its removed container",
             at(TaskState.READY),
             "report rejected 'ready': task: the container was removed externally"),
         of(
@@ -440,6 +460,8 @@ class TaskStateMachineTest {
     private @Nullable Instant signaled;
     private boolean interrupted;
     private boolean found;
+    private boolean noEarlierStart;
+    private String healthCheckMessage = "";
     private boolean filesRemoved;
 
     Builder(TaskState state) {
@@ -496,6 +518,16 @@ class TaskStateMachineTest {
       return this;
     }
 
+    Builder noEarlierStart() {
+      noEarlierStart = true;
+      return this;
+    }
+
+    Builder healthCheckMessage(String value) {
+      healthCheckMessage = value;
+      return this;
+    }
+
     Builder found() {
       found = true;
       return this;
@@ -517,6 +549,8 @@ class TaskStateMachineTest {
           GRACE,
           interrupted,
           found,
+          noEarlierStart,
+          healthCheckMessage,
           filesRemoved,
           "",
           "",

@@ -9,6 +9,9 @@ import java.util.stream.Stream;
  * the string instances saves memory.
  */
 public final class TaskStatusMessages {
+  /** The prefix of the message of a starting task that is slow to pass its health check. */
+  public static final String WAITING_FOR_HEALTH_CHECK = "waiting for the health check";
+
   private static final Map<String, String> MESSAGES =
       Stream.of(
               "pending task scheduling",
@@ -23,6 +26,11 @@ public final class TaskStatusMessages {
           .collect(Collectors.toUnmodifiableMap(message -> message, message -> message));
 
   private TaskStatusMessages() {}
+
+  /** Returns whether a status says that the task is still waiting for its health check to pass. */
+  public static boolean isWaitingForHealthCheck(TaskState state, String message) {
+    return state == TaskState.STARTING && message.startsWith(WAITING_FOR_HEALTH_CHECK);
+  }
 
   /**
    * Returns the shared instance of a standard message, or the given string if it is not a standard

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.value.TaskStatusMessages;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.text.NaturalOrder;
@@ -404,7 +405,10 @@ public record ServiceProgress(
   }
 
   private static Slot.Blocker blocker(TaskView task) {
-    if (task.waitingOn().isEmpty() || task.state().equals("running")) {
+    // A task that waits for its health check is still making progress.
+    if (task.waitingOn().isEmpty()
+        || task.state().equals("running")
+        || task.waitingOn().startsWith(TaskStatusMessages.WAITING_FOR_HEALTH_CHECK)) {
       return Slot.Blocker.NONE;
     }
     return task.node().isEmpty() ? Slot.Blocker.UNPLACED : Slot.Blocker.WAITING;

@@ -123,6 +123,11 @@ class ServiceProgressTest {
   }
 
   private static TaskView task(String name, int age, String desired, String state, String error) {
+    return task(name, age, desired, state, error, "");
+  }
+
+  private static TaskView task(
+      String name, int age, String desired, String state, String error, String waitingOn) {
     return new TaskView(
         name + "-" + age,
         name,
@@ -138,7 +143,7 @@ class ServiceProgressTest {
         START,
         "",
         error,
-        "",
+        waitingOn,
         List.of(),
         "",
         0,
@@ -336,6 +341,15 @@ class ServiceProgressTest {
                 "service web did not converge within 3 s: 0 out of 1 tasks are in the desired"
                     + " state; 1/1 is starting",
                 true));
+  }
+
+  @Test
+  void timeoutNamesPendingHealthCheck() throws InterruptedException {
+    String reason = "waiting for the health check: its command exited with code 1";
+    ServiceProgress progress = of(1, task("web.1", 1, "running", "starting", "", reason));
+    assertThat(progress.isIdle()).isFalse();
+    assertThat(wait(polls(() -> progress), Duration.ofSeconds(3)).toString())
+        .contains("1/1 is starting: " + reason);
   }
 
   @Test

@@ -17,6 +17,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.Strings;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.value.TaskStatusMessages;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.DependencyGate;
@@ -227,16 +228,29 @@ final class ServiceHealth {
       return Optional.of(degraded("UpdateBlocked", waitReason, changedAt()));
     }
     if (update != null && (update.isRollback() || update.awaitsRollback())) {
-      return Optional.of(progressing("RollingBack", update.message(), update.startedAt()));
+      return Optional.of(
+          progressing("RollingBack", update.message() + describeHealthCheck(), update.startedAt()));
     }
     String message = waitReason.isEmpty() ? "updating to revision " + service.number() : waitReason;
-    return Optional.of(progressing("Updating", message, changedAt()));
+    return Optional.of(progressing("Updating", message + describeHealthCheck(), changedAt()));
+  }
+
+  /** Returns a message suffix if a task is slow to pass its health check. */
+  private String describeHealthCheck() {
+    return slots.stream()
+        .map(HealthView::message)
+        .filter(message -> message.startsWith(TaskStatusMessages.WAITING_FOR_HEALTH_CHECK))
+        .findFirst()
+        .map("; "::concat)
+        .orElse("");
   }
 
   private Optional<HealthView> incompleteJob() {
     long completed = completedSlots();
     return spec.isJob() && completed < requiredSlots
-        ? Optional.of(progressing("JobRunning", count(completed, "completed"), changedAt()))
+        ? Optional.of(
+            progressing(
+                "JobRunning", count(completed, "completed") + describeHealthCheck(), changedAt()))
         : Optional.empty();
   }
 

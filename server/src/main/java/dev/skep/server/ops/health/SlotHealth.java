@@ -10,6 +10,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.value.TaskStatusMessages;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.RolloutAttempts;
@@ -109,10 +110,14 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
             .isPresent();
   }
 
-  /** Returns the failures that lead up to the first task of the history, newest first. */
+  /**
+   * Returns the failures that lead up to the first task of the history, newest first. A rejection
+   * does not count once a later task has created its container.
+   */
   private List<Task> consecutiveFailures(List<Task> history) {
     Task newest = history.getFirst();
     List<Task> failures = new ArrayList<>();
+    boolean prepared = wasPrepared(newest);
     for (Task task : history.subList(newest.state().isTerminal() ? 0 : 1, history.size())) {
       boolean sameSpec =
           attempts.includes(newest)
@@ -121,6 +126,10 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
       if (!sameSpec || !RestartRule.terminatedOnItsOwn(task)) {
         break;
       }
+      if (prepared && task.state() == TaskState.REJECTED && !timedOutAfterPreparing(task)) {
+        continue;
+      }
+      prepared |= wasPrepared(task);
       failures.add(task);
       if (runTime(task).compareTo(LONG_RUN) >= 0) {
         break;
@@ -129,13 +138,25 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     return failures;
   }
 
+  private static boolean wasPrepared(Task task) {
+    return switch (task.state()) {
+      case READY, STARTING, RUNNING, COMPLETE, FAILED -> true;
+      default -> false;
+    };
+  }
+
+  private static boolean timedOutAfterPreparing(Task task) {
+    return task.eviction() == Task.EvictionCause.START_DEADLINE_EXCEEDED
+        && task.status().container() != null;
+  }
+
   private Optional<HealthView> failing(Task task, List<Task> failures, String waitReason) {
     if (failures.isEmpty()) {
       return Optional.empty();
     }
     Task last = failures.getFirst();
     Instant since = failures.getLast().status().at();
-    // A task that runs proves that its image and configuration are usable.
+    // A task that runs has also met its start deadline.
     if (last.state() == TaskState.REJECTED && task.state() != TaskState.RUNNING) {
       String error = last.status().error();
       boolean image = error.contains("failed to pull") || error.contains("No such image");
@@ -150,6 +171,11 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   private HealthView starting(Task task, List<Task> failures, String waitReason) {
     if (isStable(task, failures)) {
       return healthy("Running", "", stableAt(task, failures));
+    } else if (TaskStatusMessages.isWaitingForHealthCheck(task.state(), task.status().message())) {
+      return progressing(
+          failures.isEmpty() ? "Starting" : "Restarting",
+          task.status().message(),
+          task.meta().createdAt());
     } else if (!failures.isEmpty()) {
       Task last = failures.getFirst();
       return progressing("Restarting", describe(last), last.status().at());

@@ -7,6 +7,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskStatusMessages;
 import dev.skep.api.wire.rest.PortView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.controllers.slots.RolloutAttempts;
@@ -67,7 +68,12 @@ public final class TaskViews {
         status.at(),
         status.message(),
         status.error(),
-        state.waitReason(task.id()).orElse(""),
+        state
+            .waitReason(task.id())
+            .orElse(
+                TaskStatusMessages.isWaitingForHealthCheck(task.state(), status.message())
+                    ? status.message()
+                    : ""),
         ports(status),
         container == null ? "" : container.id().toString(),
         container == null ? 0 : container.exitCode(),

@@ -26,6 +26,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.server.ops.view.TaskViews;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -218,6 +219,44 @@ class ClusterHealthTest {
     commit(
         new Mutation.AssignTask(task, NODE, "assigned"), report(task, TaskState.REJECTED, error));
     assertThat(condition("web")).isEqualTo(HealthView.degraded(reason, error, now));
+  }
+
+  @Test
+  void rejectionIsIgnoredOnceALaterTaskIsReady() {
+    create(Samples.spec("migrate", 1).withMode(new Mode.ReplicatedJob(1, 1)));
+    Dependency migration =
+        new Dependency("migrate", Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY, true, false);
+    create(Samples.spec("web", 1).withDependencies(List.of(migration)));
+    crash(start("migrate"), 1);
+    Id first = pendingTask("web", TaskState.READY);
+    commit(
+        new Mutation.AssignTask(first, NODE, "assigned"),
+        report(first, TaskState.REJECTED, "removed"),
+        new Mutation.SetDesiredState(first, TaskState.SHUTDOWN));
+    Id second = pendingTask("web", TaskState.READY);
+    assertService("web", "Degraded TaskRejected");
+
+    commit(new Mutation.AssignTask(second, NODE, "assigned"), report(second, TaskState.READY, ""));
+
+    assertService("web", "Degraded DependencyFailed");
+  }
+
+  @Test
+  void pendingHealthCheckExplainsAStartAndAnUpdate() {
+    ServiceSpec spec = Samples.spec("web", 1);
+    create(spec);
+    Id task = pendingTask("web", TaskState.RUNNING);
+    String message = "waiting for the health check: its command exited with code 1";
+    commit(
+        new Mutation.AssignTask(task, NODE, "assigned"),
+        new Mutation.ReportTask(task, NODE, Task.Status.of(TaskState.STARTING, message)));
+    assertThat(condition("web")).isEqualTo(HealthView.progressing("Starting", message, now));
+    assertThat(new TaskViews(store.state()).of(store.state().task(task).orElseThrow()).waitingOn())
+        .isEqualTo(message);
+
+    rollOut(nextRevision(spec, "web:2"));
+
+    assertThat(condition("web").message()).isEqualTo("updating to revision 2; " + message);
   }
 
   @Test
