@@ -139,8 +139,9 @@ public final class NodeAvailabilityController
     }
     Predicate<Node> hasKey =
         node ->
-            node.description().network() instanceof NodeNetworkStatus stored
-                && stored.publicKey().equals(status.publicKey());
+            Optional.ofNullable(node.description().network())
+                .filter(stored -> stored.publicKey().equals(status.publicKey()))
+                .isPresent();
     return state.node(id).filter(hasKey).isEmpty()
             && state.nodes().filter(node -> !node.isDown()).anyMatch(hasKey)
         ? observation.withDescription(

@@ -1,6 +1,5 @@
 package dev.skep.server.e2e;
 
-import org.junit.jupiter.api.Tag;
 import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.countNodes;
 import static dev.skep.server.e2e.RealCluster.skep;
@@ -14,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,8 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * servers. The tests run in order on a shared cluster.
  */
 @TestMethodOrder(OrderAnnotation.class)
-public @Tag("soak")
-class VotingIT {
+public @Tag("soak") class VotingIT {
   private static final Path EXAMPLES = Path.of("..", "examples");
   private static final Path PACKAGES = Path.of("..", "target", "packages");
 
