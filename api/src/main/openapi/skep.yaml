@@ -517,7 +517,7 @@ paths:
         - name: ref
           in: path
           required: true
-          description: The ID or unique ID prefix of the task.
+          description: The ID, unique ID prefix, or name of the task. A name selects the newest task of a slot.
           schema: { type: string }
         - $ref: "#/components/parameters/Fresh"
       responses:

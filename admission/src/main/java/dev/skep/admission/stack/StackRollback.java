@@ -1,5 +1,6 @@
 package dev.skep.admission.stack;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -53,6 +54,20 @@ record StackRollback(
             payloads(target.secrets()),
             payloads(target.configs()));
     new StackTransition(state, tx, desired, true, target.files()).rollBackTo(target, contents);
+    target.services().values().stream()
+        .flatMap(id -> state.serviceRevision(id).stream())
+        .filter(this::wasRolledBack)
+        .map(failed ->
+            ("service %s failed in revision %s and was rolled back automatically;"
+                    + " use --to to select another revision")
+                .formatted(failed.spec().name(), target.number()))
+        .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+  }
+
+  private boolean wasRolledBack(ServiceRevision revision) {
+    return state
+        .revisionsOf(revision.service())
+        .anyMatch(next -> next.number() == revision.number() + 1 && next.cause().failure());
   }
 
   private Map<String, PayloadVersion> versions(Kind kind, List<Stack.PayloadEntry> parts) {

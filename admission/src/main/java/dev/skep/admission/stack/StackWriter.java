@@ -125,7 +125,7 @@ final class StackWriter {
         parts.configs(),
         tx.request().requester(),
         files,
-        Strings.truncate(cause.prefix() + details(), MAX_SUMMARY_LENGTH),
+        Strings.truncate(cause.prefix() + details(parts), MAX_SUMMARY_LENGTH),
         "");
   }
 
@@ -203,8 +203,16 @@ final class StackWriter {
         .toList();
   }
 
-  private String details() {
-    return changes().stream().map(ObjectChange::summary).collect(Collectors.joining("; "));
+  private String details(StackContents parts) {
+    if (!changes().isEmpty()) {
+      return changes().stream().map(ObjectChange::summary).collect(Collectors.joining("; "));
+    }
+    // An automatic rollback or a manual update has already made the requested changes.
+    Map<String, Id> applied = before().map(Stack.Revision::services).orElse(Map.of());
+    return parts.services().entrySet().stream()
+        .filter(service -> !service.getValue().equals(applied.get(service.getKey())))
+        .map(service -> "service " + service.getKey() + " already up to date")
+        .collect(Collectors.joining("; "));
   }
 
   /**

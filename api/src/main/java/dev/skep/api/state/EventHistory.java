@@ -12,7 +12,6 @@ import io.vavr.collection.TreeMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,15 +47,6 @@ public final class EventHistory {
   /** Time after a repeated failure until a crash loop ends. It is twice the longest back-off. */
   private static final Duration CRASH_LOOP_WINDOW = Duration.ofMinutes(1);
 
-  /**
-   * The parts of a task event's message that differ between repeats: node names, timestamps, IDs,
-   * durations, and long numbers such as ephemeral ports. Exit codes are significant.
-   */
-  private static final Pattern VARIABLE_PARTS =
-      Pattern.compile(
-          "\\bnode [^ ,;:]+|\\d{4}-\\d\\d-\\d\\dT[\\d:.]+"
-              + "|\\b(?=[a-z]*+\\d)[a-z0-9]{12,}\\b|\\b\\d[\\d.]*+ ?m?s\\b|\\d{5,}");
-
   private final TreeMap<Long, HistoryEntry> byNumber;
 
   /** The entries of each owner, newest first. */
@@ -74,7 +64,7 @@ public final class EventHistory {
       return new Item(
           entry,
           event.kind() == Kind.TASK
-              ? VARIABLE_PARTS.matcher(event.message().replace(event.name(), "")).replaceAll("")
+              ? TaskMessages.normalize(event.message().replace(event.name(), ""))
               : event.message());
     }
 

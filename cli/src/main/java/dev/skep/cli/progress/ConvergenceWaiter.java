@@ -94,6 +94,15 @@ public final class ConvergenceWaiter {
     return groups.stream().flatMap(ServiceGroup::failedTasks).toList();
   }
 
+  /** Returns the problems that do not prevent convergence, as of the end of {@link #run}. */
+  public List<String> warnings() {
+    return groups.stream()
+        .flatMap(ServiceGroup::services)
+        .filter(ServiceProgress::isPortPartlyUnavailable)
+        .map(service -> "service " + service.service() + ": " + service.waitingOn())
+        .toList();
+  }
+
   private Optional<Result> step(Duration timeout, Instant deadline) {
     boolean timedOut = clock.instant().isAfter(deadline);
     List<ServiceGroup> pending = groups.stream().filter(ServiceGroup::isPending).toList();

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.state.TaskMessages;
 import dev.skep.api.wire.rest.TaskView;
 import java.util.List;
 
@@ -19,14 +20,14 @@ public record FailedTask(String slot, TaskView task) {
   }
 
   /**
-   * Returns whether both tasks have the same error. Long numbers are ignored, because IDs and
-   * ephemeral ports differ between attempts. So is the engine's certainty about an OOM kill.
+   * Returns whether both tasks have the same error. The parts that differ between attempts, such as
+   * IDs, are ignored. So is the engine's certainty about an OOM kill.
    */
   boolean hasSameError(FailedTask other) {
     return normalizedError().equals(other.normalizedError());
   }
 
   private String normalizedError() {
-    return task.error().replaceAll("[0-9a-f]{4,}|killed, possibly ", "");
+    return TaskMessages.normalize(task.error()).replace("killed, possibly ", "");
   }
 }

@@ -58,9 +58,11 @@ final class ServiceGroup {
    * have converged or the change has failed permanently.
    */
   boolean isStillInProgress() {
-    return !(step instanceof StabilityTracker.Status.Converged)
-        && !(step instanceof StabilityTracker.Status.Stuck stuck
-            && stuck.cause().changeOutcome().isAbandoned());
+    if (step instanceof StabilityTracker.Status.Stuck stuck) {
+      return !stuck.cause().changeOutcome().isAbandoned()
+          && services.stream().anyMatch(ServiceProgress::hasPendingWork);
+    }
+    return !(step instanceof StabilityTracker.Status.Converged);
   }
 
   /**

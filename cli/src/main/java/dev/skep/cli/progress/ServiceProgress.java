@@ -156,10 +156,23 @@ public record ServiceProgress(
     return waitingOn.contains(ServiceView.PORT_UNAVAILABLE);
   }
 
+  /** Returns whether the service publishes a port that some, but not all, nodes cannot open. */
+  boolean isPortPartlyUnavailable() {
+    return waitingOn.startsWith("port ") && !isPortUnavailable();
+  }
+
+  /** Returns whether the cluster still has something to start or retry for this service. */
+  boolean hasPendingWork() {
+    return isPortUnavailable() || !(isDone() || isStuck() || awaitsDependency());
+  }
+
+  private boolean awaitsDependency() {
+    return waitingOn.contains("waiting for service ");
+  }
+
   /** Returns whether the service is on its way to the desired state and is not blocked. */
   boolean isStarting() {
-    boolean awaitsDependency = waitingOn.contains("waiting for service ");
-    return !(isDone() || isStuck() || isRejected() || hasUnplaced() || awaitsDependency);
+    return !(isDone() || isStuck() || isRejected() || hasUnplaced() || awaitsDependency());
   }
 
   /**

@@ -67,7 +67,7 @@ public final class ListFields {
         .put("Node", Tree.of(task.node()))
         .put("DesiredState", Tree.of(DockerFormat.capitalize(task.desired())))
         .put("CurrentState", Tree.of(TaskTable.currentState(task, now)))
-        .put("Error", Tree.of(TaskTable.reason(task, noTrunc)))
+        .put("Error", Tree.of(TaskTable.reason(task, now, noTrunc)))
         .put("Ports", Tree.of(PortsFormatter.formatTaskPorts(task.ports())))
         .build();
   }

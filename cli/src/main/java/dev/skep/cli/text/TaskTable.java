@@ -4,6 +4,8 @@ import dev.skep.api.wire.rest.TaskView;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Formats tasks for {@code service ps}. The newest task of each slot comes first, and older tasks
@@ -12,6 +14,9 @@ import java.util.List;
 public final class TaskTable {
   /** Maximum length of a truncated error, including the ellipsis but not the quotes. */
   private static final int MAX_ERROR_LENGTH = 30;
+
+  /** Matches the wait reason of a task whose restart is delayed, and captures the time. */
+  private static final Pattern BACK_OFF = Pattern.compile("back-off until ([\\d-]+T[\\d:]+Z)");
 
   private TaskTable() {}
 
@@ -33,7 +38,7 @@ public final class TaskTable {
           task.node(),
           DockerFormat.capitalize(task.desired()),
           currentState(task, now),
-          reason(task, noTrunc),
+          reason(task, now, noTrunc),
           PortsFormatter.formatTaskPorts(task.ports()));
       previous = task.name();
     }
@@ -57,13 +62,22 @@ public final class TaskTable {
   }
 
   /** Returns the task's error or, if there is none, the reason why it is pending. */
-  static String reason(TaskView task, boolean noTrunc) {
+  static String reason(TaskView task, Instant now, boolean noTrunc) {
     String reason = task.error().isEmpty() ? task.waitingOn() : task.error();
     if (reason.isEmpty()) {
       return "";
     }
     // Replace control characters, because the message may come from an engine or a registry.
     String line = reason.replaceAll("\\p{Cc}", " ");
-    return "\"" + (noTrunc ? line : DockerFormat.truncate(line, MAX_ERROR_LENGTH)) + "\"";
+    return "\"" + (noTrunc ? line : shorten(line, now)) + "\"";
+  }
+
+  private static String shorten(String reason, Instant now) {
+    Matcher backOff = BACK_OFF.matcher(reason);
+    if (!backOff.lookingAt()) {
+      return DockerFormat.truncate(reason, MAX_ERROR_LENGTH);
+    }
+    long seconds = Instant.parse(backOff.group(1)).getEpochSecond() - now.getEpochSecond();
+    return "back-off: next try in " + Math.max(0, seconds) + "s";
   }
 }

@@ -130,4 +130,27 @@ class ConvergenceWaiterTest {
             "service a did not converge within 300 s: 1/1 is starting",
             "service c did not converge within 300 s: 1/1 is starting");
   }
+
+  @Test
+  void warnsAboutPortThatSomeNodesCannotOpen() throws InterruptedException {
+    String conflict = "port 80/tcp is unavailable on node-2 because another process is using it";
+    ServiceProgress web =
+        new ServiceProgress(
+            "web",
+            false,
+            1,
+            1,
+            List.of(RUNNING),
+            Duration.ZERO,
+            false,
+            conflict,
+            "",
+            ServiceProgress.ChangeOutcome.OPEN,
+            List.of());
+    ConvergenceWaiter waiter =
+        new ConvergenceWaiter(
+            List.of(() -> List.of(web)), ProgressDisplay.quiet(), () -> now, _ -> {});
+    assertThat(waiter.run(Duration.ZERO)).isEqualTo(new ConvergenceWaiter.Result.Converged());
+    assertThat(waiter.warnings()).containsExactly("service web: " + conflict);
+  }
 }

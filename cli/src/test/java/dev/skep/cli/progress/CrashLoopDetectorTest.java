@@ -125,4 +125,10 @@ class CrashLoopDetectorTest {
   void allowsMoreAttemptsIfOtherReplicasWork() {
     assertThat(detectedAt(List.of(crashing("web", 2, _ -> "exit (1)")))).hasValue(39);
   }
+
+  @Test
+  void detectsRepeatedFailureEvenIfTaskIdsDiffer() {
+    String error = "endpoint web.1.ya43ddnnlh98zkq%sxwpmtrs7u: address already in use";
+    assertThat(detectedAt(List.of(crashing("web", 0, error::formatted)))).hasValue(7);
+  }
 }

@@ -359,7 +359,7 @@ class ServiceProgressTest {
             new ConvergenceWaiter.Result.NotConverged(
                 "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
                     + " failed: task: non-zero exit (1)",
-                true));
+                false));
     assertThat(Duration.between(START, clock.now)).isLessThan(Duration.ofSeconds(3));
   }
 
@@ -575,7 +575,7 @@ class ServiceProgressTest {
             new ConvergenceWaiter.Result.NotConverged(
                 "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
                     + " failed: task: non-zero exit (3)",
-                true));
+                false));
   }
 
   @Test

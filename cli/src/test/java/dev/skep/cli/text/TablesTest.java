@@ -254,7 +254,7 @@ class TablesTest {
   void stripsControlCharactersFromTaskErrors() {
     String error = "no such\nimage\u001b[2J\u009b2J";
     TaskView task = task("ya43ddnnlh98aaa", "web.1", "running", "rejected", 3, error);
-    assertThat(TaskTable.reason(task, true)).isEqualTo("\"no such image [2J 2J\"");
+    assertThat(TaskTable.reason(task, NOW, true)).isEqualTo("\"no such image [2J 2J\"");
   }
 
   @Test
@@ -326,5 +326,14 @@ class TablesTest {
             wstack    2          Degraded (CrashLoop)   web: exit 1
             """);
     assertThat(StackTable.of(List.of(), false)).hasToString("NAME      SERVICES   HEALTH\n");
+  }
+
+  @Test
+  void shortensBackOffToTheRemainingTime() {
+    String reason = "back-off until " + NOW.plusSeconds(25) + " after 3 consecutive failures";
+    List<TaskView> tasks = List.of(task("ya43ddnnlh98aaa", "web.1", "ready", "pending", 3, reason));
+    assertThat(TaskTable.of(tasks, NOW, false).toString())
+        .contains("\"back-off: next try in 25s\"");
+    assertThat(TaskTable.of(tasks, NOW, true).toString()).contains(reason);
   }
 }

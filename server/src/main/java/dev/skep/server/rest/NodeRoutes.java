@@ -7,6 +7,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.rest.ApiRoute.Command;
@@ -42,7 +43,9 @@ final class NodeRoutes {
 
   /** Resolves a node reference from a request to a node. */
   static Node node(ClusterState state, RequestContext context, String ref) {
-    return ObjectLookup.node(state, context.ops().swarm().resolveSelf(ref));
+    String resolved = context.ops().swarm().resolveSelf(ref);
+    return NameSuggestions.lookUp(
+        state, Kind.NODE, resolved, () -> ObjectLookup.node(state, resolved));
   }
 
   private static String nodeRef(RequestContext context) {

@@ -9,6 +9,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.view.ServiceViews;
@@ -16,7 +17,9 @@ import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.view.TaskViews;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Read;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
@@ -76,7 +79,8 @@ final class ServiceRoutes {
   }
 
   private static Service service(ClusterState state, RequestContext context) {
-    return ObjectLookup.service(state, context.ref());
+    String ref = context.ref();
+    return NameSuggestions.lookUp(state, Kind.SERVICE, ref, () -> ObjectLookup.service(state, ref));
   }
 
   private static Object list(ClusterState state, RequestContext context) {
@@ -94,15 +98,36 @@ final class ServiceRoutes {
             .orElseGet(state::tasks));
   }
 
-  /** Finds a task by its ID or a unique ID prefix. Tasks cannot be looked up by name. */
+  /** Finds a task by its ID, a unique ID prefix, or its name. */
   static Task task(ClusterState state, String ref) {
     var found =
         state.tasks().filter(task -> task.id().toString().startsWith(ref)).limit(2).toList();
     return switch (found.size()) {
-      case 0 -> throw ApiException.notFound("task " + ref + " not found");
+      case 0 ->
+          newestNamed(state, ref)
+              .orElseThrow(() -> ApiException.notFound("task " + ref + " not found"));
       case 1 -> found.getFirst();
       default ->
           throw ApiException.invalid("task " + ref + " is ambiguous: use a longer ID prefix");
     };
+  }
+
+  /** Finds the newest task of a slot, such as {@code web.2}, or {@code agent.host3} if global. */
+  private static Optional<Task> newestNamed(ClusterState state, String name) {
+    String[] parts = name.split("\\.", 2);
+    if (parts.length < 2) {
+      return Optional.empty();
+    }
+    return state.serviceByName(parts[0]).stream()
+        .flatMap(service -> state.tasksOfService(service.id()))
+        .filter(task -> task.shortName(parts[0]).equals(name) || isGlobalOn(state, task, parts[1]))
+        .max(Comparator.comparing(task -> task.meta().createdAt()));
+  }
+
+  private static boolean isGlobalOn(ClusterState state, Task task, String hostname) {
+    return Optional.ofNullable(task.slotNode())
+        .flatMap(state::node)
+        .filter(node -> node.meta().name().equals(hostname))
+        .isPresent();
   }
 }

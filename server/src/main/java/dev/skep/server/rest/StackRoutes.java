@@ -6,6 +6,7 @@ import static io.vertx.core.http.HttpMethod.POST;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.server.ops.view.ServiceViews;
@@ -81,6 +82,7 @@ final class StackRoutes {
   }
 
   private static Stack stack(ClusterState state, RequestContext context) {
-    return ObjectLookup.stack(state, context.name());
+    String name = context.name();
+    return NameSuggestions.lookUp(state, Kind.STACK, name, () -> ObjectLookup.stack(state, name));
   }
 }

@@ -5,7 +5,6 @@ import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.EventScope;
 import dev.skep.api.state.HistoryEntry;
-import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Optional;
@@ -101,14 +100,7 @@ final class WatchTargets {
 
   private static ApiException notFound(ClusterState state, List<Kind> kinds, String ref) {
     List<String> names = candidates(state, kinds).map(Candidate::name).distinct().toList();
-    // A common mistake is to omit the stack name from a service name.
-    String hint =
-        names.stream()
-            .filter(name -> name.endsWith("_" + ref))
-            .min(String::compareTo)
-            .or(() -> SpellingSuggester.findClosest(ref, names))
-            .map(name -> "; did you mean '" + name + "'?")
-            .orElse("");
+    String hint = NameSuggestions.hint(ref, names);
     String kind = kinds.size() == 1 ? kinds.getFirst().displayName() : "stack, service or node";
     return ApiException.notFound("no such " + kind + ": " + ref + hint);
   }

@@ -136,14 +136,17 @@ export function totalReservations(cluster, tasks) {
 
 /** Returns a service's running and desired task counts. Tasks on nodes that are down do not count as running. */
 export function countTasks(cluster, service) {
+  const job = service.mode.endsWith('-job');
   let running = 0;
   let desired = 0;
   for (const task of cluster.tasksByService.get(service.id)?.values() ?? []) {
-    if (task.desired !== 'running') continue;
+    if (task.desired !== (job ? 'complete' : 'running')) continue;
     desired++;
     if (task.state === 'running' && cluster.nodes.get(task.nodeId)?.state !== 'down') running++;
   }
-  return { running, desired: service.mode === 'replicated' ? service.desired : desired };
+  // The change feed does not update a global job's desired count as its tasks complete.
+  if (service.mode === 'global-job' && service.health?.reason === 'Completed') return { running, desired: 0 };
+  return { running, desired: service.mode === 'global' ? desired : service.desired };
 }
 
 /** Groups services by stack. Services that do not belong to a stack are listed last. */

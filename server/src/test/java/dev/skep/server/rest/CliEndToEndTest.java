@@ -228,7 +228,7 @@ class CliEndToEndTest {
     assertThat(err())
         .contains("service broken_web cannot converge: 0 out of 1 tasks")
         .contains("task: non-zero exit (1)")
-        .contains("The change to stack broken was committed and continues in the background");
+        .doesNotContain("in the background");
   }
 
   @Test

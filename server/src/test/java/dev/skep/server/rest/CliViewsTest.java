@@ -71,10 +71,53 @@ class CliViewsTest {
     assertThat(result.out()).contains("b_web: overall progress: 1 out of 1 tasks\n");
     assertThat(result.err())
         .contains("service a_web cannot converge", "service c_web cannot converge")
-        .doesNotContain("b_web")
-        .endsWith(
-            "The changes to 3 stacks were committed and continue in the background; check the"
-                + " progress with 'skep stack ps STACK'.\n");
+        .doesNotContain("b_web", "in the background");
+  }
+
+  @Test
+  void findsTasksByNameAndSuggestsSimilarNames() throws IOException {
+    cli.write(
+        "typo.yml", "services: {web: {image: 'web:1', deploy: {update_config: {monitor: 1ms}}}}\n");
+    cli.runOk("apply", "-f", "typo.yml", "-s", "typo", "--wait");
+    assertThat(cli.runOk("describe", "task", "typo_web.1")).contains("typo_web.1");
+    for (String command : List.of("describe", "wait")) {
+      assertThat(cli.skep(command, "service", "typo_wbe").err())
+          .isEqualTo("Error: service typo_wbe not found; did you mean 'typo_web'?\n");
+      assertThat(cli.skep(command, "stack", "tpyo").err()).contains("did you mean 'typo'?");
+      assertThat(cli.skep(command, "node", "ndoe-1").err()).contains("did you mean 'node-1'?");
+    }
+  }
+
+  @Test
+  void revertingTheFileAfterAnAutomaticRollbackMakesTheStackHealthy() throws IOException {
+    String stack =
+        """
+        services:
+          web:
+            image: %s
+            deploy:
+              update_config: {monitor: %s, failure_action: rollback}
+              rollback_config: {monitor: 1ms}
+              restart_policy: {delay: 10ms}
+        """;
+    cli.write("good.yml", stack.formatted("web:1", "1ms"));
+    cli.write("bad.yml", stack.formatted("broken:1", "1m"));
+    cli.runOk("apply", "-f", "good.yml", "-s", "b", "--wait");
+    cli.runOk("apply", "-f", "bad.yml", "-s", "b");
+    Polling.until(
+        () -> cli.skep("wait", "stack", "b", "--timeout", "0s").err().contains("(RolledBack)"));
+
+    cli.runOk("apply", "-f", "good.yml", "-s", "b");
+    cli.runOk("wait", "stack", "b", "--timeout", "10s");
+    assertThat(cli.runOk("describe", "stack", "b")).contains("service b_web already up to date");
+    assertThat(cli.skep("rollback", "stack", "b", "--dry-run").err())
+        .contains("service b_web failed in revision 2 and was rolled back automatically");
+
+    cli.runOk("apply", "-f", "bad.yml", "-s", "b");
+    Polling.until(
+        () -> cli.skep("wait", "stack", "b", "--timeout", "0s").err().contains("(RolledBack)"));
+    cli.runOk("service", "update", "--detach", "--label-add", "reviewed=1", "b_web");
+    cli.runOk("wait", "service", "b_web", "--timeout", "10s");
   }
 
   /**

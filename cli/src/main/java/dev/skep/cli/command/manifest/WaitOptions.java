@@ -196,7 +196,9 @@ public final class WaitOptions {
       ProgressDisplay display = quiet ? ProgressDisplay.quiet() : invocation.progressDisplay();
       ConvergenceWaiter waiter =
           new ConvergenceWaiter(pollers, display, invocation.clock(), invocation.sleeper());
-      return switch (waiter.run(timeout)) {
+      ConvergenceWaiter.Result result = waiter.run(timeout);
+      waiter.warnings().forEach(warning -> invocation.err().println("warning: " + warning));
+      return switch (result) {
         case ConvergenceWaiter.Result.Converged converged -> ExitCode.OK.number();
         case ConvergenceWaiter.Result.NotConverged notConverged ->
             throw new CliException(

@@ -6,6 +6,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -62,6 +63,7 @@ public final class HealthChanges {
             .ifPresent(node -> nodes.add(node.id()));
       }
       case Service service -> addService(service);
+      case Stack stack -> addRolledBackServices(stack);
       case Node node -> addNode(node, change);
       case null, default -> {
         if (change instanceof Change.WaitReasonChanged(_, Id id, _)) {
@@ -69,6 +71,15 @@ public final class HealthChanges {
         }
       }
     }
+  }
+
+  /** An apply can clear the reason {@code RolledBack} without changing the service. */
+  private void addRolledBackServices(Stack stack) {
+    stack.current().stream()
+        .flatMap(applied -> applied.services().values().stream())
+        .flatMap(id -> state.serviceRevision(id).stream())
+        .filter(revision -> revision.cause().failure())
+        .forEach(revision -> addService(revision.service()));
   }
 
   private void addNode(Node node, Change change) {

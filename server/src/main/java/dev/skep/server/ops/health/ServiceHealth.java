@@ -11,6 +11,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
@@ -138,9 +139,18 @@ final class ServiceHealth {
     }
     // The service runs, but not with the spec that was requested.
     boolean rolledBack = update != null && update.isCompleted() && revision.cause().failure();
-    return rolledBack && worstSlot(HealthView.DEGRADED).isEmpty()
+    return rolledBack && !isAppliedByStack() && worstSlot(HealthView.DEGRADED).isEmpty()
         ? Optional.of(degraded("RolledBack", revision.cause().message(), changedAt()))
         : Optional.empty();
+  }
+
+  /** Returns whether the latest apply of the service's stack requested the current revision. */
+  private boolean isAppliedByStack() {
+    return state
+        .stackByName(ClusterHealth.stackName(service))
+        .flatMap(Stack::current)
+        .filter(applied -> applied.services().containsValue(service.revision()))
+        .isPresent();
   }
 
   private Optional<HealthView> worstSlot(String slotState) {

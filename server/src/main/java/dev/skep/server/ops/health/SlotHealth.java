@@ -20,6 +20,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,12 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
 
   /** A task that fails after running for this long does not continue a crash loop. */
   private static final Duration LONG_RUN = ClusterHealth.MAX_SETTLE_TIME.dividedBy(2);
+
+  /** Matches the Docker Engine's errors for an occupied host port, and captures the port. */
+  private static final Pattern PORT_CONFLICT =
+      Pattern.compile(
+          "external connectivity.*?(?:bind host port(?: for)?|Bind for|listen \\w+)"
+              + " (?:\\[[^]]*]|[\\d.]*|::):(\\d+).*(?:address already in use|already allocated)");
 
   /**
    * Returns the slot's condition, or empty if the slot is not in use.
@@ -75,6 +83,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     String waitReason = state.waitReason(task.id()).orElse("");
     List<Task> failures = consecutiveFailures(history);
     return blocked(task, history, waitReason)
+        .or(() -> occupiedHostPort(task, failures))
         .or(() -> failing(task, failures, waitReason))
         .orElseGet(() -> starting(task, failures, waitReason));
   }
@@ -98,6 +107,25 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
       return Optional.of(degraded("AddressUnavailable", waitReason, since));
     }
     return Optional.empty();
+  }
+
+  /** Returns the condition of a slot whose last task could not bind a host-mode port. */
+  private Optional<HealthView> occupiedHostPort(Task task, List<Task> failures) {
+    if (failures.isEmpty() || task.state() == TaskState.RUNNING) {
+      return Optional.empty();
+    }
+    Task last = failures.getFirst();
+    Matcher conflict = PORT_CONFLICT.matcher(last.status().error());
+    if (!conflict.find()) {
+      return Optional.empty();
+    }
+    String where =
+        Optional.ofNullable(last.node())
+            .flatMap(state::node)
+            .map(node -> " on " + node.meta().name())
+            .orElse("");
+    String message = "another process is using port " + conflict.group(1) + where;
+    return Optional.of(degraded("PortUnavailable", message, failures.getLast().status().at()));
   }
 
   /** Returns whether a task is about to release the resources that it holds on its node. */

@@ -184,8 +184,8 @@ class ClusterHealthTest {
   }
 
   @Test
-  void automaticRollbackLeavesTheServiceDegraded() {
-    ServiceSpec spec = Samples.spec("web", 1);
+  void automaticRollbackLeavesTheServiceDegradedUntilItsStackIsApplied() {
+    ServiceSpec spec = Samples.spec("web", 1).withLabels(SHOP);
     create(spec);
     start("web");
     elapse(60);
@@ -195,6 +195,16 @@ class ClusterHealthTest {
     assertService("web", "Progressing RollingBack");
     commit(new Mutation.ReportUpdate(id("web"), rollback.completed(now)));
     assertThat(condition("web")).isEqualTo(HealthView.degraded("RolledBack", "it failed", now));
+
+    Map<String, Id> applied = Map.of("web", id("web:1"));
+    Stack.Revision reverted =
+        new Stack.Revision(3, now, applied, List.of(), List.of(), List.of(), "", List.of(), "", "");
+    Metadata shop = Metadata.of(id("shop"), "shop", Map.of());
+    List<Change> changes = commit(new Mutation.Put(Stack.of(shop, "{}", List.of(reverted))));
+    assertService("web", "Healthy Running");
+    assertThat(HealthChanges.of(health(), changes, now))
+        .extracting(entry -> entry.getKey().meta().name())
+        .containsExactly("web", "shop");
   }
 
   @ParameterizedTest
@@ -321,5 +331,21 @@ class ClusterHealthTest {
     assertNode("Degraded Disconnected");
     commit(new Mutation.ReportNode(NODE, new Node.Status(Node.State.DOWN, "", "")));
     assertNode("Degraded Down");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "failed to bind host port 0.0.0.0:8080/tcp: address already in use",
+    "failed to bind host port for 0.0.0.0:8080:172.17.0.2:80/tcp: address already in use",
+    "Error starting userland proxy: listen tcp6 [::]:8080: bind: address already in use",
+    "Bind for 0.0.0.0:8080 failed: port is already allocated"
+  })
+  void occupiedHostPortIsReportedWithItsNumber(String cause) {
+    create(Samples.spec("web", 1));
+    Id task = pendingTask("web", TaskState.RUNNING);
+    String error = "driver failed programming external connectivity on endpoint web.1.x: " + cause;
+    commit(new Mutation.AssignTask(task, NODE, "assigned"), report(task, TaskState.FAILED, error));
+    String message = "another process is using port 8080 on node-2";
+    assertThat(condition("web")).isEqualTo(HealthView.degraded("PortUnavailable", message, now));
   }
 }
