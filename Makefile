@@ -91,7 +91,7 @@ soak-damage: ## Damage each file of a manager that is alone or has healthy peers
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl store-atomix -am '-Dit.test=DamageIT#*HealthyPeers+singleManager*' -Dskep.damage=all
 
 soak-damage-stale: ## Damage each file of a manager that restarts together with an outdated peer
-	@$(INTEGRATION_TESTS) -pl store-atomix -am '-Dit.test=DamageIT#*StalePeer' -Dskep.damage=all
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl store-atomix -am '-Dit.test=DamageIT#*StalePeer' -Dskep.damage=all
 
 soak-engine-installed: require-root ## Run all agent and server integration tests on the installed Docker Engine
 	@$(INTEGRATION_TESTS) $(ENGINE_TESTS) -Dskep.testbed.engines=installed

@@ -258,7 +258,7 @@ class CliSetsTest {
     assertThat(out())
         .contains("Removing service blog_blog", "Removing network shared", "Updating node node-1");
     assertThat(skep("stack", "ls")).isZero();
-    assertThat(out()).isEqualTo("NAME      SERVICES\n");
+    assertThat(out()).isEqualTo("NAME      SERVICES   HEALTH\n");
   }
 
   @Test

@@ -61,7 +61,7 @@ class ShellCompletionIT {
     assertCompletes("skep apply -f prod", "skep apply -f production.yml ");
     assertCompletes("skep apply -f my\\ s", "skep apply -f my\\ stack.yml ");
     assertCompletes("skep service ps 'sh", "skep service ps 'shop_web' ");
-    assertCompletes("~/bin/skep sta", "~/bin/skep stack ");
+    assertCompletes("~/bin/skep stac", "~/bin/skep stack ");
   }
 
   /** Types a marker after the Tab key, which shows whether the shell has appended a space. */

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The system property {@code skep.damage} selects rows of the printed table. Its value is {@code
  * all} or a regular expression that is matched against the first three columns.
  */
+@Tag("soak")
 class DamageIT {
   private static final String DEFAULT_SELECTION =
       "newest raft/store-N.log \\| bytes flipped in the middle";
@@ -63,13 +64,11 @@ class DamageIT {
   }
 
   @Test
-  @Tag("soak")
   void losesNoWritesWithTwoHealthyPeers() throws Exception {
     tryAll("two healthy peers", 3, DamageIT::damageAndRestart);
   }
 
   @Test
-  @Tag("soak")
   void singleManagerEitherKeepsAllWritesOrFailsToStart() throws Exception {
     tryAll("single manager", 1, DamageIT::damageAndRestart);
   }

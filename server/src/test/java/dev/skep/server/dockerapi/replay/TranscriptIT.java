@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Replays five users' complete Swarm mode sessions on three hosts with the real docker CLI. Only
- * the shortest session runs by default. {@code -Dskep.soak=true} adds the others, which take
- * several minutes.
+ * Replays five users' complete Swarm mode sessions on three hosts with the real docker CLI. The
+ * sessions take several minutes, so they run only in {@code make soak}.
  */
+@Tag("soak")
 class TranscriptIT {
   private static final int HOSTS = 3;
 
@@ -59,19 +59,16 @@ class TranscriptIT {
   }
 
   @Test
-  @Tag("soak")
   void replaysStudentCourseworkSession() throws Exception {
     runTranscript("000");
   }
 
   @Test
-  @Tag("soak")
   void replaysThreeManagerFailoverSession() throws Exception {
     runTranscript("001");
   }
 
   @Test
-  @Tag("soak")
   void replaysTrainingCourseSession() throws Exception {
     runTranscript("002");
   }
@@ -82,7 +79,6 @@ class TranscriptIT {
   }
 
   @Test
-  @Tag("soak")
   void replaysNodeOperationsSession() throws Exception {
     runTranscript("004");
   }
