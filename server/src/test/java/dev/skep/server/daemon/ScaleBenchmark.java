@@ -173,11 +173,9 @@ public final class ScaleBenchmark implements AutoCloseable {
     double[] latencies = measureChangeLatencies(leader);
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     List<ProcessStats> after = processStats(leader);
-    long running = leader.runningTasks();
-    if (running != tasks) {
-      throw new IllegalStateException(
-          running + " of " + tasks + " tasks are running according to the cluster state");
-    }
+    // A node that misses its heartbeats under load is marked as down, and its tasks are replaced.
+    await("the cluster state shows all tasks as running", () -> leader.runningTasks() == tasks);
+    System.err.printf("%,d additional task starts and stops%n", nodes.taskChanges() - tasks);
     managers.stream()
         .flatMap(manager -> manager.log().lines())
         .filter(line ->
