@@ -122,7 +122,7 @@ final class TaskWorkers {
       worker.record().markNew();
     }
     if (TaskGoal.of(task.desired()) == TaskGoal.PREPARE) {
-      // The desired state never moves backward, so no agent has been told to start this task.
+      // The desired state never moves backward, so no agent can have started this task.
       worker.record().markNoEarlierStart();
     }
     Task.Status lastStatus = worker.record().lastStatus();
