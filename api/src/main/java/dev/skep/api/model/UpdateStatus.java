@@ -148,9 +148,12 @@ public record UpdateStatus(
 
   /** Returns whether the update is waiting for its image, or has stopped because a pull failed. */
   public boolean lacksImage() {
-    return state == State.PAUSED || state == State.FAILED
-        ? message.contains(PULL_FAILURE)
-        : pull != null && !pull.finished();
+    return hasFailedPull() || (pull != null && !pull.finished());
+  }
+
+  /** Returns whether the update has stopped because a node could not pull its image. */
+  public boolean hasFailedPull() {
+    return (state == State.PAUSED || state == State.FAILED) && message.contains(PULL_FAILURE);
   }
 
   /** Returns whether the update has failed and is waiting for the rollback controller. */

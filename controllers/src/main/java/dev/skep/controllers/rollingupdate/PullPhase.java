@@ -6,7 +6,6 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.placement.PlacementCheck;
@@ -76,14 +75,13 @@ record PullPhase(ImagePull request, int needed, List<Node> pending, List<Failure
     return new PullPhase(request.withNodes(requested), nodes.size(), pending, failures);
   }
 
-  /** Returns whether the update would replace a running task that has a different image. */
+  /** Returns whether the update would replace a running or restarting task of another image. */
   private static boolean runsOtherImage(List<Slot> outdated, RollingUpdateController.View view) {
     ClusterState state = view.state();
     String image = view.slots().spec().task().container().image();
     return outdated.stream()
-        .flatMap(slot -> slot.desiredTasks().stream())
-        .filter(placed -> placed.task().state() == TaskState.RUNNING)
-        .flatMap(placed -> state.serviceRevision(placed.task().revision()).stream())
+        .flatMap(Slot::provenRevisions)
+        .flatMap(revision -> state.serviceRevision(revision).stream())
         .anyMatch(revision -> !revision.spec().task().container().image().equals(image));
   }
 

@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,6 +24,8 @@ import java.util.Optional;
  * @param gate the dependency gate for new tasks
  * @param fenced whether new tasks must wait because the service is a singleton and another task
  *     might hold a lease
+ * @param workingRevision the revision for new slots while a failed pull has stopped the update;
+ *     otherwise empty
  * @param waitReason the stored wait reason of the service; empty if there is none
  * @param revision the revision of the observed state
  */
@@ -34,6 +37,7 @@ public record ServiceSlots(
     RolloutAttempts attempts,
     DependencyGate gate,
     boolean fenced,
+    Optional<Id> workingRevision,
     String waitReason,
     long revision) {
   public ServiceSlots {
@@ -70,8 +74,37 @@ public record ServiceSlots(
         attempts,
         DependencyGate.of(state, service, revision, slots, attempts.equivalentRevisions()),
         SingletonFence.mustWait(service.id(), spec, state),
+        workingRevision(state, service, slots, attempts),
         state.waitReason(service.id()).orElse(""),
         state.revision().value());
+  }
+
+  /**
+   * Returns the newest earlier revision that a slot still runs, if the current image could not be
+   * pulled. A singleton revision does not qualify, because it must not run in a second slot.
+   */
+  private static Optional<Id> workingRevision(
+      ClusterState state, Service service, List<Slot> slots, RolloutAttempts attempts) {
+    if (service.update() == null || !service.update().hasFailedPull()) {
+      return Optional.empty();
+    }
+    return slots.stream()
+        .filter(slot -> slot.isOutdated(attempts))
+        .flatMap(Slot::provenRevisions)
+        .flatMap(revision -> state.serviceRevision(revision).stream())
+        .filter(revision -> revision.spec().task().isolation().lease() == null)
+        .max(Comparator.comparingLong(ServiceRevision::number))
+        .map(ServiceRevision::id);
+  }
+
+  /**
+   * Returns the revision for a new task in a free slot. If the slot's last task terminated on its
+   * own, an earlier restart policy gave up on it, so that revision must not be tried again.
+   */
+  Id revisionToFill(Slot slot) {
+    boolean gaveUp =
+        slot.current().map(PlacedTask::task).filter(RestartRule::terminatedOnItsOwn).isPresent();
+    return workingRevision.filter(_ -> !gaveUp).orElse(service.revision());
   }
 
   /** Returns the service that a change affects, either directly or through one of its slots. */
@@ -123,6 +156,15 @@ public record ServiceSlots(
   /** Returns a copy with different slots. */
   public ServiceSlots withSlots(List<Slot> changed) {
     return new ServiceSlots(
-        service, spec, changed, nodes, attempts, gate, fenced, waitReason, revision);
+        service,
+        spec,
+        changed,
+        nodes,
+        attempts,
+        gate,
+        fenced,
+        workingRevision,
+        waitReason,
+        revision);
   }
 }

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A position in a service, identified by a number or a node, together with all its tasks.
@@ -147,6 +148,20 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
     return retained.stream()
         .filter(task -> task.revision().equals(retained.getLast().revision()))
         .anyMatch(task -> task.status().runningSince() != null);
+  }
+
+  /**
+   * Returns the revisions of the desired tasks that have run in this slot. This includes the
+   * revision of a task that is restarting.
+   */
+  public Stream<Id> provenRevisions() {
+    return desiredTasks().stream()
+        .map(placed -> placed.task().revision())
+        .filter(revision ->
+            tasks.stream()
+                .map(PlacedTask::task)
+                .anyMatch(task ->
+                    task.revision().equals(revision) && task.status().runningSince() != null));
   }
 
   /**

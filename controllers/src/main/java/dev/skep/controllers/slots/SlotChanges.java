@@ -104,7 +104,7 @@ public final class SlotChanges {
       SlotKey key = slot.key();
       add(
           new Mutation.Put(
-              Task.pending(newTaskId(key), service.id(), service.revision(), key, desired)));
+              Task.pending(newTaskId(key), service.id(), view.revisionToFill(slot), key, desired)));
     }
     remainingCapacity -= slots.size();
     emitSlotEvent(slots, reason, message);

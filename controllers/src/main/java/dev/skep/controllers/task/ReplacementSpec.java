@@ -4,11 +4,13 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.Slot;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The service revision to use for the next task in a slot.
@@ -35,7 +37,7 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
         current.spec().isJob()
             ? newest.map(run -> new ReplacementSpec(run, DependencyGate.of(state, service, run)))
             : newest
-                .filter(_ -> slot.hasRunNewestRevision())
+                .filter(_ -> slot.hasRunNewestRevision() || hasFailedPull(service))
                 .map(lastRun -> new ReplacementSpec(lastRun, DependencyGate.OPEN));
     return fallback.orElseGet(() -> new ReplacementSpec(current, gate));
   }
@@ -43,13 +45,27 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
   /** Returns false if the slot's next task would have a new spec that cannot run yet. */
   private static boolean canUpdate(
       ClusterState state, Service service, ServiceRevision current, Slot slot) {
-    boolean lacksImage = service.update() != null && service.update().lacksImage();
     Task newest = slot.retainedTasks().getLast().task();
     ServiceSpec spec = state.serviceRevision(newest.revision()).orElseThrow().spec();
     return current.spec().isJob()
         || spec.hasSameTaskConfig(current.spec())
-        || (!lacksImage
+        || (!lacksImage(state, service, spec, current.spec())
             && new PlacementCheck(state, service.id()).whyUnsatisfiable(newest).isEmpty());
+  }
+
+  /** Returns whether the update has not pulled its image, which includes not having started. */
+  private static boolean lacksImage(
+      ClusterState state, Service service, ServiceSpec previous, ServiceSpec current) {
+    @Nullable UpdateStatus update = service.update();
+    if (update != null && !update.isCompleted()) {
+      return update.lacksImage();
+    }
+    return !previous.task().container().image().equals(current.task().container().image())
+        && state.nodes().anyMatch(node -> node.description().pullsBeforeUpdates());
+  }
+
+  private static boolean hasFailedPull(Service service) {
+    return service.update() != null && service.update().hasFailedPull();
   }
 
   /**

@@ -11,6 +11,8 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.state.Mutation;
@@ -19,6 +21,8 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.placement.Placement;
+import dev.skep.controllers.service.GlobalServiceController;
+import dev.skep.controllers.service.ReplicatedServiceController;
 import dev.skep.controllers.slots.SlotId;
 import dev.skep.controllers.task.RestartController;
 import java.time.Duration;
@@ -154,6 +158,72 @@ class UpdatePullTest {
     Id old = fixture.newestTask("web", 1).revision();
 
     assertThat(crashAndGetNextRevision()).isEqualTo(old);
+  }
+
+  @Test
+  void taskThatCrashesBeforeUpdateStartsRestartsWithItsImageUntilPullFinishes() {
+    fixture.service("web", 1).tasks("web", "1 running@a").updateService("web", NEW_IMAGE);
+    Id old = fixture.newestTask("web", 1).revision();
+
+    assertThat(crashAndGetNextRevision()).isEqualTo(old);
+
+    report("a", "");
+    assertThat(fixture.newestTask("web", 1).revision())
+        .isEqualTo(fixture.service("web").revision());
+  }
+
+  @Test
+  void slotsAddedAfterFailedPullUseWorkingImage() {
+    update(NEW_IMAGE);
+    report("a", DENIED);
+    Id old = fixture.newestTask("web", 1).revision();
+
+    assertThat(scaleUp().revision()).isEqualTo(old);
+
+    fixture.placeTask(fixture.newestTask("web", 2), "b", TaskState.REJECTED);
+    fixture.reconcile(new RestartController(), new SlotId(WEB, 2));
+    assertThat(fixture.tasks("web")).hasSize(3);
+    assertThat(fixture.newestTask("web", 2).revision()).isEqualTo(old);
+  }
+
+  @Test
+  void slotsAddedDuringPullUseNewImage() {
+    update(NEW_IMAGE);
+
+    assertThat(scaleUp().revision()).isEqualTo(fixture.service("web").revision());
+  }
+
+  @Test
+  void nodeThatJoinsAfterFailedPullGetsWorkingImageOfGlobalService() {
+    fixture.service("web", 1, SpecModifier.mode(new Mode.Global())).tasks("web", "a running@a");
+    fixture.updateService("web", NEW_IMAGE).reconcile(UPDATE, WEB);
+    report("a", DENIED);
+
+    fixture.reconcile(new GlobalServiceController(), WEB);
+
+    assertThat(fixture.newestTask("web", "b").revision())
+        .isEqualTo(fixture.newestTask("web", "a").revision());
+  }
+
+  @Test
+  void slotIsNotRefilledWithSpecWhoseRestartPolicyGaveUpOnIt() {
+    fixture.service("web", 2, SpecModifier.restart(RestartPolicy.Condition.NONE));
+    fixture.tasks("web", "1 running@a", "2 running@a");
+    fixture.updateService("web", NEW_IMAGE, SpecModifier.restart(RestartPolicy.Condition.ANY));
+    reconcile();
+    report("a", DENIED);
+
+    fixture.reportTask(fixture.newestTask("web", 2), TaskState.FAILED);
+    fixture.reconcile(new RestartController(), new SlotId(WEB, 2));
+    fixture.reconcile(new ReplicatedServiceController(), WEB);
+
+    assertThat(fixture.newestTask("web", 2).revision())
+        .isEqualTo(fixture.service("web").revision());
+  }
+
+  private Task scaleUp() {
+    fixture.updateService("web", SpecModifier.replicas(2));
+    return fixture.reconcile(new ReplicatedServiceController(), WEB).newestTask("web", 2);
   }
 
   private Id crashAndGetNextRevision() {
