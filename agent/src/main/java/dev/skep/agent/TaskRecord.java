@@ -49,6 +49,13 @@ final class TaskRecord {
   private boolean released;
   private boolean unconfirmed;
   private boolean noEarlierStart;
+
+  /** The number of start calls that may have taken effect on the current container. */
+  private int startCalls;
+
+  /** Whether the current container was seen running or exited, regardless of who started it. */
+  private boolean seenStarted;
+
   private String healthCheckMessage = "";
   private LeaseStatus leaseStatus = LeaseStatus.unrestricted();
 
@@ -195,7 +202,16 @@ final class TaskRecord {
 
   /** Records that an action is about to be executed. */
   synchronized void beginAction(TaskAction action) {
-    expectsStartEvent |= action instanceof TaskAction.Start;
+    if (action instanceof TaskAction.Start) {
+      expectsStartEvent = true;
+      startCalls++;
+    }
+  }
+
+  /** Records that the last start call had no effect, because the container no longer existed. */
+  synchronized void recordRemovedBeforeStart() {
+    startCalls--;
+    invalidateObservation();
   }
 
   /** Records that this agent has finished creating the container and its associated resources. */
@@ -203,6 +219,8 @@ final class TaskRecord {
     createdContainerId =
         found instanceof ObservedContainer.Present present ? present.container() : "";
     noEarlierStart = true;
+    startCalls = 0;
+    seenStarted = false;
     observed(found);
   }
 
@@ -213,6 +231,8 @@ final class TaskRecord {
             || found instanceof ObservedContainer.Running
                 && observed instanceof ObservedContainer.Running;
     observed = found;
+    seenStarted |=
+        found instanceof ObservedContainer.Running || found instanceof ObservedContainer.Exited;
     if (!sameRun) {
       signaledAt = null;
     }
@@ -271,7 +291,7 @@ final class TaskRecord {
         interrupted,
         observed instanceof ObservedContainer.Created created
             && !created.container().equals(createdContainerId),
-        noEarlierStart,
+        noEarlierStart && startCalls == 0 && !seenStarted,
         healthCheckMessage,
         released,
         unconfirmed ? "waiting for a manager to confirm the assignment" : leaseStatus.holdReason(),

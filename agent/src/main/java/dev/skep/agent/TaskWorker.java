@@ -4,6 +4,7 @@ import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.fencing.LeaseStatus;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.PullDecision;
 import dev.skep.agent.task.TaskAction;
 import dev.skep.agent.task.TaskContext;
@@ -257,8 +258,7 @@ final class TaskWorker {
           return;
         }
       }
-      case TaskAction.Start ignored ->
-          taskExecutor.start(record.handle()).ifPresent(record::recordFailure);
+      case TaskAction.Start ignored -> start();
       case TaskAction.Signal ignored -> taskExecutor.runtime().signal(record.handle());
       case TaskAction.Kill ignored -> taskExecutor.runtime().kill(record.handle());
       case TaskAction.RemoveFiles ignored -> taskExecutor.runtime().removeFiles(record.handle());
@@ -267,6 +267,16 @@ final class TaskWorker {
           throw new IllegalStateException(action + " cannot be executed on the runtime");
     }
     record.completeAction(action, scheduler.now());
+  }
+
+  private void start() throws RuntimeFailure {
+    Optional<Failure> failure = taskExecutor.start(record.handle());
+    if (failure.isPresent()
+        && taskExecutor.observe(record.handle()) instanceof ObservedContainer.Absent) {
+      record.recordRemovedBeforeStart();
+    } else {
+      failure.ifPresent(record::recordFailure);
+    }
   }
 
   /**

@@ -14,12 +14,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Pulls the images of updates before their tasks are created, and reports the results. A result is
  * kept for as long as the managers request the image, so that a new leader receives it again.
  */
 final class UpdateImagePuller {
+  private static final Logger LOG = LoggerFactory.getLogger(UpdateImagePuller.class);
+
   /** Delay before a pull is attempted again because the engine was unavailable. */
   private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
 
@@ -116,6 +120,14 @@ final class UpdateImagePuller {
     } catch (RuntimeFailure | InterruptedException e) {
       // The retry does nothing if the pull was canceled.
       scheduler.schedule(RETRY_DELAY, pull.job::request);
+    } catch (RuntimeException e) {
+      // The runtime is closed when the agent stops, which must not fail the update.
+      if (!scheduler.isStopped()) {
+        LOG.error("service {}: internal agent error during a pull", pull.template.service(), e);
+        // The result is stored in the Raft log, and an unknown message could contain credentials.
+        String type = e.getClass().getSimpleName();
+        finish(pull, "internal agent error (" + type + "); see the node's daemon log");
+      }
     } finally {
       executor.releasePermit();
       synchronized (this) {

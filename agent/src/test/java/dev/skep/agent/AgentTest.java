@@ -290,6 +290,28 @@ class AgentTest {
   }
 
   @Test
+  void containerThatIsPrunedJustBeforeItsStartIsCreatedAgain() {
+    SimulatedNode node = new SimulatedNode();
+    node.runtime.beforeNextStart.set(() -> node.runtime.removeExternally(ONE.id()));
+
+    node.agent.assign(fullAssignment(ONE));
+
+    assertThat(node.state(ONE)).isEqualTo("running");
+  }
+
+  @Test
+  void removedContainerOfStartingTaskIsNotCreatedAgainIfItRan() {
+    SimulatedNode node =
+        new SimulatedNode(task -> new Behavior("", "", true, false, false), cache());
+    node.agent.assign(fullAssignment(ONE));
+    assertThat(node.state(ONE)).isEqualTo("starting");
+
+    node.runtime.removeExternally(ONE.id());
+
+    assertThat(node.state(ONE)).isEqualTo("failed: task: the container was removed externally");
+  }
+
+  @Test
   void restartedAgentRecreatesContainerOnlyIfItCannotHaveStarted() {
     AssignmentCache cache = cache();
     SimulatedNode before = new SimulatedNode(task -> Behavior.DEFAULT, cache);

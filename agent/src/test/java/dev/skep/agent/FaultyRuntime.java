@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /** Adds fault injection to a {@link SimulatedRuntime}. */
@@ -36,6 +37,12 @@ final class FaultyRuntime implements ContainerRuntime {
 
   /** The error with which pulls fail, or an empty string if they succeed. */
   volatile String pullError = "";
+
+  /** Runs at the beginning of each pull. */
+  volatile Runnable beforePull = () -> {};
+
+  /** Runs at the beginning of the next start call only. */
+  final AtomicReference<Runnable> beforeNextStart = new AtomicReference<>(() -> {});
 
   private final SimulatedRuntime delegate = new SimulatedRuntime(Tasks.HOST);
   private final Function<AssignedTask, Behavior> behaviors;
@@ -222,6 +229,7 @@ final class FaultyRuntime implements ContainerRuntime {
   @Override
   public void pullImage(AssignedTask task, Optional<Bytes> credentials)
       throws RuntimeFailure, InterruptedException {
+    beforePull.run();
     available().pullImage(task, credentials);
     pulls.add(credentials);
     if (!pullError.isEmpty()) {
@@ -256,6 +264,10 @@ final class FaultyRuntime implements ContainerRuntime {
 
   @Override
   public void start(ContainerHandle handle) throws RuntimeFailure {
+    beforeNextStart.getAndSet(() -> {}).run();
+    if (available().observe(handle) instanceof ObservedContainer.Absent) {
+      throw new RuntimeFailure.Rejected("No such container: " + handle.name());
+    }
     String error = behavior(handle).startError();
     if (!error.isEmpty()) {
       throw new RuntimeFailure.Rejected(error);

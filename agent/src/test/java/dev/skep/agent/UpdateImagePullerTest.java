@@ -118,6 +118,20 @@ class UpdateImagePullerTest {
   }
 
   @Test
+  void unexpectedErrorIsReportedWithoutItsMessage() {
+    node.runtime.beforePull =
+        () -> {
+          throw new IllegalStateException("hunter2");
+        };
+    node.runtime.missingImages.add("web:2");
+
+    request(template);
+
+    assertThat(reportedErrors())
+        .containsExactly("internal agent error (IllegalStateException); see the node's daemon log");
+  }
+
+  @Test
   void retriesAfterEngineOutage() {
     node.runtime.setOutage(true);
     request(template);

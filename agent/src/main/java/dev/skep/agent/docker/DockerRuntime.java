@@ -367,7 +367,11 @@ public final class DockerRuntime implements ContainerRuntime {
     if (!belongsTo(found.get(), task.id())) {
       throw conflict;
     }
-    return ContainerInspection.observed(found.get());
+    ObservedContainer existing = ContainerInspection.observed(found.get());
+    if (existing instanceof ObservedContainer.Absent) {
+      throw new RuntimeFailure.Unavailable("the engine is still removing container " + task.name());
+    }
+    return existing;
   }
 
   @Override

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *     {@link TaskStateMachine}
  * @param adopted whether the container has never started and may be incomplete, because it was
  *     created by an earlier agent process or by a call whose response was lost
- * @param noEarlierStart whether it is certain that no earlier agent process started the container,
- *     which a cached status cannot prove because the cache is written with a delay
+ * @param neverStarted whether it is certain that no agent process has started the container, which
+ *     a cached status cannot prove because the cache is written with a delay
  * @param healthCheckMessage why a container that is slow to start is not healthy yet, or an empty
  *     string
  * @param filesRemoved whether the task's files are known to have been removed
@@ -41,7 +41,7 @@ public record TaskContext(
     Duration stopGracePeriod,
     boolean interrupted,
     boolean adopted,
-    boolean noEarlierStart,
+    boolean neverStarted,
     String healthCheckMessage,
     boolean filesRemoved,
     String holdReason,

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A container that has never started is used only if this agent process created it or its
  *       task was reported as ready. Otherwise it is recreated, because creation can take several
  *       engine calls and a partially created container could run without one of its networks.
- *   <li>If the container of a ready task is removed, for example by {@code docker container prune},
+ *   <li>If a container is removed before its start, for example by {@code docker container prune},
  *       it is created again when the task should start, provided that it cannot have run.
  * </ul>
  */
@@ -161,7 +161,7 @@ public final class TaskStateMachine {
   private static boolean mayBeIncomplete(TaskContext context, Created container) {
     Status last = context.lastStatus();
     boolean recreated =
-        last.state() == TaskState.READY
+        isPrepared(last.state())
             && last.container() != null
             && !last.container().equals(container(container));
     return context.adopted()
@@ -172,9 +172,12 @@ public final class TaskStateMachine {
   /** Returns whether a container that no longer exists may have run. */
   private static boolean mayHaveStarted(TaskContext context) {
     TaskState lastState = context.lastStatus().state();
-    return lastState == TaskState.READY
-        ? !context.noEarlierStart()
-        : lastState.isAfter(TaskState.READY);
+    return isPrepared(lastState) ? !context.neverStarted() : lastState.isAfter(TaskState.READY);
+  }
+
+  /** Returns whether a task in this state has a container that may or may not have started. */
+  private static boolean isPrepared(TaskState state) {
+    return state == TaskState.READY || state == TaskState.STARTING;
   }
 
   private static TaskAction whenAbsent(TaskContext context, Instant time) {
@@ -186,7 +189,7 @@ public final class TaskStateMachine {
     if (mayHaveStarted(context)) {
       return fail(context, time, new Failure(CONTAINER_REMOVED, ""));
     }
-    if (lastState == TaskState.PREPARING || lastState == TaskState.READY) {
+    if (lastState == TaskState.PREPARING || isPrepared(lastState)) {
       String message = context.waitingFor().isEmpty() ? "" : "waiting for " + context.waitingFor();
       return message.isEmpty()
           ? new TaskAction.Create()

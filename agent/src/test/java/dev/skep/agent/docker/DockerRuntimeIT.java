@@ -39,6 +39,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -621,6 +622,28 @@ class DockerRuntimeIT {
     assertThat(engine.inspect(inherits, "{{.State.Health.Status}}")).isEqualTo("starting");
     assertThat(engine.exec(inherits, "ls")).isEqualTo("probed");
     assertThat(engine.exec(disabled, "ls")).isEmpty();
+  }
+
+  @Test
+  void containerThatIsRemovedJustBeforeItsStartIsCreatedAgain() throws IOException {
+    AssignedTask task = task(1, "skep/pause:1", container -> container);
+    AtomicBoolean removed = new AtomicBoolean();
+    node.close();
+    try (RecordingEngineProxy proxy = engine.startRecordingProxy();
+        EngineUnderTest.RunningAgent proxied = engine.start(proxy)) {
+      proxy.beforeEachCall(call -> {
+        if (call.endsWith("/start") && !removed.getAndSet(true)) {
+          engine.docker("rm", task.name()).orThrow();
+        }
+      });
+
+      proxied.agent.assign(fullAssignment(task));
+
+      proxied.awaitState(task, "running");
+      assertThat(removed).isTrue();
+    } finally {
+      node = engine.start();
+    }
   }
 
   @Test

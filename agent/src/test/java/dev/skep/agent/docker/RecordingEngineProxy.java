@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -27,6 +28,7 @@ final class RecordingEngineProxy implements AutoCloseable {
   private final ServerSocketChannel server;
   private final List<SocketChannel> openChannels = new CopyOnWriteArrayList<>();
   private final List<String> calls = new CopyOnWriteArrayList<>();
+  private volatile Consumer<String> beforeCall = _ -> {};
   private volatile Pattern dropPattern = Pattern.compile("(?!)");
 
   /**
@@ -63,6 +65,11 @@ final class RecordingEngineProxy implements AutoCloseable {
    */
   void dropCalls(Pattern call) {
     dropPattern = call;
+  }
+
+  /** Sets an action that receives each call before it is forwarded to the engine. */
+  void beforeEachCall(Consumer<String> action) {
+    beforeCall = action;
   }
 
   private void accept() {
@@ -108,6 +115,7 @@ final class RecordingEngineProxy implements AutoCloseable {
     boolean allowed = true;
     while (request.find()) {
       String call = request.group("method") + " " + request.group("target");
+      beforeCall.accept(call);
       calls.add(call);
       allowed &= !dropPattern.matcher(call).find();
     }

@@ -110,16 +110,20 @@ class TaskStateMachineTest {
             at(TaskState.RUNNING),
             "report failed 'running': task: the container was removed externally"),
         of(
-            "a starting task is never recreated",
-            at(TaskState.STARTING).noEarlierStart(),
+            "a starting task whose container never started is recreated",
+            at(TaskState.STARTING).neverStarted(),
+            "create"),
+        of(
+            "a starting task whose container may have run is not recreated",
+            at(TaskState.STARTING),
             "report failed 'starting': task: the container was removed externally"),
         of(
             "a ready task whose container never started is recreated",
-            at(TaskState.READY).noEarlierStart(),
+            at(TaskState.READY).neverStarted(),
             "create"),
         of(
             "the removal of a container that never started is not a shutdown error",
-            at(TaskState.READY).noEarlierStart().goal(TaskGoal.STOP),
+            at(TaskState.READY).neverStarted().goal(TaskGoal.STOP),
             "report shutdown 'shutdown'"),
         of(
             "a recreated container that may be incomplete is removed",
@@ -460,7 +464,7 @@ class TaskStateMachineTest {
     private @Nullable Instant signaled;
     private boolean interrupted;
     private boolean found;
-    private boolean noEarlierStart;
+    private boolean neverStarted;
     private String healthCheckMessage = "";
     private boolean filesRemoved;
 
@@ -518,8 +522,8 @@ class TaskStateMachineTest {
       return this;
     }
 
-    Builder noEarlierStart() {
-      noEarlierStart = true;
+    Builder neverStarted() {
+      neverStarted = true;
       return this;
     }
 
@@ -549,7 +553,7 @@ class TaskStateMachineTest {
           GRACE,
           interrupted,
           found,
-          noEarlierStart,
+          neverStarted,
           healthCheckMessage,
           filesRemoved,
           "",
