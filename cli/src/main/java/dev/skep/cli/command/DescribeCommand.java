@@ -85,7 +85,9 @@ final class DescribeCommand extends ClientCommand {
     return ok();
   }
 
-  /** Fetches the cause of each service's most recent failure, newest first. */
+  /**
+   * Fetches the cause of each service's most recent failure or pending health check, newest first.
+   */
   private Tree failures(Tree description) {
     List<TaskView> tasks =
         description.at("tasks").isPresent()
@@ -95,7 +97,7 @@ final class DescribeCommand extends ClientCommand {
     List<DescribeFormatter.Failure> failures = new ArrayList<>();
     for (TaskView task :
         tasks.stream().sorted(Comparator.comparing(TaskView::since).reversed()).toList()) {
-      if (List.of("failed", "rejected").contains(task.displayState())
+      if ((List.of("failed", "rejected").contains(task.displayState()) || task.awaitsHealthCheck())
           && failures.size() < FailureFormatter.MAX_FAILURES
           && services.add(task.serviceId())) {
         failures.add(new DescribeFormatter.Failure(task, daemon().failureOf(task)));

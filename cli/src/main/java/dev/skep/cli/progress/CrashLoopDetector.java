@@ -83,7 +83,7 @@ final class CrashLoopDetector {
     } else {
       doneSince.remove(service.service());
     }
-    for (FailedTask failed : service.failures()) {
+    for (FailedTask failed : service.terminations().toList()) {
       streaks.merge(failed.slot(), new Streak(failed, 1, now, now), Streak::followedBy);
     }
   }
@@ -91,7 +91,8 @@ final class CrashLoopDetector {
   private boolean isLooping(ServiceProgress service, Instant warmedUp) {
     int required = service.done() > 0 ? MIN_PARTIAL_FAILURES : MIN_FAILURES;
     return !service.isDone()
-        && service.failures().stream()
+        && service
+            .terminations()
             // Configuration errors have their own timeout, which allows a retry on another node.
             .filter(failed -> !failed.task().misconfigured())
             .map(failed -> Objects.requireNonNull(streaks.get(failed.slot())))

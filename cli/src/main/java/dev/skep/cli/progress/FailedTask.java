@@ -5,7 +5,8 @@ import dev.skep.api.wire.rest.TaskView;
 import java.util.List;
 
 /**
- * A task that terminated although it should have kept running or completed.
+ * A task that terminated although it should have kept running or completed, or that is slow to pass
+ * its first health check.
  *
  * @param slot the key of the task's slot, which its replacements share
  * @param task the task

@@ -1,6 +1,5 @@
 package dev.skep.cli.progress;
 
-import dev.skep.api.value.TaskStatusMessages;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.text.NaturalOrder;
@@ -13,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param rollback the reason for a rollback in progress, or an empty string
  * @param changeOutcome the outcome that the managers have recorded for the awaited change
  * @param failures the tasks that made the change fail; otherwise the last failed task of each slot
- *     that is not in the desired state
+ *     that is not in the desired state, followed by the tasks that are slow to pass their health
+ *     check
  */
 public record ServiceProgress(
     String service,
@@ -95,6 +96,11 @@ public record ServiceProgress(
             default -> OPEN;
           };
     }
+  }
+
+  /** Returns the failures of tasks that have terminated. */
+  Stream<FailedTask> terminations() {
+    return failures.stream().filter(failed -> !failed.task().awaitsHealthCheck());
   }
 
   /** Returns the progress of a service that was removed during the wait. */
@@ -279,13 +285,20 @@ public record ServiceProgress(
         outcome,
         outcome.isAbandoned()
             ? FailedTask.namedIn(outcome.reason(), tasks)
-            : lastFailures(bySlot, isCurrent));
+            : Stream.concat(lastFailures(bySlot, isCurrent).stream(), awaitingHealthCheck(bySlot))
+                .toList());
   }
 
   private static Duration monitor(ServiceView service) {
     boolean publishes = service.ports().stream().anyMatch(port -> port.mode().equals("ingress"));
     return Duration.ofMillis(
         Math.max(service.monitorMillis(), publishes ? MIN_PORT_MONITOR.toMillis() : 0));
+  }
+
+  private static Stream<FailedTask> awaitingHealthCheck(Map<String, List<TaskView>> bySlot) {
+    return bySlot.entrySet().stream()
+        .map(slot -> new FailedTask(slot.getKey(), slot.getValue().getFirst()))
+        .filter(newest -> newest.task().awaitsHealthCheck());
   }
 
   private static List<FailedTask> lastFailures(
@@ -419,9 +432,7 @@ public record ServiceProgress(
 
   private static Slot.Blocker blocker(TaskView task) {
     // A task that waits for its health check is still making progress.
-    if (task.waitingOn().isEmpty()
-        || task.state().equals("running")
-        || task.waitingOn().startsWith(TaskStatusMessages.WAITING_FOR_HEALTH_CHECK)) {
+    if (task.waitingOn().isEmpty() || task.state().equals("running") || task.awaitsHealthCheck()) {
       return Slot.Blocker.NONE;
     }
     return task.node().isEmpty() ? Slot.Blocker.UNPLACED : Slot.Blocker.WAITING;

@@ -72,7 +72,8 @@ public final class DescribeFormatter {
     services(RecordMapper.readAll(description.at("services"), ServiceView.class));
     tasks(RecordMapper.readAll(description.at("tasks"), TaskView.class));
     for (Failure failure : RecordMapper.readAll(description.at("failures"), Failure.class)) {
-      out.add("\nLast failure (" + HumanDuration.since(failure.task().since(), now) + "):");
+      String title = failure.task().awaitsHealthCheck() ? "Pending health check" : "Last failure";
+      out.add("\n" + title + " (" + HumanDuration.since(failure.task().since(), now) + "):");
       out.add(FailureFormatter.format(failure.task(), failure.cause()).indent(1).stripTrailing());
     }
     if (description.at("revisions").isPresent()) {

@@ -22,7 +22,9 @@ public final class FailureFormatter {
         task.state().equals("complete")
             ? "the container exited with code 0 instead of running"
             : failure.error().replace('\n', ' ');
-    out.add("Task " + task.name() + " (" + task.id() + ") failed" + node + ":");
+    String status = task.awaitsHealthCheck() ? "is starting" : "failed";
+    out.add("Task " + task.name() + " (" + task.id() + ") " + status + node + ":");
+    out.addIf(task.awaitsHealthCheck(), "  " + task.waitingOn());
     out.addIf(!error.isEmpty(), "  " + error);
     addBlock(out, "Health check output:", failure.healthOutput().lines().toList());
     addBlock(out, "Last log lines:", failure.logLines());

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.text.FailureFormatter;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -350,6 +352,29 @@ class ServiceProgressTest {
     assertThat(progress.isIdle()).isFalse();
     assertThat(wait(polls(() -> progress), Duration.ofSeconds(3)).toString())
         .contains("1/1 is starting: " + reason);
+  }
+
+  @Test
+  void timeoutShowsOutputOfPendingHealthCheck() throws InterruptedException {
+    TaskView task = task("web.1", 1, "running", "starting", "", "waiting for the health check");
+    ProgressDisplay display = ProgressDisplay.quiet();
+    ConvergenceWaiter waiter =
+        new ConvergenceWaiter(
+            List.of(polls(() -> of(1, task))), display, () -> clock.now, clock::advance);
+
+    assertThat(waiter.run(Duration.ofMinutes(1)).toString()).contains("within 60 s");
+
+    assertThat(waiter.failedTasks()).containsExactly(task);
+    assertThat(FailureFormatter.format(task, new TaskFailureView("", "cold", List.of("up"), "")))
+        .isEqualTo(
+            """
+            Task web.1 (web.1-1) is starting on node-1:
+              waiting for the health check
+              Health check output:
+                cold
+              Last log lines:
+                up\
+            """);
   }
 
   @Test

@@ -5,7 +5,7 @@ import { html } from './preact.js';
 
 /** Shows why a task failed: its error, the output of its health check, and its last log lines. */
 export function Failure({ title, task, expanded = true }) {
-  const { value, error } = useRequest(() => get(path`/tasks/${task.id}/failure`), task.id);
+  const { value, error } = useRequest(() => get(path`/tasks/${task.id}/failure`), `${task.id} ${task.since}`);
   const note = error?.message ?? value?.note;
   return html`<details class=${`failure panel ${expanded ? 'current' : ''}`} open=${expanded}>
     <summary>${title} <span class="muted"><${Age} time=${task.since} /> ago</span></summary>

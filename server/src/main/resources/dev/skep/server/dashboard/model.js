@@ -103,6 +103,9 @@ export const displayState = (task) => (task.state === 'shutdown' && task.error ?
 
 export const hasFailed = (task) => ['failed', 'rejected'].includes(displayState(task));
 
+/** Returns whether a task has started but is slow to pass its first health check. */
+export const awaitsHealthCheck = (task) => Boolean(task.waitingOn?.startsWith('waiting for the health check'));
+
 /** Returns the task that failed most recently, or undefined if none has failed. */
 export const lastFailure = (tasks) =>
   tasks.filter(hasFailed).reduce((last, task) => (last && Date.parse(last.since) >= Date.parse(task.since) ? last : task), undefined);

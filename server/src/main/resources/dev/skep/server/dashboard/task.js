@@ -2,7 +2,7 @@ import { command } from './actions.js';
 import { Timeline } from './events.js';
 import { Logs } from './logs.js';
 import { Failure } from './failure.js';
-import { displayState, hasFailed, isTerminated } from './model.js';
+import { awaitsHealthCheck, displayState, hasFailed, isTerminated } from './model.js';
 import { Age, Image, Link, NotFound, Ports, Properties, statusMessage, TaskState } from './components.js';
 import { html, useState } from './preact.js';
 import { UsageCharts } from './usage.js';
@@ -34,7 +34,8 @@ export function TaskView({ feed, cluster, name }) {
     </div>
     ${Terminal && html`<${Terminal} task=${task.id} name=${shortName(task.name)} />`}
     ${hasFailed(task) && html`<${Failure} title="Failure" task=${task} />`}
-    ${!hasFailed(task) && statusMessage(task) && html`<p class=${task.waitingOn || task.error ? 'warning' : 'muted'}>${statusMessage(task)}</p>`}
+    ${awaitsHealthCheck(task) && html`<${Failure} title="Pending health check" task=${task} />`}
+    ${!hasFailed(task) && !awaitsHealthCheck(task) && statusMessage(task) && html`<p class=${task.waitingOn || task.error ? 'warning' : 'muted'}>${statusMessage(task)}</p>`}
     <${Properties} entries=${[
       ['Stack', task.stack && html`<${Link} kind="stack" name=${task.stack} />`],
       ['Service', html`<a href=${`#/service/${encodeURIComponent(task.service)}`}>${task.service}</a>`],

@@ -1,6 +1,7 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
+import dev.skep.api.value.TaskStatusMessages;
 import java.time.Instant;
 import java.util.List;
 
@@ -62,5 +63,10 @@ public record TaskView(
    */
   public String displayState() {
     return state.equals("shutdown") && !error.isEmpty() ? "failed" : state;
+  }
+
+  /** Returns whether the task has started but is slow to pass its first health check. */
+  public boolean awaitsHealthCheck() {
+    return waitingOn.startsWith(TaskStatusMessages.WAITING_FOR_HEALTH_CHECK);
   }
 }

@@ -98,9 +98,13 @@ final class TaskFailureReader {
         if (inspection.isEmpty()) {
           return "the container has been removed from " + task.host();
         }
-        healthOutput = healthOutput(inspection.get().getState().getHealth());
+        @Nullable HealthState health = inspection.get().getState().getHealth();
+        healthOutput = healthOutput(health);
         readLog(engine, container, new LogDecoder(task, !tty, false));
-        return "";
+        return health != null && "starting".equals(health.getStatus()) && healthOutput.isEmpty()
+            ? "the health check's output is available after the Docker Engine's first check;"
+                + " set a shorter 'interval' to see it sooner"
+            : "";
       }
     } catch (RuntimeFailure e) {
       return unreadable(task, EngineApiException.messageOf(e));
