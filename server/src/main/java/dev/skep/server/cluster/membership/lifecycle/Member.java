@@ -2,30 +2,23 @@ package dev.skep.server.cluster.membership.lifecycle;
 
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.api.Id;
-import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import dev.skep.api.wire.rest.NodeStatusView;
-import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.dispatcher.client.KnownManagers;
 import dev.skep.server.cluster.dispatcher.client.SessionClient;
 import dev.skep.server.cluster.dispatcher.client.TunnelRequestListener;
 import dev.skep.server.cluster.dispatcher.client.WebSocketConnector;
-import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.MemberRecord;
-import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
 import dev.skep.server.cluster.membership.MemberRecordFile;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.cluster.membership.NodeEnvironment;
-import dev.skep.server.cluster.membership.enrollment.EnrollmentClient;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
 import dev.skep.server.cluster.membership.enrollment.ManagerAddressCheck;
-import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
-import dev.skep.server.cluster.membership.enrollment.ProbeListener;
 import dev.skep.server.cluster.membership.manager.ManagerRole;
 import dev.skep.server.cluster.membership.manager.RunningManager;
 import dev.skep.server.cluster.pki.ClusterKey;
@@ -33,7 +26,6 @@ import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.Pem;
-import dev.skep.server.cluster.pki.SigningRequest;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.ReverseTunnelConnector;
 import dev.skep.server.metrics.CertificateMetrics;
@@ -90,6 +82,7 @@ public final class Member implements AutoCloseable {
   private final NodeTunnels tunnels;
   private final CompletableFuture<Void> sessionEstablished = new CompletableFuture<>();
   private final ManagerRole role;
+  private final RenewalClient renewalClient;
   private final ReentrantLock renewalLock = new ReentrantLock();
   private final CertificateMetrics metrics;
   private final double renewalFraction;
@@ -115,6 +108,7 @@ public final class Member implements AutoCloseable {
     this.renewalFraction = environment.random().nextDouble();
     this.managers =
         new KnownManagers(record.get().managers(), this::onManagersChanged, environment.random());
+    this.renewalClient = new RenewalClient(environment, record, managers, tls);
     this.tunnels = new NodeTunnels(this::sendToLeader, environment.random());
     this.reverseTunnels =
         new ReverseTunnelConnector(
@@ -364,7 +358,7 @@ public final class Member implements AutoCloseable {
     renewalLock.lock();
     try {
       KeyPair pair = EcKeys.generate();
-      EnrollmentProtocol.Response response = requestCertificate(pair, timeout);
+      EnrollmentProtocol.Response response = renewalClient.request(credentials, pair, timeout);
       Credentials renewed =
           Credentials.of(
               pair.getPrivate(), Pem.certificate(response.certificate()), credentials.root());
@@ -387,54 +381,6 @@ public final class Member implements AutoCloseable {
       throw new IOException("invalid certificate renewal response: " + e.getMessage(), e);
     } finally {
       renewalLock.unlock();
-    }
-  }
-
-  private EnrollmentProtocol.Response requestCertificate(KeyPair pair, Duration timeout)
-      throws IOException {
-    MemberRecord current = record.get();
-    EnrollmentProtocol.Request request =
-        new EnrollmentProtocol.Request(
-            "",
-            SigningRequest.pem(pair),
-            current.advertiseHost(),
-            new Node.Manager(current.apiAddress(), current.raftAddress()),
-            Node.Availability.ACTIVE,
-            environment.host().description(),
-            false);
-    EnrollmentClient client = new EnrollmentClient(environment.vertx());
-    IOException lastError = new IOException("no manager addresses are known");
-    long startNanos = System.nanoTime();
-    for (ManagerAddress manager : managers.all()) {
-      if (System.nanoTime() - startNanos > timeout.toNanos()) {
-        break;
-      }
-      try {
-        return client.renew(
-            HostPort.parse(manager.address(), 0), tls, request, this::openProbeListener);
-      } catch (LifecycleException e) {
-        lastError = new IOException(e.getMessage(), e);
-      } catch (IOException e) {
-        lastError = e;
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new IOException("interrupted", e);
-      }
-    }
-    throw lastError;
-  }
-
-  /** Opens the listener for the leader's reachability probe during a promotion. */
-  private ProbeListener openProbeListener(List<RaftPeer> leader) {
-    try {
-      ProbeListener.checkReachable(leader);
-      return ProbeListener.open(
-          credentials, MemberAddresses.listenAddresses(record.get(), environment.raftListen()));
-    } catch (LifecycleException e) {
-      LOG.warn("cannot run as a manager: {}", e.getMessage());
-      // Do not listen on any address. The leader's probe then fails and the promotion is reverted,
-      // which is visible to users.
-      return ProbeListener.open(credentials, List.of());
     }
   }
 

@@ -1,0 +1,104 @@
+package dev.skep.server.cluster.membership.lifecycle;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.cluster.dispatcher.client.KnownManagers;
+import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.MemberRecord;
+import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
+import dev.skep.server.cluster.membership.MemberRecordFile;
+import dev.skep.server.cluster.membership.NodeEnvironment;
+import dev.skep.server.cluster.membership.enrollment.EnrollmentClient;
+import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
+import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
+import dev.skep.server.cluster.membership.enrollment.ProbeListener;
+import dev.skep.server.cluster.pki.ClusterTls;
+import dev.skep.server.cluster.pki.Credentials;
+import dev.skep.server.cluster.pki.SigningRequest;
+import java.io.IOException;
+import java.security.KeyPair;
+import java.time.Duration;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Sends a member's certificate renewal request to each known manager until one accepts it. */
+final class RenewalClient {
+  private static final Logger LOG = LoggerFactory.getLogger(RenewalClient.class);
+
+  private final NodeEnvironment environment;
+  private final MemberRecordFile record;
+  private final KnownManagers managers;
+  private final ClusterTls tls;
+
+  RenewalClient(
+      NodeEnvironment environment,
+      MemberRecordFile record,
+      KnownManagers managers,
+      ClusterTls tls) {
+    this.environment = environment;
+    this.record = record;
+    this.managers = managers;
+    this.tls = tls;
+  }
+
+  /**
+   * Requests a certificate for the node's desired role. This method blocks.
+   *
+   * @param credentials the node's current credentials
+   * @param pair the key pair to certify
+   * @param timeout the time after which no more managers are tried
+   * @throws IOException the last manager's error if none of them issued a certificate
+   */
+  EnrollmentProtocol.Response request(Credentials credentials, KeyPair pair, Duration timeout)
+      throws IOException {
+    MemberRecord current = record.get();
+    EnrollmentProtocol.Request request =
+        new EnrollmentProtocol.Request(
+            "",
+            SigningRequest.pem(pair),
+            current.advertiseHost(),
+            new Node.Manager(current.apiAddress(), current.raftAddress()),
+            Node.Availability.ACTIVE,
+            environment.host().description(),
+            false);
+    EnrollmentClient client = new EnrollmentClient(environment.vertx());
+    IOException lastError = new IOException("no manager addresses are known");
+    long startNanos = System.nanoTime();
+    for (ManagerAddress manager : managers.all()) {
+      if (System.nanoTime() - startNanos > timeout.toNanos()) {
+        break;
+      }
+      try {
+        return client.renew(
+            HostPort.parse(manager.address(), 0),
+            tls,
+            request,
+            leader -> openProbeListener(credentials, leader));
+      } catch (LifecycleException e) {
+        lastError = new IOException(e.getMessage(), e);
+      } catch (IOException e) {
+        lastError = e;
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IOException("interrupted", e);
+      }
+    }
+    throw lastError;
+  }
+
+  /** Opens the listener for the leader's reachability probe during a promotion. */
+  private ProbeListener openProbeListener(Credentials credentials, List<RaftPeer> leader) {
+    try {
+      ProbeListener.checkReachable(leader);
+      return ProbeListener.open(
+          credentials, MemberAddresses.listenAddresses(record.get(), environment.raftListen()));
+    } catch (LifecycleException e) {
+      LOG.warn("cannot run as a manager: {}", e.getMessage());
+      // Do not listen on any address. The leader's probe then fails and the promotion is reverted,
+      // which is visible to users.
+      return ProbeListener.open(credentials, List.of());
+    }
+  }
+}
