@@ -59,7 +59,7 @@ final class CrashLoopDetector {
    * Records a poll and returns the services that are in a crash loop. The list is empty while any
    * other service is still starting.
    *
-   * @param services the services that converge together
+   * @param services all services that the command waits for
    */
   List<ServiceProgress> evaluate(List<ServiceProgress> services, Instant now) {
     services.forEach(service -> observe(service, now));

@@ -74,8 +74,8 @@ public final class StabilityTracker {
    * Evaluates the latest poll.
    *
    * @param services the services that converge together
-   * @param allServices all awaited services, including these; changes to the others may free
-   *     capacity
+   * @param allServices all awaited services, including these; the others may free capacity, or be
+   *     needed by a service that crashes without them
    */
   public Status evaluate(
       List<ServiceProgress> services, List<ServiceProgress> allServices, Instant now) {
@@ -84,7 +84,8 @@ public final class StabilityTracker {
     if (abandoned.isPresent()) {
       return new Status.Stuck(abandoned.get());
     }
-    List<ServiceProgress> looping = crashLoops.evaluate(services, now);
+    List<ServiceProgress> looping =
+        crashLoops.evaluate(allServices, now).stream().filter(services::contains).toList();
     if (!looping.isEmpty()) {
       return new Status.CrashLoop(looping);
     }

@@ -131,4 +131,18 @@ class CrashLoopDetectorTest {
     String error = "endpoint web.1.ya43ddnnlh98zkq%sxwpmtrs7u: address already in use";
     assertThat(detectedAt(List.of(crashing("web", 0, error::formatted)))).hasValue(7);
   }
+
+  @Test
+  void keepsWaitingWhileServiceOfAnotherAwaitedStackStarts() {
+    StabilityTracker tracker = new StabilityTracker();
+    IntStream detections =
+        IntStream.range(0, 120)
+            .filter(second -> {
+              ServiceProgress web = WEB.apply(second);
+              List<ServiceProgress> all = List.of(web, runningAfter(35).apply(second));
+              return tracker.evaluate(List.of(web), all, Instant.EPOCH.plusSeconds(second))
+                  instanceof StabilityTracker.Status.CrashLoop;
+            });
+    assertThat(detections.findFirst()).hasValue(70);
+  }
 }
