@@ -28,8 +28,8 @@ class CliLogsTest {
         "s.yml",
         """
         services:
-          web: {image: 'web:1', deploy: {replicas: 2}}
-          db: {image: 'db:1'}
+          web: {image: 'web:1', deploy: {replicas: 2, update_config: {monitor: 1ms}}}
+          db: {image: 'db:1', deploy: {update_config: {monitor: 1ms}}}
         """);
     cli.runOk("apply", "-f", "s.yml", "-s", "shop", "--wait");
     write("shop_web", 1, 1, 1, "GET /");
@@ -71,6 +71,7 @@ class CliLogsTest {
             "shop_db.1@" + host("shop_db", 1) + "  | ready",
             "shop_web.2@" + host("shop_web", 2) + " | oops");
     assertThat(cli.runOk("logs", "--raw", "shop_web", "shop_db")).isEqualTo("GET /\nready\noops\n");
+    assertThat(cli.runOk("logs", "--raw", "shop_web.2")).isEqualTo("oops\n");
     assertThat(cli.runOk("logs", "--no-prefix", "-t", "--grep", "^re", "shop"))
         .isEqualTo("2026-01-01T00:00:02.000000000Z ready\n");
   }
@@ -85,6 +86,7 @@ class CliLogsTest {
         .allMatch(path -> path.matches(".*&since=\\d+\\.\\d+&tail=3"));
     String task = tasks("shop_db").getFirst().id().toString();
     assertThat(cli.runOk("service", "logs", "--no-prefix", task)).isEqualTo("ready\n");
+    assertThat(cli.runOk("service", "logs", "--raw", "shop_web.1")).isEqualTo("GET /\n");
   }
 
   @Test
@@ -96,7 +98,8 @@ class CliLogsTest {
 
   @Test
   void reportsUnknownTargetsInvalidFlagsAndUnscheduledTasks() {
-    assertThat(cli.skep("logs", "nope").err()).isEqualTo("Error: no such stack or service: nope\n");
+    assertThat(cli.skep("logs", "nope").err())
+        .isEqualTo("Error: no such stack, service, or task: nope\n");
     assertThat(cli.skep("service", "logs", "nope").err())
         .isEqualTo("Error: no such service or task: nope\n");
     assertThat(cli.skep("logs", "--since=soon", "shop").code()).isEqualTo(2);

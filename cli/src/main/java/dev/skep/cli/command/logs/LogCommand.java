@@ -94,7 +94,10 @@ abstract class LogCommand extends ClientCommand {
         }
       }
     }
-    throw CliException.failed("no such " + String.join(" or ", kinds) + ": " + reference);
+    String others = String.join(", ", kinds.subList(0, kinds.size() - 1));
+    String conjunction = kinds.size() > 2 ? ", or " : " or ";
+    throw CliException.failed(
+        "no such " + others + conjunction + kinds.getLast() + ": " + reference);
   }
 
   @Override
