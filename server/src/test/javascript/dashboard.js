@@ -35,6 +35,12 @@ applyChange(cluster, { op: 'deleted', kind: 'task', id: '1', fields: {} });
 applyChange(cluster, { op: 'deleted', kind: 'task', id: '1', fields: {} });
 applyChange(cluster, { op: 'updated', kind: 'task', id: '1', fields: { state: 'running' } });
 assertEqual('duplicate changes are idempotent', taskIdsOn('n1'), ['3']);
+const countJob = (fields) => countTasks(
+  buildCluster({ node: nodes, task: [task('1', { desired: 'complete' }), task('2', { desired: 'complete', state: 'complete' })] }),
+  { ...service, desired: 3, ...fields },
+);
+assertEqual('counts the running tasks of a job', countJob({ mode: 'replicated-job' }), { running: 1, desired: 3 });
+assertEqual('a completed global job needs no tasks', countJob({ mode: 'global-job', health: { reason: 'Completed' } }).desired, 0);
 assertEqual('maps task states to CSS classes', [task('4', { desired: 'shutdown' }), task('5', { state: 'failed' }), task('6', { state: 'preparing' })].map(statusClass), ['stopping', 'error', 'pending']);
 const failedAt = (id, since, state) => task(id, { state, error: 'exit 1', since: `2026-01-01T00:00:${since}Z` });
 assertEqual('finds the most recent failure', lastFailure([failedAt('1', '10', 'failed'), failedAt('2', '10.5', 'shutdown'), task('3')]).id, '2');

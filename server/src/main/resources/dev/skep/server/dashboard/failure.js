@@ -3,7 +3,10 @@ import { Age, Link, useRequest } from './components.js';
 import { shortName, stripAnsi } from './format.js';
 import { html } from './preact.js';
 
-/** Shows why a task failed: its error, the output of its health check, and its last log lines. */
+/**
+ * Shows why a task failed: its error, the output of its health check, and its last log lines. If the task can change,
+ * use its ID as the key, so that the previous task's output is not shown while the new output loads.
+ */
 export function Failure({ title, task, expanded = true }) {
   const { value, error } = useRequest(() => get(path`/tasks/${task.id}/failure`), `${task.id} ${task.since}`);
   const note = error?.message ?? value?.note;

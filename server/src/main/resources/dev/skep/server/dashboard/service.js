@@ -45,7 +45,7 @@ export function ServiceView({ feed, cluster, name }) {
       ['Ports', service.ports.length > 0 && html`<${Ports} ports=${service.ports} />`],
       ['Revision', html`${service.revision} (updated <${Age} time=${service.updatedAt} /> ago)`],
     ]} />
-    ${failed && html`<${Failure} title="Last failure" task=${failed} expanded=${isRelevant(failed, service.health)} />`}
+    ${failed && html`<${Failure} key=${failed.id} title="Last failure" task=${failed} expanded=${isRelevant(failed, service.health)} />`}
     <${Rollout} service=${service} tasks=${tasks} />
     <${Configuration} service=${service} />
     <${Logs} kind="service" objectId=${service.id} stack=${service.stack} />
