@@ -11,6 +11,7 @@ import java.lang.management.OperatingSystemMXBean;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +59,11 @@ class FailureCausesIT {
           image: $PAUSE
           ports: ["8081:80"]
           """,
+          "hostport",
+          """
+          image: $PAUSE
+          ports: [{target: 80, published: 8082, mode: host}]
+          """,
           "update",
           """
           image: $PAUSE
@@ -72,9 +78,11 @@ class FailureCausesIT {
   @BeforeAll
   static void applyAllStacks() throws IOException {
     String image = CLUSTER.get().image("skep/pause:1");
-    host()
-        .docker("run", "-d", "--network=host", "--entrypoint=httpd", image, "-f", "-p", "8081")
-        .orThrow();
+    for (String port : List.of("8081", "8082")) {
+      host()
+          .docker("run", "-d", "--network=host", "--entrypoint=httpd", image, "-f", "-p", port)
+          .orThrow();
+    }
     apply("update", "image: $PAUSE\ndeploy: {update_config: {monitor: 1ms}}").join().orThrow();
     for (Map.Entry<String, String> service : SERVICES.entrySet()) {
       RESULTS.put(service.getKey(), apply(service.getKey(), service.getValue()));
@@ -156,6 +164,14 @@ class FailureCausesIT {
   @Test
   void portThatNoNodeCanOpenDoesNotConverge() {
     assertThat(errorOf("port")).contains("port 8081/tcp is unavailable on every node");
+  }
+
+  @Test
+  void hostPortInUseShowsTheBindError() {
+    assertThat(errorOf("hostport"))
+        .contains("service hostport_app keeps failing")
+        .containsPattern(":8082.*address already in use");
+    assertThat(describe("service", "hostport_app")).contains("another process is using port 8082");
   }
 
   @Test
