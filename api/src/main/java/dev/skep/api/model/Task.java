@@ -220,14 +220,20 @@ public record Task(
     public static final int MAX_MESSAGE_LENGTH = 1024;
 
     public Status {
-      message =
-          TaskStatusMessages.intern(
-              Strings.truncate(Immutable.string(message), MAX_MESSAGE_LENGTH));
-      error = Strings.truncate(Immutable.string(error), MAX_MESSAGE_LENGTH);
+      message = TaskStatusMessages.intern(sanitize(message));
+      error = sanitize(error);
       // Deserialization creates separate objects for equal instants. Sharing one saves memory in
       // large clusters.
       runningSince = at.equals(runningSince) ? at : runningSince;
       ports = Immutable.list(ports);
+    }
+
+    /**
+     * Returns a message as one line of limited length. Messages can quote a registry or an image,
+     * and are copied into events, health conditions and update messages that clients print.
+     */
+    public static String sanitize(String text) {
+      return Strings.truncate(Strings.oneLine(Immutable.string(text)), MAX_MESSAGE_LENGTH);
     }
 
     /** Creates a status that has only a state and a message. */

@@ -29,6 +29,19 @@ public final class Strings {
     return text;
   }
 
+  /**
+   * Replaces each run of control characters, including line breaks, with a space. Use it for text
+   * from an engine, a registry or an image, which must not control the user's terminal.
+   */
+  public static String oneLine(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isISOControl(text.charAt(i))) {
+        return text.replaceAll("\\p{Cc}+", " ").strip();
+      }
+    }
+    return text;
+  }
+
   /** Formats a count with a regular noun, such as {@code 1 node} or {@code 2 nodes}. */
   public static String pluralize(long number, String noun) {
     return number + " " + noun + (number == 1 ? "" : "s");

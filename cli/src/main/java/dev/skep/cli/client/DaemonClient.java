@@ -333,8 +333,7 @@ public final class DaemonClient {
     try {
       return get("/tasks/" + task.id() + "/failure", TaskFailureView.class);
     } catch (DaemonException e) {
-      String error = task.error().replaceAll("\\p{Cc}", " ");
-      return new TaskFailureView(error, "", List.of(), "no details: " + e.error().message());
+      return new TaskFailureView(task.error(), "", List.of(), "no details: " + e.error().message());
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.text.NaturalOrder;
@@ -412,7 +413,7 @@ public record ServiceProgress(
     return new Slot(
         label,
         newest.state(),
-        detail.replaceAll("\\p{Cc}", " "),
+        Strings.oneLine(detail),
         isRejected(slot, isCurrent) ? Slot.Blocker.REJECTED : blocker(newest),
         termination(slot, isCurrent));
   }

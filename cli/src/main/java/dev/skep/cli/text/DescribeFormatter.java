@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
@@ -236,7 +237,7 @@ public final class DescribeFormatter {
             event.kind() + " " + event.name(),
             WatchFormatter.summaryWithCount(event),
             event.source(),
-            event.reason().replace('\n', ' '));
+            Strings.oneLine(event.reason()));
       }
       out.add(table.toString().stripTrailing());
     }

@@ -21,7 +21,7 @@ public final class FailureFormatter {
     String error =
         task.state().equals("complete")
             ? "the container exited with code 0 instead of running"
-            : failure.error().replace('\n', ' ');
+            : failure.error();
     String status = task.awaitsHealthCheck() ? "is starting" : "failed";
     out.add("Task " + task.name() + " (" + task.id() + ") " + status + node + ":");
     out.addIf(task.awaitsHealthCheck(), "  " + task.waitingOn());

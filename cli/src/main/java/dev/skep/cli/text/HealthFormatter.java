@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.cli.text.TextTable.Column;
 import java.time.Instant;
@@ -28,19 +29,21 @@ public final class HealthFormatter {
 
   /** Returns the state, reason and message as one line. */
   public static String line(HealthView health) {
-    return summary(health) + ": " + oneLine(health.message());
+    return summary(health) + ": " + Strings.oneLine(health.message());
   }
 
   /** Returns the line for {@code describe}, which includes the age of the condition. */
   static String describe(HealthView health, Instant now) {
     return "%s since %s: %s"
         .formatted(
-            summary(health), HumanDuration.since(health.since(), now), oneLine(health.message()));
+            summary(health),
+            HumanDuration.since(health.since(), now),
+            Strings.oneLine(health.message()));
   }
 
   /** Returns the message for a table cell, or an empty string if the object is healthy. */
   static String problem(HealthView health, boolean wide) {
-    String message = health.is(HealthView.HEALTHY) ? "" : oneLine(health.message());
+    String message = health.is(HealthView.HEALTHY) ? "" : Strings.oneLine(health.message());
     return wide ? message : DockerFormat.truncate(message, MAX_CELL_LENGTH);
   }
 
@@ -51,9 +54,5 @@ public final class HealthFormatter {
     return items.stream().map(message.cell()).allMatch(String::isEmpty)
         ? columns
         : Stream.concat(columns.stream(), Stream.of(message)).toList();
-  }
-
-  private static String oneLine(String message) {
-    return message.replaceAll("\\p{Cntrl}+", " ");
   }
 }

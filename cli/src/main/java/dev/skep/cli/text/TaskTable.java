@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.TaskView;
 import java.time.Instant;
 import java.util.Comparator;
@@ -67,8 +68,7 @@ public final class TaskTable {
     if (reason.isEmpty()) {
       return "";
     }
-    // Replace control characters, because the message may come from an engine or a registry.
-    String line = reason.replaceAll("\\p{Cc}", " ");
+    String line = Strings.oneLine(reason);
     return "\"" + (noTrunc ? line : shorten(line, now)) + "\"";
   }
 

@@ -1,11 +1,11 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.WatchEntry;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Formats a watch entry as one line with the time, the object, the change and its reason.
@@ -17,9 +17,6 @@ public record WatchFormatter(ZonedDateTime now, boolean colored) {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT);
   private static final int OP_WIDTH = 8;
-
-  /** Messages can contain text from containers, which must not control the terminal. */
-  private static final Pattern CONTROL_CHARACTERS = Pattern.compile("\\p{Cc}+");
 
   private static final String BOLD = "1";
   private static final String DIM = "2";
@@ -40,7 +37,7 @@ public record WatchFormatter(ZonedDateTime now, boolean colored) {
       line.append(": ").append(style(entry.warning() ? RED : BOLD, summaryWithCount(entry)));
     }
     if (!entry.reason().isEmpty()) {
-      line.append(" (").append(printable(entry.reason())).append(')');
+      line.append(" (").append(Strings.oneLine(entry.reason())).append(')');
     }
     if (!entry.source().isEmpty()) {
       line.append(' ').append(style(DIM, "[" + entry.source() + "]"));
@@ -68,10 +65,8 @@ public record WatchFormatter(ZonedDateTime now, boolean colored) {
   }
 
   private String style(String code, String text) {
-    return colored ? "\u001b[" + code + "m" + printable(text) + "\u001b[0m" : printable(text);
-  }
-
-  private static String printable(String text) {
-    return CONTROL_CHARACTERS.matcher(text).replaceAll(" ");
+    return colored
+        ? "\u001b[" + code + "m" + Strings.oneLine(text) + "\u001b[0m"
+        : Strings.oneLine(text);
   }
 }

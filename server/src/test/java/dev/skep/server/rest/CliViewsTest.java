@@ -4,16 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.value.TaskState;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -72,6 +77,36 @@ class CliViewsTest {
     assertThat(result.err())
         .contains("service a_web cannot converge", "service c_web cannot converge")
         .doesNotContain("b_web", "in the background");
+  }
+
+  @Test
+  void waitWarnsAboutPortThatOnlySomeNodesCanOpen() throws IOException {
+    cli.manager().reportConflictingPorts(InMemoryManager.OTHER, new Node.Port(Protocol.TCP, 8080));
+    cli.write(
+        "port.yml",
+        "services: {web: {image: 'web:1', ports: ['8080:80'], deploy: {update_config: {monitor: 1ms}}}}");
+
+    CliResult result = cli.skep("apply", "-f", "port.yml", "-s", "a", "--wait");
+
+    assertThat(result.code()).isZero();
+    assertThat(result.err())
+        .contains("warning: service a_web: port 8080/tcp is unavailable on node-2 because");
+  }
+
+  @Test
+  void describeNeverPrintsControlCharactersFromTaskStatus() {
+    cli.runOk("service", "create", "-d", "--name=web", "--restart-condition=none", "web:1");
+    Polling.until(() -> cli.runOk("service", "ls").contains("1/1"));
+    Task task = cli.manager().store().state().tasks().findFirst().orElseThrow();
+    String hostile = "unable to find user \033]0;title\007\u009b2J\rroot";
+    Task.Status failed =
+        task.status().withState(TaskState.FAILED).withMessage(hostile).withError(hostile);
+    cli.manager()
+        .commit(new Mutation.ReportTask(task.id(), Objects.requireNonNull(task.node()), failed));
+
+    assertThat(cli.runOk("describe", "task", "web.1") + cli.runOk("describe", "service", "web"))
+        .contains("Error:\t\tunable to find user ")
+        .doesNotContainPattern("[\\p{Cc}&&[^\\n\\t]]");
   }
 
   @Test

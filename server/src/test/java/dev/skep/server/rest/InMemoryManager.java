@@ -335,6 +335,13 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     observe(node, before.withDescription(before.description().withNetwork(status)));
   }
 
+  /** Reports the routing mesh ports that another process on a node is using. */
+  void reportConflictingPorts(Id node, Node.Port... ports) {
+    Observations.NodeObservation before = Objects.requireNonNull(observations.get(node));
+    observe(
+        node, before.withDescription(before.description().withConflictingPorts(List.of(ports))));
+  }
+
   /** Sets the result of this node's probes. */
   void setProbeResult(NetworkProbeView result) {
     probeResult = result;

@@ -10,8 +10,6 @@ import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.ClusterTime;
-import dev.skep.api.value.Immutable;
-import dev.skep.api.value.Strings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -291,7 +289,7 @@ public sealed interface SessionMessage {
    */
   record PullResult(Id request, Id service, String error) {
     public PullResult {
-      error = Strings.truncate(Immutable.string(error), Task.Status.MAX_MESSAGE_LENGTH);
+      error = Task.Status.sanitize(error);
     }
   }
 

@@ -56,7 +56,7 @@ final class TaskFailureReader {
   /** Returns the cause of a task's failure. Problems with the node are reported in the note. */
   static CompletionStage<TaskFailureView> read(
       EngineAddressResolver engines, ClusterState state, Task task) {
-    TaskFailureReader reader = new TaskFailureReader(OutputExcerpt.of(task.status().error()));
+    TaskFailureReader reader = new TaskFailureReader(task.status().error());
     @Nullable Id node = task.node();
     Task.@Nullable ContainerStatus container = task.status().container();
     if (node == null || container == null) {
