@@ -17,6 +17,8 @@ import dev.skep.cli.text.WatchFormatter;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -127,13 +129,14 @@ final class WatchCommand extends ClientCommand {
     if (after == null && since.isEmpty()) {
       after = events.startRevision().orElse(null);
     }
+    List<Tree> pending = new ArrayList<>();
     while (!invocation().out().checkError()) {
       Optional<EventStream.Event> event = next(events);
       if (event.isEmpty()) {
         requireProgress();
         return;
       }
-      show(event.get());
+      show(event.get(), pending);
     }
   }
 
@@ -167,7 +170,13 @@ final class WatchCommand extends ClientCommand {
     return receivedEvent || now().isAfter(openedAt.plus(MIN_STREAM_DURATION));
   }
 
-  private void show(EventStream.Event event) {
+  /**
+   * Prints entries only when an event ID has arrived. A resumed stream repeats everything after the
+   * last ID, so entries that were printed earlier could appear twice.
+   *
+   * @param pending the entries since the last ID: those of one commit, or the past events
+   */
+  private void show(EventStream.Event event, List<Tree> pending) {
     if (event.event().equals(ErrorResponse.COMPACTED)) {
       throw CliException.failed(
           event.data().at("message").text()
@@ -176,9 +185,11 @@ final class WatchCommand extends ClientCommand {
               + ")");
     }
     if (event.event().equals("change")) {
-      print(event.data());
+      pending.add(event.data());
     }
     if (!event.id().isEmpty()) {
+      pending.forEach(this::print);
+      pending.clear();
       after = Long.valueOf(event.id());
       receivedEvent = true;
     }

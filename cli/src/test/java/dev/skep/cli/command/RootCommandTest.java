@@ -500,6 +500,21 @@ class RootCommandTest {
   }
 
   @Test
+  void watchDoesNotRepeatTheEntriesOfAnInterruptedCommit() {
+    String complete = "id: 7\nevent: change\ndata: " + entry("a") + "\n\n";
+    String partial = "event: change\ndata: " + entry("b") + "\n\n";
+    String last = "id: 8\nevent: change\ndata: " + entry("c") + "\n\n";
+    daemon.raw("GET /watch?summary=true&after=6", "HTTP/1.1 200 OK\r\n\r\n" + complete + partial);
+    daemon.raw("GET /watch?summary=true&after=7", "HTTP/1.1 200 OK\r\n\r\n" + partial + last);
+    daemon.json(
+        "GET /watch?summary=true&after=8",
+        503,
+        "{\"code\":\"not-manager\",\"message\":\"no more\"}");
+    assertThat(skep("watch", "--after", "6", "-o", "json")).isEqualTo(1);
+    assertThat(out().lines()).containsExactly(entry("a"), entry("b"), entry("c"));
+  }
+
+  @Test
   void watchWithoutEventsResumesFromStartRevision() {
     tick = Duration.ofSeconds(2);
     daemon.raw("GET /watch?summary=true", "HTTP/1.1 200 OK\r\nSkep-Revision: 6\r\n\r\n:\n\n");

@@ -35,6 +35,9 @@ final class WatchTargets {
         .filter(candidate -> candidate.name().equals(ref))
         .findFirst()
         .map(candidate -> byName(state, candidate))
+        .or(() ->
+            Optional.of(stack(ref))
+                .filter(_ -> kinds.contains(Kind.STACK) && isStackLabel(state, ref)))
         .or(() -> byId(state, kinds, ref))
         .orElseThrow(() -> notFound(state, kinds, ref));
   }
@@ -52,6 +55,12 @@ final class WatchTargets {
   /** Matches a node and the tasks that are assigned to it. */
   static Predicate<EventScope> node(Id id) {
     return scope -> id.equals(scope.node());
+  }
+
+  /** A stack from {@code docker stack deploy} has no object, but only labels on its services. */
+  private static boolean isStackLabel(ClusterState state, String name) {
+    return state.activeStackNames().contains(name)
+        || state.history().entries().anyMatch(entry -> entry.scope().stack().equals(name));
   }
 
   private record Candidate(Kind kind, Id id, String name, boolean exists) {}

@@ -3,9 +3,12 @@ package dev.skep.server.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Event;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.cli.client.DaemonClient;
@@ -145,7 +148,7 @@ class CliWatchTest {
     assertThat(watch("shop_web --warnings --since 1h -o json"))
         .singleElement()
         .asString()
-        .containsPattern("\"count\":[3-9],\"warning\":true");
+        .containsPattern("\"count\":([3-9]|\\d\\d+),\"warning\":true");
   }
 
   @Test
@@ -174,6 +177,16 @@ class CliWatchTest {
     assertThat(skep("stack rm shop")).isZero();
     runUntil(state -> state.stackByName("shop").isEmpty());
     assertThat(watch("shop --since 1h")).anyMatch(line -> line.contains("StackApplied"));
+  }
+
+  @Test
+  void stackThatConsistsOnlyOfLabelsCanBeWatched() {
+    ServiceSpec spec =
+        Samples.spec("shop_web", 1).withLabels(Map.of(Stack.NAMESPACE_LABEL, "shop"));
+    manager.commit(Samples.create(spec).toArray(Mutation[]::new));
+    runUntil(state -> state.tasks().findAny().isPresent());
+    markEnd("shop_web");
+    assertThat(watch("shop --since 1h")).anyMatch(line -> line.contains("ScaledUp"));
   }
 
   @Test
@@ -267,7 +280,8 @@ class CliWatchTest {
 
   private List<String> watch(String arguments) {
     assertThat(skep("watch " + arguments)).as(text(err)).isZero();
-    return text(out).lines().takeWhile(line -> !line.contains(END)).toList();
+    // A repeat moves a past event behind the end marker, so later lines count too.
+    return text(out).lines().filter(line -> !line.contains(END)).toList();
   }
 
   private int skep(String command) {
