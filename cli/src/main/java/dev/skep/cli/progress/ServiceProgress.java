@@ -1,6 +1,7 @@
 package dev.skep.cli.progress;
 
 import dev.skep.api.value.Strings;
+import dev.skep.api.value.WaitPhrases;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.text.NaturalOrder;
@@ -174,7 +175,7 @@ public record ServiceProgress(
   }
 
   private boolean awaitsDependency() {
-    return waitingOn.contains("waiting for service ");
+    return waitingOn.contains(WaitPhrases.DEPENDENCY);
   }
 
   /** Returns whether the service is on its way to the desired state and is not blocked. */
@@ -210,7 +211,8 @@ public record ServiceProgress(
 
   /** Returns whether an update keeps the old tasks because no node is suitable for new ones. */
   public boolean isWaitingForNode() {
-    return waitingOn.startsWith("update: ") && waitingOn.contains("no suitable node");
+    return waitingOn.startsWith(WaitPhrases.UPDATE)
+        && waitingOn.contains(WaitPhrases.NO_SUITABLE_NODE);
   }
 
   /** Returns whether any task is waiting to be scheduled, or is not created for lack of a node. */

@@ -1,6 +1,7 @@
 package dev.skep.cli.text;
 
 import dev.skep.api.value.Strings;
+import dev.skep.api.value.WaitPhrases;
 import dev.skep.api.wire.rest.TaskView;
 import java.time.Instant;
 import java.util.Comparator;
@@ -17,7 +18,8 @@ public final class TaskTable {
   private static final int MAX_ERROR_LENGTH = 30;
 
   /** Matches the wait reason of a task whose restart is delayed, and captures the time. */
-  private static final Pattern BACK_OFF = Pattern.compile("back-off until ([\\d-]+T[\\d:]+Z)");
+  private static final Pattern BACK_OFF =
+      Pattern.compile(WaitPhrases.BACK_OFF + "([\\d-]+T[\\d:]+Z)");
 
   private TaskTable() {}
 

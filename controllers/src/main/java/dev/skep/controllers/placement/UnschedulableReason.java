@@ -4,6 +4,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.state.Capacity;
 import dev.skep.api.state.index.NodeReservations;
+import dev.skep.api.value.WaitPhrases;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -22,9 +23,6 @@ import java.util.stream.Collectors;
  * for new tasks); 0/5 nodes are available: 3 do not match node.labels.disk == ssd, 2 are drained}.
  */
 final class UnschedulableReason {
-  /** The start of Swarm's message, without the node counts. */
-  private static final String NO_SUITABLE_NODE = "no suitable node";
-
   /** Maximum number of distinct causes to list. The remaining nodes are only counted. */
   private static final int MAX_DETAILS = 6;
 
@@ -98,7 +96,7 @@ final class UnschedulableReason {
 
   private String toMessage(int nodes) {
     if (filters.isEmpty()) {
-      return NO_SUITABLE_NODE;
+      return WaitPhrases.NO_SUITABLE_NODE;
     }
     String counts =
         filters.entrySet().stream()
@@ -107,7 +105,7 @@ final class UnschedulableReason {
                     .thenComparing(Map.Entry.comparingByKey()))
             .map(entry -> entry.getKey().explain(entry.getValue()))
             .collect(Collectors.joining("; "));
-    return NO_SUITABLE_NODE
+    return WaitPhrases.NO_SUITABLE_NODE
         + " ("
         + counts
         + "); 0/"

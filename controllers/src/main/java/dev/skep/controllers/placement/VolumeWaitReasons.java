@@ -2,6 +2,7 @@ package dev.skep.controllers.placement;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
+import dev.skep.api.value.WaitPhrases;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -14,9 +15,10 @@ public final class VolumeWaitReasons {
 
   /** Returns the wait reason for a volume on a node that is down. */
   public static String nodeDown(String volume, Node node) {
-    return ("waiting for volume %s on node %s, which is down; if the node is lost, run 'skep volume"
-            + " release %s' to continue without its data")
-        .formatted(volume, node.meta().name(), volume);
+    return WaitPhrases.VOLUME
+        + (" %s on node %s, which is down; if the node is lost, run 'skep volume"
+                + " release %s' to continue without its data")
+            .formatted(volume, node.meta().name(), volume);
   }
 
   /**
@@ -27,44 +29,51 @@ public final class VolumeWaitReasons {
   static String nodeUnsuitable(String volume, Node node, String cause) {
     return node.status().state() == Node.State.DOWN
         ? nodeDown(volume, node)
-        : ("waiting for volume %s on node %s, which %s; to use another node, run 'skep volume move"
-                + " %s NODE'")
-            .formatted(volume, node.meta().name(), cause, volume);
+        : WaitPhrases.VOLUME
+            + " %s on node %s, which %s; to use another node, run 'skep volume move %s NODE'"
+                .formatted(volume, node.meta().name(), cause, volume);
   }
 
   static String nodeRemoved(Volume volume) {
-    return ("waiting for volume %s on node %s, which left the cluster; join the host again, or run"
-            + " 'skep volume release %s' to continue without its data")
-        .formatted(volume.name(), volume.hostname(), volume.name());
+    return WaitPhrases.VOLUME
+        + (" %s on node %s, which left the cluster; join the host again, or run"
+                + " 'skep volume release %s' to continue without its data")
+            .formatted(volume.name(), volume.hostname(), volume.name());
   }
 
   static String moving(Volume volume) {
-    return "waiting for volume %s, which is being moved from node %s"
-        .formatted(volume.name(), volume.hostname());
+    return WaitPhrases.VOLUME
+        + " %s, %s from node %s"
+            .formatted(volume.name(), WaitPhrases.VOLUME_MOVING, volume.hostname());
   }
 
   static String missing(Volume volume) {
-    return ("waiting for volume %s, which was deleted on node %s; drain the node and restore it there, or run 'skep"
-            + " volume release %s' to continue without its data")
-        .formatted(volume.name(), volume.hostname(), volume.name());
+    return WaitPhrases.VOLUME
+        + (" %s, which was deleted on node %s; drain the node and restore it there, or run 'skep"
+                + " volume release %s' to continue without its data")
+            .formatted(volume.name(), volume.hostname(), volume.name());
   }
 
   static String differentNodes(String volume, Node node, String other, Node otherNode) {
-    return ("waiting for volumes %s on node %s and %s on node %s, which must be on the same node;"
-            + " move one of them with 'skep volume move'")
-        .formatted(volume, node.meta().name(), other, otherNode.meta().name());
+    return WaitPhrases.VOLUME
+        + (" %s on node %s and volume %s on node %s, which must be on the same node;"
+                + " move one of them with 'skep volume move'")
+            .formatted(volume, node.meta().name(), other, otherNode.meta().name());
   }
 
   static String severalCopies(String volume, List<Node> nodes, List<Node> released) {
-    return ("waiting for volume %s, which exists on nodes %s%s; choose a copy with 'skep volume"
-            + " move %s NODE' or with a placement constraint")
-        .formatted(
-            volume,
-            hostnames(nodes),
-            released.isEmpty()
-                ? ""
-                : " (and as a released copy, which may be newer, on " + hostnames(released) + ")",
-            volume);
+    return WaitPhrases.VOLUME
+        + (" %s, which exists on nodes %s%s; choose a copy with 'skep volume"
+                + " move %s NODE' or with a placement constraint")
+            .formatted(
+                volume,
+                hostnames(nodes),
+                released.isEmpty()
+                    ? ""
+                    : " (and as a released copy, which may be newer, on "
+                        + hostnames(released)
+                        + ")",
+                volume);
   }
 
   private static String hostnames(List<Node> nodes) {
@@ -79,8 +88,9 @@ public final class VolumeWaitReasons {
   }
 
   static String inventoryMissing(String volume, Node node) {
-    return "waiting for volume %s, which may exist on node %s; the node has not listed its volumes"
-        .formatted(volume, node.meta().name());
+    return WaitPhrases.VOLUME
+        + " %s, which may exist on node %s; %s"
+            .formatted(volume, node.meta().name(), WaitPhrases.VOLUME_NOT_LISTED);
   }
 
   static String inUse(String volume, Node node) {

@@ -11,6 +11,7 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.value.WaitPhrases;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
@@ -153,7 +154,7 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
       return steps.stopSuperseded(rollout, rollout.stalledSlotsMessage());
     }
     if (!slots.gate().isOpen()) {
-      return steps.stopSuperseded(rollout, "update: " + slots.gate().reason());
+      return steps.stopSuperseded(rollout, WaitPhrases.UPDATE + slots.gate().reason());
     }
     Rollout counted = status.slots() == 0 ? Rollout.of(slots, status.withSlots(outdated)) : rollout;
     return steps.advance(counted, PullPhase.of(counted, view, placement, now));

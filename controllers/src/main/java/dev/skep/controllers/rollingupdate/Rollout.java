@@ -6,6 +6,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.WaitPhrases;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
@@ -100,9 +101,9 @@ record Rollout(
         this.slots.stream().filter(slot -> slot.isAbandonedByRollout(attempts())).toList();
     return slots.isEmpty()
         ? ""
-        : ("update: an earlier revision is still running in %s because the new task failed and the"
-                + " restart policy allows no further attempts")
-            .formatted(Slot.describe(slots));
+        : WaitPhrases.UPDATE
+            + "%s in %s because the new task failed and the restart policy allows no further attempts"
+                .formatted(WaitPhrases.UPDATE_ABANDONED, Slot.describe(slots));
   }
 
   /**

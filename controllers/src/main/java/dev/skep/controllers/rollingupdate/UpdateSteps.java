@@ -9,6 +9,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.value.WaitPhrases;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.PlacedTask;
@@ -116,7 +117,7 @@ final class UpdateSteps {
       }
       report(status.withPull(pull.request()));
       requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
-      return toPlan("update: " + message);
+      return toPlan(WaitPhrases.UPDATE + message);
     }
     if (!pull.failures().isEmpty()) {
       changes.event("ImagePullFailed", "continuing despite " + pull.describeFailure());
@@ -196,23 +197,26 @@ final class UpdateSteps {
     rollout.nextDelayEnd(now).ifPresent(this::requeueNoLaterThan);
     if (next.isEmpty() && free > 0) {
       requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
-      return "update: %s of %s slots keep running an earlier revision: %s"
-          .formatted(
-              remaining,
-              rollout.slots().size(),
-              whyBlocked(outdated.getFirst(), rollout.policy()).orElseThrow());
+      return WaitPhrases.UPDATE
+          + "%s of %s %s: %s"
+              .formatted(
+                  remaining,
+                  rollout.slots().size(),
+                  WaitPhrases.UPDATE_UNSCHEDULABLE,
+                  whyBlocked(outdated.getFirst(), rollout.policy()).orElseThrow());
     }
     List<Slot> waitedFor =
         Stream.concat(sorted(inProgress.stream()).stream(), sorted(next.stream()).stream())
             .toList();
-    return "update: %s of %s slots still run an earlier revision; waiting for %s%s"
-        .formatted(
-            remaining,
-            rollout.slots().size(),
-            Slot.describe(waitedFor),
-            rollout.policy().delay().isZero()
-                ? " to start"
-                : " to start and for the update delay to elapse");
+    return WaitPhrases.UPDATE
+        + "%s of %s slots still run an earlier revision; waiting for %s%s"
+            .formatted(
+                remaining,
+                rollout.slots().size(),
+                Slot.describe(waitedFor),
+                rollout.policy().delay().isZero()
+                    ? " to start"
+                    : " to start and for the update delay to elapse");
   }
 
   /**

@@ -3,10 +3,11 @@ package dev.skep.controllers.slots;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
-import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Strings;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.value.WaitPhrases;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -29,15 +30,38 @@ import java.util.Set;
  * Controllers check the gate before they start a task, and {@link Dependents} determines when to
  * check it again.
  *
- * @param reason the human-readable wait reason; empty if the gate is open
+ * @param unmet the dependencies whose conditions are not met; empty if the gate is open
  */
-public record DependencyGate(String reason) {
+public record DependencyGate(List<Unmet> unmet) {
   /** An open dependency gate, meaning that there are no unmet dependencies. */
-  public static final DependencyGate OPEN = new DependencyGate("");
+  public static final DependencyGate OPEN = new DependencyGate(List.of());
+
+  public DependencyGate {
+    unmet = List.copyOf(unmet);
+  }
+
+  /**
+   * A dependency whose condition is not met.
+   *
+   * @param service the name of the service that is depended on
+   * @param description the service name, followed by the condition and its progress
+   */
+  public record Unmet(String service, String description) {}
 
   /** Returns whether tasks are allowed to start. */
   public boolean isOpen() {
-    return reason.isEmpty();
+    return unmet.isEmpty();
+  }
+
+  /** Returns the human-readable wait reason, or an empty string if the gate is open. */
+  public String reason() {
+    if (isOpen()) {
+      return "";
+    }
+    int more = unmet.size() - 1;
+    String suffix =
+        more == 0 ? "" : "; also waiting for " + Strings.pluralize(more, "other service");
+    return WaitPhrases.DEPENDENCY + unmet.getFirst().description() + suffix;
   }
 
   /**
@@ -74,21 +98,12 @@ public record DependencyGate(String reason) {
     if (bypassesGate(service, revision) || hasStartedTask(slots, equivalentRevisions)) {
       return OPEN;
     }
-    ServiceSpec spec = revision.spec();
-    List<String> unmet =
-        spec.dependencies().stream()
-            .map(dependency -> DependencyCondition.describeIfUnmet(state, dependency))
-            .flatMap(Optional::stream)
-            .toList();
-    if (unmet.isEmpty()) {
-      return OPEN;
-    }
-    int more = unmet.size() - 1;
-    String suffix =
-        more == 0
-            ? ""
-            : "; also waiting for " + more + (more == 1 ? " other service" : " other services");
-    return new DependencyGate("waiting for service " + unmet.getFirst() + suffix);
+    return new DependencyGate(
+        revision.spec().dependencies().stream()
+            .flatMap(dependency ->
+                DependencyCondition.describeIfUnmet(state, dependency).stream()
+                    .map(description -> new Unmet(dependency.service(), description)))
+            .toList());
   }
 
   private static boolean bypassesGate(Service service, ServiceRevision revision) {

@@ -5,6 +5,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.value.WaitPhrases;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -69,7 +70,7 @@ final class RestartBackoff {
    * @param next the time of the next attempt
    */
   static String waitReason(Task last, int failures, Instant next) {
-    String until = "back-off until " + next.truncatedTo(ChronoUnit.SECONDS);
+    String until = WaitPhrases.BACK_OFF + next.truncatedTo(ChronoUnit.SECONDS);
     String error = last.status().error();
     if (last.status().misconfigured()) {
       return until + " because the engine rejected the service's configuration: " + error;

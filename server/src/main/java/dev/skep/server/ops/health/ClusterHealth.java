@@ -34,7 +34,7 @@ public final class ClusterHealth {
   private final Map<Id, HealthView> services = new HashMap<>();
   private int dependencyDepth;
   private @Nullable Map<String, List<Service>> servicesByStack;
-  private @Nullable List<Node> nodesWithPortConflicts;
+  private @Nullable PortConflicts portConflicts;
   private @Nullable NodeHealth nodes;
 
   public ClusterHealth(ClusterState state, Instant now) {
@@ -79,7 +79,7 @@ public final class ClusterHealth {
         Collections.min(
             unhealthy,
             Comparator.comparing((Service service) -> of(service), HealthView.WORST_FIRST)
-                .thenComparing(service -> of(service).reason().contains("Dependency"))
+                .thenComparing(service -> ServiceHealth.awaitsDependency(of(service)))
                 .thenComparing(service -> service.meta().name()));
     String others = unhealthy.size() == 1 ? "" : " (and " + (unhealthy.size() - 1) + " more)";
     return of(worst).withPrefix(worst.meta().name() + others + ": ");
@@ -121,15 +121,10 @@ public final class ClusterHealth {
     return Optional.of(health);
   }
 
-  /** Returns the ready nodes that cannot open a published port, sorted by ID. */
-  List<Node> nodesWithPortConflicts() {
-    if (nodesWithPortConflicts == null) {
-      nodesWithPortConflicts =
-          state.nodesById().stream()
-              .filter(node -> node.status().state() == Node.State.READY)
-              .filter(node -> !node.description().conflictingPorts().isEmpty())
-              .toList();
+  PortConflicts portConflicts() {
+    if (portConflicts == null) {
+      portConflicts = new PortConflicts(state);
     }
-    return nodesWithPortConflicts;
+    return portConflicts;
   }
 }

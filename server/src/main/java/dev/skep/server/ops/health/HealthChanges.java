@@ -13,10 +13,14 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.slots.RestartRule;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -119,15 +123,42 @@ public final class HealthChanges {
       return;
     }
     ClusterHealth before = new ClusterHealth(state, previous);
-    Instant oldest = previous.minus(ClusterHealth.MAX_SETTLE_TIME);
-    state
-        .tasks()
-        .filter(task -> task.state() == TaskState.RUNNING && task.status().at().isAfter(oldest))
-        .map(Task::service)
-        .distinct()
+    mayHaveSettledSince(previous).stream()
         .flatMap(id -> state.service(id).stream())
         .filter(service -> !before.of(service).equals(health.of(service)))
         .forEach(this::addService);
+  }
+
+  /**
+   * Returns the services that can have a task that became stable. This runs every second, so it
+   * avoids evaluating every service that has recently started a task. A task becomes stable at the
+   * end of its monitor period, or later only if it follows failures.
+   */
+  private Set<Id> mayHaveSettledSince(Instant previous) {
+    Instant oldest = previous.minus(ClusterHealth.MAX_SETTLE_TIME);
+    Map<Id, Duration> monitorOfStarted = new HashMap<>();
+    Set<Id> failed = new HashSet<>();
+    Set<Id> candidates = new LinkedHashSet<>();
+    state
+        .tasks()
+        .forEach(task -> {
+          if (task.precedingFailures() > 0 || RestartRule.terminatedOnItsOwn(task)) {
+            failed.add(task.service());
+          }
+          if (task.state() == TaskState.RUNNING && task.status().at().isAfter(oldest)) {
+            Duration monitor = monitorOfStarted.computeIfAbsent(task.service(), this::monitor);
+            Instant end = FailureSeries.afterRunning(task, monitor);
+            if (end.isAfter(previous) && !end.isAfter(health.now())) {
+              candidates.add(task.service());
+            }
+          }
+        });
+    failed.stream().filter(monitorOfStarted::containsKey).forEach(candidates::add);
+    return candidates;
+  }
+
+  private Duration monitor(Id service) {
+    return state.spec(service).map(spec -> spec.update().monitor()).orElse(Duration.ZERO);
   }
 
   private void addService(Id id) {

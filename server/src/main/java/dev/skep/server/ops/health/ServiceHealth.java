@@ -10,15 +10,14 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
-import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
-import dev.skep.api.value.Strings;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.value.TaskStatusMessages;
+import dev.skep.api.value.WaitPhrases;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.DependencyGate;
@@ -36,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Computes the condition of one service. The first rule of {@link #evaluate} that applies wins. */
 final class ServiceHealth {
+  private static final String DEPENDENCY_FAILED = "DependencyFailed";
+  private static final String WAITING_FOR_DEPENDENCY = "WaitingForDependency";
+
   private static final Comparator<Task> NEWEST_FIRST =
       Comparator.comparingLong((Task task) -> task.meta().version()).reversed();
 
@@ -45,7 +47,7 @@ final class ServiceHealth {
   private final ServiceRevision revision;
   private final ServiceSpec spec;
   private final RolloutAttempts attempts;
-  private final String waitReason;
+  private final NodeEligibility eligibility;
 
   /** The conditions of the slots that are in use, worst first and then oldest first. */
   private final List<HealthView> slots = new ArrayList<>();
@@ -62,7 +64,7 @@ final class ServiceHealth {
     this.revision = state.serviceRevision(service.revision()).orElseThrow();
     this.spec = revision.spec();
     this.attempts = RolloutAttempts.of(state, service, spec);
-    this.waitReason = state.waitReason(service.id()).orElse("").replaceFirst("^(update|job): ", "");
+    this.eligibility = NodeEligibility.of(spec);
     Set<SlotKey> used = evaluateSlots();
     this.requiredSlots =
         switch (spec.mode()) {
@@ -72,7 +74,7 @@ final class ServiceHealth {
               used.size()
                   + state
                       .nodes()
-                      .filter(NodeEligibility.of(spec)::canAcceptTask)
+                      .filter(eligibility::canAcceptTask)
                       .filter(node -> !used.contains(SlotKey.forNode(node.id())))
                       .count();
         };
@@ -112,8 +114,7 @@ final class ServiceHealth {
   /** Returns false for the slot of a global service on a node that should not run it. */
   private boolean isEligible(SlotKey slot) {
     @Nullable Id node = slot.node();
-    return node == null
-        || state.node(node).filter(NodeEligibility.of(spec)::canKeepTask).isPresent();
+    return node == null || state.node(node).filter(eligibility::canKeepTask).isPresent();
   }
 
   HealthView evaluate() {
@@ -167,25 +168,10 @@ final class ServiceHealth {
   }
 
   private Optional<HealthView> unavailablePort() {
-    for (var published : spec.endpoint().resolvePorts(service.allocatedEndpoint().ports())) {
-      Node.Port port = new Node.Port(published.protocol(), published.published());
-      List<Node> nodes =
-          cluster.nodesWithPortConflicts().stream()
-              .filter(node -> node.description().conflictingPorts().contains(port))
-              .toList();
-      if (published.mode() == PublishMode.INGRESS && !nodes.isEmpty()) {
-        String message =
-            "another process is using port %s on %s%s"
-                .formatted(
-                    port,
-                    nodes.getFirst().meta().name(),
-                    nodes.size() == 1
-                        ? ""
-                        : " and " + Strings.pluralize(nodes.size() - 1, "other node"));
-        return Optional.of(degraded("PortUnavailable", message, changedAt()));
-      }
-    }
-    return Optional.empty();
+    return spec.endpoint().resolvePorts(service.allocatedEndpoint().ports()).stream()
+        .flatMap(port -> cluster.portConflicts().describe(port).stream())
+        .findFirst()
+        .map(message -> degraded("PortUnavailable", message, changedAt()));
   }
 
   private Optional<HealthView> unmetDependency() {
@@ -196,19 +182,18 @@ final class ServiceHealth {
     if (gate.isOpen()) {
       return Optional.empty();
     }
-    // The gate's reason names the first dependency that is not met.
-    boolean failed =
-        spec.dependencies().stream()
-            .map(ServiceSpec.Dependency::service)
-            .filter(name -> gate.reason().startsWith(name, "waiting for service ".length()))
-            .max(Comparator.comparingInt(String::length))
-            .filter(this::isMissingOrDegraded)
-            .isPresent();
-    String message = describeOutdated() + gate.reason();
+    DependencyGate failed =
+        new DependencyGate(
+            gate.unmet().stream().filter(unmet -> isMissingOrDegraded(unmet.service())).toList());
     return Optional.of(
-        failed
-            ? degraded("DependencyFailed", message, changedAt())
-            : progressing("WaitingForDependency", message, changedAt()));
+        failed.isOpen()
+            ? progressing(WAITING_FOR_DEPENDENCY, describeOutdated() + gate.reason(), changedAt())
+            : degraded(DEPENDENCY_FAILED, describeOutdated() + failed.reason(), changedAt()));
+  }
+
+  /** Returns whether a condition is caused by another service. */
+  static boolean awaitsDependency(HealthView health) {
+    return List.of(DEPENDENCY_FAILED, WAITING_FOR_DEPENDENCY).contains(health.reason());
   }
 
   private boolean isMissingOrDegraded(String dependency) {
@@ -230,12 +215,21 @@ final class ServiceHealth {
 
   private Optional<HealthView> update() {
     @Nullable UpdateStatus update = service.update();
-    if (outdated.isEmpty() && (update == null || !update.isInProgress())) {
+    boolean inProgress = update != null && update.isInProgress();
+    if (outdated.isEmpty() && !inProgress) {
       return Optional.empty();
     }
-    if (waitReason.contains("slots keep running an earlier revision")
-        || waitReason.startsWith("an earlier revision is still running")) {
+    String waitReason =
+        state.waitReason(service.id()).orElse("").replaceFirst("^" + WaitPhrases.UPDATE, "");
+    if (waitReason.contains(WaitPhrases.UPDATE_UNSCHEDULABLE)
+        || waitReason.startsWith(WaitPhrases.UPDATE_ABANDONED)) {
       return Optional.of(degraded("UpdateBlocked", waitReason, changedAt()));
+    }
+    if (!inProgress && outdated.stream().allMatch(task -> pausedNode(task).isPresent())) {
+      String message =
+          "node %s is paused; set its availability to active to finish the update"
+              .formatted(pausedNode(outdated.getFirst()).orElseThrow().meta().name());
+      return Optional.of(degraded("UpdateBlocked", describeOutdated() + message, changedAt()));
     }
     if (update != null && (update.isRollback() || update.awaitsRollback())) {
       return Optional.of(
@@ -243,6 +237,14 @@ final class ServiceHealth {
     }
     String message = waitReason.isEmpty() ? "updating to revision " + service.number() : waitReason;
     return Optional.of(progressing("Updating", message + describeHealthCheck(), changedAt()));
+  }
+
+  /** Returns the node of a global service's task if it is paused, so that updates skip it. */
+  private Optional<Node> pausedNode(Task task) {
+    return Optional.ofNullable(task.slotNode())
+        .flatMap(state::node)
+        .filter(node ->
+            node.availability() == Node.Availability.PAUSE && eligibility.canKeepTask(node));
   }
 
   /** Returns a message suffix if a task is slow to pass its health check. */

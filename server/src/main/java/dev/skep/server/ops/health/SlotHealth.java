@@ -7,17 +7,14 @@ import static dev.skep.api.wire.rest.HealthView.progressing;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
-import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.value.TaskStatusMessages;
+import dev.skep.api.value.WaitPhrases;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.RolloutAttempts;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -31,15 +28,6 @@ import org.jspecify.annotations.Nullable;
  * @param attempts identifies the tasks of the service's current rollout
  */
 record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAttempts attempts) {
-  /** Number of consecutive failures that is reported as a crash loop. */
-  private static final int CRASH_LOOP_FAILURES = 2;
-
-  /** Minimum time for which a task must run to end a crash loop. */
-  private static final Duration MIN_RECOVERY_TIME = Duration.ofSeconds(10);
-
-  /** A task that fails after running for this long does not continue a crash loop. */
-  private static final Duration LONG_RUN = ClusterHealth.MAX_SETTLE_TIME.dividedBy(2);
-
   /** Matches the Docker Engine's errors for an occupied host port, and captures the port. */
   private static final Pattern PORT_CONFLICT =
       Pattern.compile(
@@ -54,20 +42,27 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   Optional<HealthView> evaluate(List<Task> tasks) {
     for (int i = 0; i < tasks.size(); i++) {
       Task task = tasks.get(i);
-      if (task.shouldRun() || task.isCompletion() || (i == 0 && isFinalAttempt(task))) {
+      if (task.shouldRun() || task.isCompletion() || (i == 0 && isFinalAttempt(tasks))) {
         return Optional.of(evaluate(task, tasks.subList(i, tasks.size())));
       }
     }
     return Optional.empty();
   }
 
-  /** Returns whether a task of the current rollout has ended and has no replacement. */
-  private boolean isFinalAttempt(Task task) {
-    RestartPolicy policy = spec.task().restart();
-    boolean limited =
-        policy.condition() == RestartPolicy.Condition.NONE || policy.maxAttempts() > 0;
-    return attempts.includes(task)
-        && (RestartRule.terminatedOnItsOwn(task) || (limited && task.slotNode() == null));
+  /** Returns whether the newest task belongs to the current rollout and will not be replaced. */
+  private boolean isFinalAttempt(List<Task> tasks) {
+    Task newest = tasks.getFirst();
+    if (!attempts.includes(newest)) {
+      return false;
+    }
+    boolean terminated = RestartRule.terminatedOnItsOwn(newest);
+    if (tasks.stream().anyMatch(Task::shouldRun)) {
+      // A start-first replacement has failed, and the previous task keeps running.
+      return terminated;
+    }
+    List<Task> history = tasks.reversed().stream().filter(attempts::includes).toList();
+    return (terminated || newest.slotNode() == null)
+        && !RestartRule.allows(spec.restart(), history);
   }
 
   private HealthView evaluate(Task task, List<Task> history) {
@@ -81,7 +76,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
               task.meta().updatedAt());
     }
     String waitReason = state.waitReason(task.id()).orElse("");
-    List<Task> failures = consecutiveFailures(history);
+    FailureSeries failures = FailureSeries.of(history, attempts);
     return blocked(task, history, waitReason)
         .or(() -> occupiedHostPort(task, failures))
         .or(() -> failing(task, failures, waitReason))
@@ -92,15 +87,16 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   private Optional<HealthView> blocked(Task task, List<Task> history, String waitReason) {
     Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
     Instant since = node.map(found -> found.status().downSince()).orElse(task.meta().createdAt());
-    if (waitReason.startsWith("waiting for volume")) {
+    if (waitReason.startsWith(WaitPhrases.VOLUME)) {
       return Optional.of(
-          waitReason.contains("is being moved") || waitReason.contains("has not listed")
+          waitReason.contains(WaitPhrases.VOLUME_MOVING)
+                  || waitReason.contains(WaitPhrases.VOLUME_NOT_LISTED)
               ? progressing("WaitingForVolume", waitReason, since)
               : degraded("VolumeUnavailable", waitReason, since));
     } else if (node.filter(Node::isDown).isPresent()) {
       String message = "node " + node.get().meta().name() + " is down";
       return Optional.of(progressing("Rescheduling", message, since));
-    } else if (waitReason.startsWith("no suitable node")
+    } else if (waitReason.startsWith(WaitPhrases.NO_SUITABLE_NODE)
         && history.stream().noneMatch(this::isStopping)) {
       return Optional.of(degraded("Unschedulable", waitReason, since));
     } else if (task.isNew() && !waitReason.isEmpty()) {
@@ -110,11 +106,11 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   }
 
   /** Returns the condition of a slot whose last task could not bind a host-mode port. */
-  private Optional<HealthView> occupiedHostPort(Task task, List<Task> failures) {
-    if (failures.isEmpty() || task.state() == TaskState.RUNNING) {
+  private Optional<HealthView> occupiedHostPort(Task task, FailureSeries failures) {
+    @Nullable Task last = failures.last().orElse(null);
+    if (last == null || task.state() == TaskState.RUNNING) {
       return Optional.empty();
     }
-    Task last = failures.getFirst();
     Matcher conflict = PORT_CONFLICT.matcher(last.status().error());
     if (!conflict.find()) {
       return Optional.empty();
@@ -125,7 +121,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
             .map(node -> " on " + node.meta().name())
             .orElse("");
     String message = "another process is using port " + conflict.group(1) + where;
-    return Optional.of(degraded("PortUnavailable", message, failures.getLast().status().at()));
+    return Optional.of(degraded("PortUnavailable", message, failures.since()));
   }
 
   /** Returns whether a task is about to release the resources that it holds on its node. */
@@ -138,74 +134,34 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
             .isPresent();
   }
 
-  /**
-   * Returns the failures that lead up to the first task of the history, newest first. A rejection
-   * does not count once a later task has created its container.
-   */
-  private List<Task> consecutiveFailures(List<Task> history) {
-    Task newest = history.getFirst();
-    List<Task> failures = new ArrayList<>();
-    boolean prepared = wasPrepared(newest);
-    for (Task task : history.subList(newest.state().isTerminal() ? 0 : 1, history.size())) {
-      boolean sameSpec =
-          attempts.includes(newest)
-              ? attempts.includes(task)
-              : task.revision().equals(newest.revision());
-      if (!sameSpec || !RestartRule.terminatedOnItsOwn(task)) {
-        break;
-      }
-      if (prepared && task.state() == TaskState.REJECTED && !timedOutAfterPreparing(task)) {
-        continue;
-      }
-      prepared |= wasPrepared(task);
-      failures.add(task);
-      if (runTime(task).compareTo(LONG_RUN) >= 0) {
-        break;
-      }
+  private Optional<HealthView> failing(Task task, FailureSeries failures, String waitReason) {
+    @Nullable Task last = failures.last().orElse(null);
+    // A task that runs has also met its start deadline.
+    if (last != null && last.state() == TaskState.REJECTED && task.state() != TaskState.RUNNING) {
+      boolean image = TaskStatusMessages.isImageError(last.status().error());
+      return Optional.of(
+          degraded(image ? "ImageError" : "TaskRejected", describe(last), failures.since()));
     }
-    return failures;
-  }
-
-  private static boolean wasPrepared(Task task) {
-    return switch (task.state()) {
-      case READY, STARTING, RUNNING, COMPLETE, FAILED -> true;
-      default -> false;
-    };
-  }
-
-  private static boolean timedOutAfterPreparing(Task task) {
-    return task.eviction() == Task.EvictionCause.START_DEADLINE_EXCEEDED
-        && task.status().container() != null;
-  }
-
-  private Optional<HealthView> failing(Task task, List<Task> failures, String waitReason) {
-    if (failures.isEmpty()) {
+    boolean looping =
+        failures.isCrashLoop() || (last != null && waitReason.startsWith(WaitPhrases.BACK_OFF));
+    if (!looping || isStable(task, failures)) {
       return Optional.empty();
     }
-    Task last = failures.getFirst();
-    Instant since = failures.getLast().status().at();
-    // A task that runs has also met its start deadline.
-    if (last.state() == TaskState.REJECTED && task.state() != TaskState.RUNNING) {
-      String error = last.status().error();
-      boolean image = error.contains("failed to pull") || error.contains("No such image");
-      return Optional.of(degraded(image ? "ImageError" : "TaskRejected", describe(last), since));
-    }
-    boolean looping = isCrashLoop(failures) || waitReason.startsWith("back-off");
-    return looping && !isStable(task, failures)
-        ? Optional.of(degraded("CrashLoop", "tasks keep failing: " + describe(last), since))
-        : Optional.empty();
+    String cause =
+        last == null ? "increase the task history limit to see the error" : describe(last);
+    return Optional.of(degraded("CrashLoop", "tasks keep failing: " + cause, failures.since()));
   }
 
-  private HealthView starting(Task task, List<Task> failures, String waitReason) {
+  private HealthView starting(Task task, FailureSeries failures, String waitReason) {
+    @Nullable Task last = failures.last().orElse(null);
     if (isStable(task, failures)) {
-      return healthy("Running", "", stableAt(task, failures));
+      return healthy("Running", "", failures.stableAt(task, spec.update().monitor()));
     } else if (TaskStatusMessages.isWaitingForHealthCheck(task.state(), task.status().message())) {
       return progressing(
-          failures.isEmpty() ? "Starting" : "Restarting",
+          last == null ? "Starting" : "Restarting",
           task.status().message(),
           task.meta().createdAt());
-    } else if (!failures.isEmpty()) {
-      Task last = failures.getFirst();
+    } else if (last != null) {
       return progressing("Restarting", describe(last), last.status().at());
     } else if (task.state() == TaskState.RUNNING) {
       return progressing(
@@ -215,34 +171,9 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     return progressing("Starting", message, task.meta().createdAt());
   }
 
-  private static boolean isCrashLoop(List<Task> failures) {
-    return failures.size() >= CRASH_LOOP_FAILURES
-        && failures.getFirst().state() != TaskState.REJECTED;
-  }
-
-  private boolean isStable(Task task, List<Task> failures) {
-    return task.state() == TaskState.RUNNING && !now.isBefore(stableAt(task, failures));
-  }
-
-  /**
-   * Returns the time at which a running task counts as stable. After a crash loop, the task must
-   * clearly outlive its predecessor.
-   */
-  private Instant stableAt(Task running, List<Task> failures) {
-    Duration required = spec.update().monitor();
-    if (isCrashLoop(failures)) {
-      Duration outlived = runTime(failures.getFirst()).multipliedBy(2);
-      required = Collections.max(List.of(required, MIN_RECOVERY_TIME, outlived));
-    }
-    return running
-        .status()
-        .at()
-        .plus(Collections.min(List.of(required, ClusterHealth.MAX_SETTLE_TIME)));
-  }
-
-  private static Duration runTime(Task terminated) {
-    @Nullable Instant started = terminated.status().runningSince();
-    return started == null ? Duration.ZERO : Duration.between(started, terminated.status().at());
+  private boolean isStable(Task task, FailureSeries failures) {
+    return task.state() == TaskState.RUNNING
+        && !now.isBefore(failures.stableAt(task, spec.update().monitor()));
   }
 
   private static String describe(Task terminated) {

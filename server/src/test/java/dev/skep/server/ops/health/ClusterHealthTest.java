@@ -16,6 +16,7 @@ import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
@@ -24,9 +25,11 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.server.ops.view.TaskViews;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +82,32 @@ class ClusterHealthTest {
     Id task = id("task " + ++sequence);
     commit(new Mutation.Put(Task.pending(task, id(name), service(name).revision(), 1, desired)));
     return task;
+  }
+
+  private Id startGlobal(String name) {
+    Id task = id("task " + ++sequence);
+    SlotKey slot = SlotKey.forNode(NODE);
+    commit(
+        new Mutation.Put(
+            Task.pending(task, id(name), service(name).revision(), slot, TaskState.RUNNING)));
+    commit(new Mutation.AssignTask(task, NODE, "assigned"), report(task, TaskState.RUNNING, ""));
+    return task;
+  }
+
+  private void setAvailability(Id node, Node.Availability availability) {
+    commit(new Mutation.Put(store.state().node(node).orElseThrow().withAvailability(availability)));
+  }
+
+  /** Returns the spec of a job that is not restarted. */
+  private static ServiceSpec job(String name) {
+    ServiceSpec spec = Samples.spec(name, 1).withMode(new Mode.ReplicatedJob(1, 1));
+    RestartPolicy never =
+        new RestartPolicy(RestartPolicy.Condition.NONE, Duration.ZERO, 0, Duration.ZERO);
+    return spec.withTask(spec.task().withRestart(never));
+  }
+
+  private static Dependency completionOf(String job) {
+    return new Dependency(job, Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY, true, false);
   }
 
   private Id start(String name) {
@@ -134,6 +163,7 @@ class ClusterHealthTest {
     start("web");
     assertService("web", "Progressing Starting");
     elapse(5);
+    assertThat(HealthChanges.of(health(), List.of(), now.minusSeconds(1))).hasSize(1);
     HealthView healthy = HealthView.healthy("Running", "1/1 tasks running", now);
     assertThat(condition("web")).isEqualTo(healthy);
     elapse(600);
@@ -158,6 +188,67 @@ class ClusterHealthTest {
                 "CrashLoop", "tasks keep failing: non-zero exit (1)", firstFailure));
     elapse(1);
     assertService("web", "Healthy Running");
+  }
+
+  @Test
+  void crashLoopIsReportedWhenTheFailedTasksWereDeleted() {
+    create(Samples.spec("web", 1));
+    Task task = Samples.task("web", 1).withPrecedingFailures(4);
+    commit(new Mutation.Put(task));
+    commit(
+        new Mutation.AssignTask(task.id(), NODE, "assigned"),
+        report(task.id(), TaskState.RUNNING, ""));
+    elapse(59);
+    assertService("web", "Degraded CrashLoop");
+    Instant previous = now;
+    elapse(1);
+    assertThat(HealthChanges.of(health(), List.of(), previous))
+        .extracting(entry -> summary(entry.getValue()))
+        .containsExactly("Healthy Running");
+  }
+
+  @Test
+  void globalServiceReportsThePausedNodeThatItsUpdateSkipped() {
+    ServiceSpec spec = Samples.spec("agent", 1).withMode(new Mode.Global());
+    create(spec);
+    startGlobal("agent");
+    elapse(60);
+    setAvailability(NODE, Node.Availability.PAUSE);
+    rollOut(nextRevision(spec, "web:2"));
+    UpdateStatus update = UpdateStatus.updating(id("web:2"), now, 1);
+    commit(new Mutation.ReportUpdate(id("agent"), update));
+    assertService("agent", "Progressing Updating");
+
+    commit(new Mutation.ReportUpdate(id("agent"), update.completed(now)));
+
+    assertService("agent", "Degraded UpdateBlocked");
+    assertThat(condition("agent").message()).contains("node-2 is paused");
+  }
+
+  @Test
+  void failedTaskThatMayBeRestartedIsNotAPermanentFailure() {
+    create(Samples.spec("agent", 1).withMode(new Mode.Global()));
+    Id task = startGlobal("agent");
+    setAvailability(NODE, Node.Availability.DRAIN);
+    crash(task, 60);
+
+    setAvailability(NODE, Node.Availability.ACTIVE);
+
+    assertService("agent", "Progressing Scaling");
+  }
+
+  @Test
+  void failedDependencyIsReportedWhileAnotherOneIsStillRunning() {
+    create(job("migrate"));
+    create(job("seed"));
+    List<Dependency> jobs = List.of(completionOf("migrate"), completionOf("seed"));
+    create(Samples.spec("web", 1).withDependencies(jobs));
+    start("migrate");
+
+    crash(start("seed"), 1);
+
+    assertService("web", "Degraded DependencyFailed");
+    assertThat(condition("web").message()).contains("seed");
   }
 
   @Test
@@ -233,10 +324,8 @@ class ClusterHealthTest {
 
   @Test
   void rejectionIsIgnoredOnceALaterTaskIsReady() {
-    create(Samples.spec("migrate", 1).withMode(new Mode.ReplicatedJob(1, 1)));
-    Dependency migration =
-        new Dependency("migrate", Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY, true, false);
-    create(Samples.spec("web", 1).withDependencies(List.of(migration)));
+    create(job("migrate"));
+    create(Samples.spec("web", 1).withDependencies(List.of(completionOf("migrate"))));
     crash(start("migrate"), 1);
     Id first = pendingTask("web", TaskState.READY);
     commit(
@@ -275,10 +364,8 @@ class ClusterHealthTest {
     commit(new Mutation.Put(Stack.of(Metadata.of(id("shop"), "shop", Map.of()), "{}", List.of())));
     create(web);
     start("web");
-    create(Samples.spec("migrate", 1).withLabels(SHOP).withMode(new Mode.ReplicatedJob(1, 1)));
-    Dependency migration =
-        new Dependency("migrate", Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY, true, false);
-    rollOut(nextRevision(web.withDependencies(List.of(migration)), "web:2"));
+    create(job("migrate").withLabels(SHOP));
+    rollOut(nextRevision(web.withDependencies(List.of(completionOf("migrate"))), "web:2"));
     Id job = start("migrate");
     assertService("migrate", "Progressing JobRunning");
     assertService("web", "Progressing WaitingForDependency");

@@ -1,0 +1,36 @@
+package dev.skep.api.value;
+
+/**
+ * The phrases that identify the cause in a wait reason. A wait reason is stored as a message, so
+ * the controllers that write it and the code that classifies it must both use these constants.
+ */
+public final class WaitPhrases {
+  /** Starts the reason of a task that no node can run. The wording is Swarm's. */
+  public static final String NO_SUITABLE_NODE = "no suitable node";
+
+  /** Starts the reason of a task whose pinned volume is unavailable. */
+  public static final String VOLUME = "waiting for volume";
+
+  /** Follows {@link #VOLUME} if the wait ends when a move completes. */
+  public static final String VOLUME_MOVING = "which is being moved";
+
+  /** Follows {@link #VOLUME} if the wait ends when a node reports its volumes. */
+  public static final String VOLUME_NOT_LISTED = "the node has not listed its volumes";
+
+  /** Starts the reason of a task whose restart is delayed, and precedes the time of the restart. */
+  public static final String BACK_OFF = "back-off until ";
+
+  /** Precedes the name of a service whose {@code depends_on} condition is not met. */
+  public static final String DEPENDENCY = "waiting for service ";
+
+  /** Starts the reason of a service whose update is waiting. */
+  public static final String UPDATE = "update: ";
+
+  /** Follows {@link #UPDATE} if no node can run the replacements of the remaining tasks. */
+  public static final String UPDATE_UNSCHEDULABLE = "slots keep running an earlier revision";
+
+  /** Follows {@link #UPDATE} if a replacement failed and is not retried. */
+  public static final String UPDATE_ABANDONED = "an earlier revision is still running";
+
+  private WaitPhrases() {}
+}
