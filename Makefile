@@ -16,6 +16,7 @@ JDK = .mvn/ensure-tools $(firstword $(MVN)) && export JAVA_HOME="$$(.mvn/find-jd
 MAVEN = $(JDK) && $(MVN) $(MVN_FLAGS)
 UNIT_TESTS = $(MAVEN) -Dsurefire.failIfNoSpecifiedTests=false test
 INTEGRATION_TESTS = $(MAVEN) -Pit -Dskep.unit.skip=true -Dfailsafe.failIfNoSpecifiedTests=false verify
+TEST_TIMEOUT = -Dskep.test.timeout=1800 -Djunit.jupiter.execution.timeout.threaddump.enabled=true
 WITH_SOAK = -Dskep.test.excluded=corpus -Dskep.soak=true
 ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario -Dskep.soak=true -pl agent,server -am \
   '-Dfailsafe.includes=dev/skep/agent/**/*IT.java,dev/skep/server/**/*IT.java'
@@ -37,10 +38,10 @@ build: ## Compile and package all modules without running tests
 	@$(MAVEN) -T 1C -DskipTests package
 
 test: ## Run the static checks, the unit tests, the simulations, and a three-manager cluster (needs no root)
-	@$(MAVEN) -T 1C package
+	@$(MAVEN) $(TEST_TIMEOUT) -T 1C package
 
 e2e: require-root ## Run the integration tests with real hosts, Docker Engines, and disks (needs root)
-	@$(INTEGRATION_TESTS) -T 2
+	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2
 
 test-one: ## Run one test class or method (TEST=RestartControllerTest, TEST=NetworksIT)
 	@[ -n '$(TEST)' ] || { echo 'specify a test, as in: make test-one TEST=RestartControllerTest' >&2; exit 2; }

@@ -72,6 +72,8 @@
     <skep.unit.skip>${skipTests}</skep.unit.skip>
     <!-- JUnit tags of the tests that run only on request. The Makefile has a target for each. -->
     <skep.test.excluded>soak,corpus</skep.test.excluded>
+    <!-- Seconds after which a module's tests are killed, so that a hang fails the build. 0 means no limit. -->
+    <skep.test.timeout>0</skep.test.timeout>
     <!-- The coverage profile sets this to the JVM option that loads JaCoCo. -->
     <skep.test.agent/>
     <!-- Tests are short-lived, so using only the C1 compiler and the serial collector halves their CPU time. -->
@@ -293,6 +295,7 @@
             <skipTests>${skep.unit.skip}</skipTests>
             <includes><include>**/*Test.java</include></includes>
             <excludedGroups>${skep.test.excluded}</excludedGroups>
+            <forkedProcessTimeoutInSeconds>${skep.test.timeout}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -311,6 +314,7 @@
             <forkCount>2</forkCount>
             <excludedGroups>${skep.test.excluded}</excludedGroups>
             <runOrder>alphabetical</runOrder>
+            <forkedProcessTimeoutInSeconds>${skep.test.timeout}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>

@@ -598,9 +598,16 @@ public final class RaftNode implements AutoCloseable {
     stopped.completeOnTimeout(null, 2 * CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
   }
 
-  /** Transfers leadership and waits up to two election timeouts for the transfer to complete. */
+  /**
+   * Transfers leadership and waits for the transfer to complete, for two election timeouts or
+   * {@link #CLOSE_TIMEOUT_SECONDS}, whichever is shorter.
+   */
   private void transferLeadership() {
-    long deadline = System.nanoTime() + 2 * settings.electionTimeout().toNanos();
+    long timeoutNanos =
+        Math.min(
+            2 * settings.electionTimeout().toNanos(),
+            TimeUnit.SECONDS.toNanos(CLOSE_TIMEOUT_SECONDS));
+    long deadline = System.nanoTime() + timeoutNanos;
     Set<String> candidates = state.members();
     thread.execute(() -> membership.transferLeadership(candidates));
     while (leaderTracker.view().ready() && System.nanoTime() - deadline < 0) {

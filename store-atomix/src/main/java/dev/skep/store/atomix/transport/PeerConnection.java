@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +98,11 @@ final class PeerConnection {
           failure(DeliveryStatus.NOT_SENT, body.length + " bytes exceed the maximum frame size"));
       return response;
     }
-    loop.execute(() -> submit(kind, body, timeout, response));
+    try {
+      loop.execute(() -> submit(kind, body, timeout, response));
+    } catch (RejectedExecutionException e) {
+      response.completeExceptionally(failure(DeliveryStatus.NOT_SENT, "the transport is closed"));
+    }
     return response;
   }
 

@@ -84,6 +84,19 @@ class HeartbeatSenderIT {
     }
   }
 
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void leaderWithLongElectionTimeoutClosesEvenIfNoFollowerTakesOver() throws Exception {
+    try (TestCluster cluster = cluster(RaftSettings.HEARTBEAT_INTERVAL)) {
+      awaitApplied(cluster, cluster.leader().node().propose(new byte[] {'x'}).get().index());
+      cluster.stop("a");
+      Member successor = cluster.leader();
+      cluster.members().forEach(m -> m.transport().unregisterHandler(RaftMessage.TAKE_OVER.kind()));
+
+      cluster.stop(successor.id());
+    }
+  }
+
   private static byte[] accepted(AppendRequest request) {
     return PeerProtocol.MESSAGES.serialize(
         AppendResponse.builder()

@@ -85,6 +85,18 @@ class PeerTransportTest {
     return new String(body, UTF_8);
   }
 
+  @Test
+  void requestFailsAsNotSentAfterTheTransportIsClosed() throws Exception {
+    PeerTransport closed = manager("a");
+    transports.remove(closed);
+    closed.close();
+
+    assertThat(closed.request("b", ECHO, new byte[0], TIMEOUT))
+        .failsWithin(TIMEOUT)
+        .withThrowableThat()
+        .withMessageContaining("the transport is closed");
+  }
+
   private PeerTransport manager(String id) throws Exception {
     return transport(id, authority.manager(id), 0);
   }
