@@ -258,6 +258,16 @@ public final class Agent implements AutoCloseable {
     return workers.assign(message);
   }
 
+  /** Returns whether a task on this node runs only while the managers renew its lease. */
+  public boolean needsLeases() {
+    return !leases.trackedTasks().isEmpty();
+  }
+
+  /** Returns the digests of the network state segments that the next session can reuse. */
+  public List<String> networkSegments() {
+    return networks.segments();
+  }
+
   /**
    * Applies a network update from a manager.
    *

@@ -12,6 +12,7 @@ import dev.skep.api.wire.agent.NetworkStateLine;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
+import dev.skep.api.wire.codec.NetworkSegments;
 import dev.skep.net.DataPlane;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.PartialSyncException;
@@ -106,9 +107,10 @@ final class NetworkReconciler {
 
   /**
    * Applies a network update from a manager. The first message of a session replaces the previous
-   * state.
+   * state, except for the segments that it reuses.
    *
-   * @return false if the message is out of sequence
+   * @return false if the message is out of sequence, or reuses a segment that this node does not
+   *     have
    */
   boolean applyUpdate(Networks message) {
     synchronized (this) {
@@ -116,8 +118,11 @@ final class NetworkReconciler {
       if (!first && message.number() != lastNumber + 1) {
         return false;
       }
+      if (first && !keepOnly(message.reusedSegments())) {
+        return false;
+      }
       lastNumber = message.number();
-      lines = NetworkEdit.apply(first ? List.of() : lines, message.edits());
+      lines = NetworkEdit.apply(lines, message.edits());
       if (message.revision() == 0) {
         return true;
       }
@@ -125,6 +130,21 @@ final class NetworkReconciler {
     }
     reconcileJob.request();
     return true;
+  }
+
+  private boolean keepOnly(List<String> digests) {
+    Map<String, List<NetworkStateLine>> segments =
+        digests.isEmpty() ? Map.of() : new NetworkSegments().split(lines);
+    if (!segments.keySet().containsAll(digests)) {
+      return false;
+    }
+    lines = digests.stream().map(segments::get).flatMap(List::stream).toList();
+    return true;
+  }
+
+  /** Returns the digests of the segments that the next session can reuse. */
+  synchronized List<String> segments() {
+    return List.copyOf(new NetworkSegments().split(lines).keySet());
   }
 
   /**

@@ -62,6 +62,19 @@ class NetworksTest {
   }
 
   @Test
+  void newSessionKeepsOnlyTheSegmentsThatItReuses() {
+    node.agent.networks(networksMessage(1, 7, FRONT, BACK));
+    List<String> back = List.of(node.agent.networkSegments().getLast());
+
+    assertThat(node.agent.networks(new Networks(1, 8, 4789, List.of(), List.of("unknown"))))
+        .isFalse();
+    assertThat(appliedNetworks(node)).containsExactly("front", "back");
+
+    assertThat(node.agent.networks(new Networks(1, 8, 4789, List.of(), back))).isTrue();
+    assertThat(appliedNetworks(node)).containsExactly("back");
+  }
+
+  @Test
   void reportsAndRetriesDataPlaneFailure() {
     AssignedTask task = onNetwork(1, FRONT);
     node.dataPlane.fail("VXLAN is not supported");

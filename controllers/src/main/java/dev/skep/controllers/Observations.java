@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param since the start of the period during which this leader has continuously observed the
  *     nodes; set by the driver
  * @param until the last time a quorum confirmed this node's leadership; set by the driver
+ * @param lastArrival the last time a node opened its first session with this leader
  * @param nodes the latest observation of each node, by node ID
  * @param probes the latest probe of each node that sends no heartbeats, by node ID
  * @param pulls the results of the image pulls that updates have requested, by node ID
@@ -30,12 +31,13 @@ import org.jspecify.annotations.Nullable;
 public record Observations(
     Instant since,
     Instant until,
+    Instant lastArrival,
     Map<Id, NodeObservation> nodes,
     Map<Id, HostProbe> probes,
     Map<Id, List<PullResult>> pulls)
     implements ObservationsBuilder.With {
   private static final Observations NONE =
-      new Observations(Instant.EPOCH, Instant.MAX, Map.of(), Map.of(), Map.of());
+      new Observations(Instant.EPOCH, Instant.MAX, Instant.EPOCH, Map.of(), Map.of(), Map.of());
 
   public Observations {
     // Sort the nodes so that iteration order, and therefore planning, is deterministic.
@@ -51,7 +53,7 @@ public record Observations(
 
   /** Creates a snapshot from the given node observations. */
   public static Observations of(Map<Id, NodeObservation> nodes) {
-    return new Observations(Instant.EPOCH, Instant.MAX, nodes, Map.of(), Map.of());
+    return new Observations(Instant.EPOCH, Instant.MAX, Instant.EPOCH, nodes, Map.of(), Map.of());
   }
 
   /** Returns the observation of a node, or empty if the node has not contacted this leader. */

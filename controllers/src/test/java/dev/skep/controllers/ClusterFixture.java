@@ -318,6 +318,12 @@ public final class ClusterFixture {
     return this;
   }
 
+  /** Records that some node has just opened its first session with the leader. */
+  public ClusterFixture observeArrival() {
+    observations = observations.withLastArrival(now);
+    return this;
+  }
+
   /**
    * Returns the controller's plan for the key, or an empty plan if there is nothing to reconcile.
    * Also checks two invariants: planning is deterministic, and a key that produces mutations is

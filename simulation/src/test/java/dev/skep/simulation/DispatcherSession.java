@@ -57,7 +57,7 @@ final class DispatcherSession {
 
   void welcome(Cluster.Spec spec) {
     connection.send(
-        new SessionMessage.Welcome(spec.heartbeatPeriod(), spec.lease(), List.of(), null));
+        new SessionMessage.Welcome(spec.heartbeatPeriod(), spec.lease(), List.of(), null, 0));
     List<AssignedTask> all = assigned(store.state(), node);
     all.forEach(task -> sent.add(task.id()));
     connection.send(new Assignments(++sequence, true, all, List.of(), List.of()));

@@ -114,7 +114,8 @@ final class SimAgent {
     outbox.newSession();
     end.open(process, message -> onMessage(end, message), () -> onDisconnected(end));
     target.get().accept(connection.manager());
-    end.send(new SessionMessage.Hello(node, host.description(), null, host.engine().error()));
+    end.send(
+        new SessionMessage.Hello(node, host.description(), null, host.engine().error(), List.of()));
     process.schedule(
         WELCOME_TIMEOUT,
         () -> {

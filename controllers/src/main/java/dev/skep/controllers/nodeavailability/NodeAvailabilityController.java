@@ -37,6 +37,15 @@ public final class NodeAvailabilityController
   public static final int GRACE_LEASES = 3;
 
   /**
+   * How long the grace period continues after another node has reconnected, in lease periods. In a
+   * large cluster, a new leader can need longer than the grace period to accept all sessions.
+   */
+  private static final int ARRIVAL_LEASES = 2;
+
+  /** Time after an election at which reconnecting nodes no longer extend the grace period. */
+  private static final Duration MAX_ARRIVAL_GRACE = Duration.ofMinutes(5);
+
+  /**
    * How long a node can send no heartbeats before it is marked down, if its host replies to pings.
    * Its containers are probably still running, and skepd is restarting or stalled.
    */
@@ -70,6 +79,7 @@ public final class NodeAvailabilityController
    * @param observingSince the time when this leader began observing nodes
    * @param confirmedUntil the last time this leader is known to have been able to accept the node's
    *     session
+   * @param lastArrival the last time any node opened its first session with this leader
    * @param lease how long a heartbeat remains valid
    */
   public record View(
@@ -78,6 +88,7 @@ public final class NodeAvailabilityController
       Optional<HostProbe> probe,
       Instant observingSince,
       Instant confirmedUntil,
+      Instant lastArrival,
       Duration lease) {}
 
   @Override
@@ -110,7 +121,14 @@ public final class NodeAvailabilityController
     return state
         .node(key)
         .map(node ->
-            new View(node, observation, probe, observations.since(), observations.until(), lease));
+            new View(
+                node,
+                observation,
+                probe,
+                observations.since(),
+                observations.until(),
+                observations.lastArrival(),
+                lease));
   }
 
   /**
@@ -304,7 +322,8 @@ public final class NodeAvailabilityController
       return Plan.empty();
     }
     Instant graceStart = latest(node.meta().createdAt(), view.observingSince());
-    Instant graceDeadline = graceStart.plus(view.lease().multipliedBy(GRACE_LEASES));
+    Instant graceDeadline =
+        latest(graceStart.plus(view.lease().multipliedBy(GRACE_LEASES)), arrivalDeadline(view));
     Optional<Instant> leaseExpiredAt =
         view.observation().flatMap(observation -> leaseExpiredAt(view, observation, graceDeadline));
     Instant end = leaseExpiredAt.orElse(graceDeadline);
@@ -332,6 +351,16 @@ public final class NodeAvailabilityController
     }
     String reason = leaseExpiredAt.isPresent() ? LEASE_EXPIRED : GRACE_PERIOD_EXPIRED;
     return transition(node, Node.State.DOWN, "NodeDown", reason);
+  }
+
+  /** Returns until when a node that has not reached this leader may be waiting for its turn. */
+  private static Instant arrivalDeadline(View view) {
+    return view.observation().isPresent()
+        ? Instant.EPOCH
+        : Collections.min(
+            List.of(
+                view.lastArrival().plus(view.lease().multipliedBy(ARRIVAL_LEASES)),
+                view.observingSince().plus(MAX_ARRIVAL_GRACE)));
   }
 
   /**

@@ -117,6 +117,27 @@ class NodeAvailabilityControllerTest {
   }
 
   @Test
+  void gracePeriodContinuesWhileOtherNodesAreReconnecting() {
+    ClusterFixture fixture = withNewLeader().reconcile(AVAILABILITY, NODE_A);
+    for (int i = 0; i < 10; i++) {
+      fixture.advanceTime(LEASE).observeArrival().assertSettled(AVAILABILITY, NODE_A);
+    }
+
+    fixture.advanceTime(LEASE.multipliedBy(2)).reconcile(AVAILABILITY, NODE_A);
+
+    assertThat(status(fixture).state()).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
+  void reconnectingNodesExtendTheGracePeriodToAtMostFiveMinutes() {
+    ClusterFixture fixture = withNewLeader().reconcile(AVAILABILITY, NODE_A);
+
+    fixture.advanceTime(Duration.ofMinutes(5)).observeArrival().reconcile(AVAILABILITY, NODE_A);
+
+    assertThat(status(fixture).state()).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
   void nodeIsUnknownIfLeaderObservedOnlyPartOfExpiredLease() {
     ClusterFixture fixture = withNewLeader();
     Node.Description description = fixture.node("a").description();

@@ -188,6 +188,16 @@ final class LocalAgent implements NodeAgent {
   }
 
   @Override
+  public boolean needsLeases() {
+    return agent.needsLeases();
+  }
+
+  @Override
+  public List<String> networkSegments() {
+    return agent.networkSegments();
+  }
+
+  @Override
   public boolean applyNetworks(Networks change) {
     if (network.enabled()) {
       return agent.networks(change);

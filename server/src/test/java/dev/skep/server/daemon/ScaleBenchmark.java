@@ -205,6 +205,8 @@ public final class ScaleBenchmark implements AutoCloseable {
   private void measureFailover() {
     SkepdProcess leader = leader();
     SkepdProcess other = managers.get(managers.indexOf(leader) == 0 ? 1 : 0);
+    // Exclude class loading from the measurement.
+    skep(other, "service", "update", "-d", "--label-add", "a=before", "small0");
     long changes = nodes.taskChanges();
     long start = System.nanoTime();
     leader.kill();

@@ -54,6 +54,7 @@ final class SimulatedFleet implements AutoCloseable {
   private final Vertx vertx = Vertx.vertx();
   private final AtomicLong running = new AtomicLong();
   private final AtomicLong taskChanges = new AtomicLong();
+  private final SimulatedFleetNode.SharedLines networkLines = new SimulatedFleetNode.SharedLines();
   private final List<SimulatedFleetNode> nodes = new CopyOnWriteArrayList<>();
   private final List<SessionClient> sessions = new ArrayList<>();
 
@@ -93,7 +94,8 @@ final class SimulatedFleet implements AutoCloseable {
             Pem.certificate(response.certificate()),
             Pem.certificate(response.root()));
     Random random = new Random(response.node().low());
-    SimulatedFleetNode node = new SimulatedFleetNode(description, running, taskChanges);
+    SimulatedFleetNode node =
+        new SimulatedFleetNode(description, running, taskChanges, networkLines);
     nodes.add(node);
     SessionClient session =
         new SessionClient(

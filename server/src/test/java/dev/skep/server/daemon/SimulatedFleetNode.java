@@ -6,12 +6,15 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.NetworkEdit;
+import dev.skep.api.wire.agent.NetworkStateLine;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.TaskReport;
+import dev.skep.api.wire.codec.NetworkSegments;
 import dev.skep.server.cluster.dispatcher.client.SessionAgent;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,7 +23,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * A simulated node without a Docker Engine. Assigned tasks run immediately, and the node reports
@@ -41,6 +46,28 @@ final class SimulatedFleetNode implements SessionAgent {
   private long lastReports;
   private long networkRevision;
   private volatile boolean hasNetworks;
+  private final SharedLines shared;
+  private List<NetworkStateLine> lines = List.of();
+  private Map<String, List<NetworkStateLine>> segments = Map.of();
+
+  /** Lets all nodes share equal network state lines and their digests. Thread-safe. */
+  static final class SharedLines {
+    private final Map<NetworkStateLine, NetworkStateLine> lines = new ConcurrentHashMap<>();
+    private final NetworkSegments segments = new NetworkSegments();
+
+    NetworkEdit intern(NetworkEdit edit) {
+      return new NetworkEdit(
+          edit.keep(),
+          edit.drop(),
+          edit.add().stream()
+              .map(line -> lines.computeIfAbsent(line, Function.identity()))
+              .toList());
+    }
+
+    synchronized Map<String, List<NetworkStateLine>> split(List<NetworkStateLine> state) {
+      return segments.split(state);
+    }
+  }
 
   /**
    * Creates a simulated node.
@@ -49,7 +76,12 @@ final class SimulatedFleetNode implements SessionAgent {
    *     as running
    * @param taskChanges the counter, shared by all nodes, of tasks that were started or stopped
    */
-  SimulatedFleetNode(Node.Description description, AtomicLong running, AtomicLong taskChanges) {
+  SimulatedFleetNode(
+      Node.Description description,
+      AtomicLong running,
+      AtomicLong taskChanges,
+      SharedLines shared) {
+    this.shared = shared;
     this.taskChanges = taskChanges;
     this.description = description;
     this.running = running;
@@ -71,7 +103,22 @@ final class SimulatedFleetNode implements SessionAgent {
   }
 
   @Override
+  public List<String> networkSegments() {
+    if (segments.isEmpty()) {
+      segments = shared.split(lines);
+    }
+    return List.copyOf(segments.keySet());
+  }
+
+  @Override
   public boolean applyNetworks(Networks change) {
+    if (change.number() == 1) {
+      lines = change.reusedSegments().stream().map(segments::get).flatMap(List::stream).toList();
+    }
+    if (!change.edits().isEmpty()) {
+      lines = NetworkEdit.apply(lines, change.edits().stream().map(shared::intern).toList());
+    }
+    segments = Map.of();
     networkRevision = Math.max(networkRevision, change.revision());
     hasNetworks |= change.revision() > 0;
     return change.number() == ++lastNetworks;

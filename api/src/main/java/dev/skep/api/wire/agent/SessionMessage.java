@@ -56,12 +56,23 @@ public sealed interface SessionMessage {
    * @param process a random ID generated at each daemon start, used to detect two machines with the
    *     same identity; null for builds that do not send it
    * @param engineError see {@link Heartbeat}
+   * @param networkSegments the digests of the network state segments that the node has from an
+   *     earlier session
    */
-  record Hello(Id node, Node.Description description, @Nullable Id process, String engineError)
+  record Hello(
+      Id node,
+      Node.Description description,
+      @Nullable Id process,
+      String engineError,
+      List<String> networkSegments)
       implements SessionMessage {
-    /** Creates the first message of a node whose engine is available. */
+    public Hello {
+      networkSegments = List.copyOf(networkSegments);
+    }
+
+    /** Creates the first message of a node that has an available engine and no network state. */
     public Hello(Id node, Node.Description description, @Nullable Id process) {
-      this(node, description, process, "");
+      this(node, description, process, "", List.of());
     }
   }
 
@@ -130,12 +141,15 @@ public sealed interface SessionMessage {
    * The leader's response to a {@link Hello}.
    *
    * @param time the cluster's time when the message was sent; null for builds that do not send it
+   * @param reconnectWindowMillis the period over which the nodes spread their reconnections after
+   *     they lose the leader, or 0 if they reconnect immediately
    */
   record Welcome(
       Duration heartbeatPeriod,
       Duration lease,
       List<ManagerAddress> managers,
-      @Nullable Instant time)
+      @Nullable Instant time,
+      long reconnectWindowMillis)
       implements SessionMessage {
     public Welcome {
       managers = List.copyOf(managers);
@@ -294,9 +308,9 @@ public sealed interface SessionMessage {
   }
 
   /**
-   * Sent by the leader to update the node's networks. The state is a list of lines that is empty at
-   * the start of each session. The node keeps its current configuration until the new state is
-   * complete.
+   * Sent by the leader to update the node's networks. The state is a list of lines that starts in
+   * each session with only the reused segments. The node keeps its current configuration until the
+   * new state is complete.
    *
    * @param number the sequence number of this message in the session, starting at 1; the agent
    *     reconnects if it detects a gap
@@ -304,14 +318,23 @@ public sealed interface SessionMessage {
    * @param port the UDP port for traffic between nodes
    * @param edits the edits to the list that resulted from the previous message, adding at most
    *     {@link #MAX_LINES} lines
+   * @param reusedSegments in the first message, the digests from the node's {@link Hello} whose
+   *     segments, in this order, form the list to which the edits apply
    */
-  record Networks(long number, long revision, int port, List<NetworkEdit> edits)
+  record Networks(
+      long number, long revision, int port, List<NetworkEdit> edits, List<String> reusedSegments)
       implements SessionMessage {
     /** Maximum number of added lines per message, which limits a message to about 400 kB. */
     public static final int MAX_LINES = 2_000;
 
     public Networks {
       edits = List.copyOf(edits);
+      reusedSegments = List.copyOf(reusedSegments);
+    }
+
+    /** Creates a message that reuses nothing from an earlier session. */
+    public Networks(long number, long revision, int port, List<NetworkEdit> edits) {
+      this(number, revision, port, edits, List.of());
     }
   }
 

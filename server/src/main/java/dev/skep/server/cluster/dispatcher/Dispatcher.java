@@ -89,7 +89,7 @@ public final class Dispatcher implements AutoCloseable {
   private final CoalescingTask sendTask;
   private final CoalescingTask observeTask;
   private final AutoCloseable leadershipListener;
-  private final SessionRegistry sessions = new SessionRegistry();
+  private final SessionRegistry sessions = new SessionRegistry(SEND_INTERVAL);
   private final DuplicateNodeDetector duplicateDetector = new DuplicateNodeDetector();
   private final Set<SessionConnection> connections = ConcurrentHashMap.newKeySet();
 
@@ -98,6 +98,7 @@ public final class Dispatcher implements AutoCloseable {
 
   private volatile boolean isLeader;
   private @Nullable ChangeFeed feed;
+  private Duration announcedReconnectWindow = Duration.ZERO;
 
   /**
    * @param self this manager's node ID
@@ -300,6 +301,7 @@ public final class Dispatcher implements AutoCloseable {
       Duration lease = state.settings().lease();
       connections.forEach(connection -> connection.closeIfTimedOut(lease));
       if (isLeader) {
+        announceReconnectWindow(state);
         sendTask.request();
         sessions.all().forEach(connection -> renewals.requestIfNeeded(connection, state));
         observeTask.request();
@@ -307,6 +309,14 @@ public final class Dispatcher implements AutoCloseable {
     } catch (RuntimeException e) {
       // Catch everything, because a scheduled task that throws is never run again.
       LOG.error("failed to check agent sessions", e);
+    }
+  }
+
+  private void announceReconnectWindow(ClusterState state) {
+    Duration window = InitialMessages.reconnectWindow(state);
+    if (!window.equals(announcedReconnectWindow)) {
+      announcedReconnectWindow = window;
+      sessions.broadcast(InitialMessages.welcome(state, clock.instant()));
     }
   }
 
@@ -374,7 +384,11 @@ public final class Dispatcher implements AutoCloseable {
     sessions.open(connection).ifPresent(previous -> previous.close(SessionCloseCode.REPLACED));
     observed.onSessionOpened(hello, connection.channel().remoteAddress(), state.settings().lease());
     connection.open(
-        new NodeSession(connection.channel(), this::effectiveAssignment, decryptPayload));
+        new NodeSession(
+            connection.channel(),
+            hello.networkSegments(),
+            this::effectiveAssignment,
+            decryptPayload));
     connection.channel().send(InitialMessages.welcome(state, clock.instant()));
     sessions.mark(connection);
     sendTask.request();

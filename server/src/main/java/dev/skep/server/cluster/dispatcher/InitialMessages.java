@@ -7,18 +7,41 @@ import dev.skep.api.store.Leadership;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.Redirect;
 import dev.skep.api.wire.agent.SessionMessage.Welcome;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Pure functions that build the messages a manager sends to a node before any assignments. */
 public final class InitialMessages {
+  /** The rate of TLS handshakes that a manager handles without delaying API requests. */
+  private static final int HANDSHAKES_PER_SECOND = 50;
+
   private InitialMessages() {}
 
   static Welcome welcome(ClusterState state, Instant now) {
     Cluster.Spec spec = state.settings();
-    return new Welcome(spec.heartbeatPeriod(), spec.lease(), managers(state), now);
+    return new Welcome(
+        spec.heartbeatPeriod(),
+        spec.lease(),
+        managers(state),
+        now,
+        reconnectWindow(state).toMillis());
+  }
+
+  static Duration reconnectWindow(ClusterState state) {
+    return reconnectWindow(state.nodes().count(), state.settings().lease());
+  }
+
+  /**
+   * Returns the period over which nodes spread their reconnections. It is zero in a small cluster.
+   * It never exceeds half a lease, so that the delay does not cause a node to be marked down.
+   */
+  static Duration reconnectWindow(long nodes, Duration lease) {
+    return Collections.min(
+        List.of(Duration.ofSeconds(nodes / HANDSHAKES_PER_SECOND), lease.dividedBy(2)));
   }
 
   static Redirect redirect(ClusterState state, Leadership.View view) {

@@ -5,8 +5,11 @@ import dev.skep.api.wire.agent.NetworkStateLine;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
+import dev.skep.api.wire.codec.NetworkSegments;
 import dev.skep.controllers.network.ClusterNetworks;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -16,6 +19,7 @@ import java.util.function.Supplier;
  */
 final class NetworkFeed {
   private final SessionChannel channel;
+  private Set<String> knownSegments;
   private List<NetworkStateLine> sentLines = List.of();
   private long sequenceNumber;
   private boolean hasOverlays;
@@ -26,8 +30,12 @@ final class NetworkFeed {
    */
   private long syncedRevision = -1;
 
-  NetworkFeed(SessionChannel channel) {
+  /**
+   * @param knownSegments the digests of the segments that the node has from an earlier session
+   */
+  NetworkFeed(SessionChannel channel, List<String> knownSegments) {
     this.channel = channel;
+    this.knownSegments = Set.copyOf(knownSegments);
   }
 
   /**
@@ -43,9 +51,13 @@ final class NetworkFeed {
    *
    * @param changedRevision the revision of the last network change
    * @param networks supplies the networks at that revision or a later one
+   * @param segments supplies the digests for the lines of those networks
    * @return whether any changes remain to be sent
    */
-  boolean send(long changedRevision, Supplier<ClusterNetworks> networks) {
+  boolean send(
+      long changedRevision,
+      Supplier<ClusterNetworks> networks,
+      Supplier<NetworkSegments> segments) {
     if (syncedRevision >= changedRevision) {
       return false;
     }
@@ -62,19 +74,29 @@ final class NetworkFeed {
       if (channel.isFull()) {
         return true;
       }
-      sendPart(current, lines);
+      sendPart(current, lines, knownSegments.isEmpty() ? List.of() : reuse(lines, segments.get()));
     }
     return false;
   }
 
-  private void sendPart(NodeNetworks current, List<NetworkStateLine> lines) {
+  /** Treats the segments that the node already has as sent, and returns their digests. */
+  private List<String> reuse(List<NetworkStateLine> lines, NetworkSegments segments) {
+    Map<String, List<NetworkStateLine>> reused = segments.split(lines);
+    reused.keySet().retainAll(knownSegments);
+    knownSegments = Set.of();
+    sentLines = reused.values().stream().flatMap(List::stream).toList();
+    return List.copyOf(reused.keySet());
+  }
+
+  private void sendPart(NodeNetworks current, List<NetworkStateLine> lines, List<String> reused) {
     List<NetworkEdit> edits = NetworkEdit.diff(sentLines, lines, Networks.MAX_LINES);
     boolean last = edits.stream().mapToInt(edit -> edit.add().size()).sum() < Networks.MAX_LINES;
     sentLines = last ? lines : NetworkEdit.apply(sentLines, edits);
     hasOverlays = !last || !current.overlays().isEmpty();
     syncedRevision = last ? current.revision() : syncedRevision;
     SessionMessage part =
-        new Networks(++sequenceNumber, last ? current.revision() : 0, current.port(), edits);
+        new Networks(
+            ++sequenceNumber, last ? current.revision() : 0, current.port(), edits, reused);
     channel.send(part);
   }
 }

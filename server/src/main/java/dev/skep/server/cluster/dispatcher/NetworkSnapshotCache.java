@@ -2,6 +2,7 @@ package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
+import dev.skep.api.wire.codec.NetworkSegments;
 import dev.skep.controllers.network.ClusterNetworks;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -25,7 +26,9 @@ final class NetworkSnapshotCache {
   private final AtomicLong changedRevision = new AtomicLong();
 
   private @Nullable ClusterNetworks snapshot;
+  private NetworkSegments segments = new NetworkSegments();
   private long roundRevision;
+  private long roundNanos;
   private long idleUntilNanos = System.nanoTime();
 
   /** Records that the networks changed at a revision. */
@@ -33,19 +36,20 @@ final class NetworkSnapshotCache {
     changedRevision.accumulateAndGet(revision.value(), Math::max);
   }
 
-  /**
-   * Starts a round of network updates and returns the minimum revision that every node must
-   * receive.
-   */
-  long beginRound() {
+  /** Starts a round of network updates, and sets the minimum revision that every node receives. */
+  void beginRound() {
+    roundNanos = 0;
     if (snapshot == null || System.nanoTime() - idleUntilNanos >= 0) {
       roundRevision = changedRevision.get();
     }
-    return roundRevision;
   }
 
-  /** Returns the network snapshot for the current round. */
-  ClusterNetworks networks(Supplier<ClusterState> state) {
+  /** Sends the current round's networks to a node, and returns whether any changes remain. */
+  boolean sendTo(NetworkFeed feed, Supplier<ClusterState> state) {
+    return feed.send(roundRevision, () -> networks(state), () -> segments);
+  }
+
+  private ClusterNetworks networks(Supplier<ClusterState> state) {
     @Nullable ClusterNetworks before = snapshot;
     if (before != null && before.revision() >= roundRevision) {
       return before;
@@ -53,17 +57,18 @@ final class NetworkSnapshotCache {
     ClusterNetworks newer =
         before == null ? ClusterNetworks.of(state.get()) : before.next(state.get());
     snapshot = newer;
+    segments = new NetworkSegments();
     return newer;
   }
 
-  /**
-   * Ends a round of network updates.
-   *
-   * @param nanos the duration of the round in nanoseconds
-   * @return whether there are newer changes that require another round
-   */
-  boolean endRound(long nanos) {
-    long idleUntil = System.nanoTime() + IDLE_FACTOR * nanos;
+  /** Records time spent on the current round, in nanoseconds. */
+  void recordWork(long nanos) {
+    roundNanos += nanos;
+  }
+
+  /** Ends a round, and returns whether there are newer changes that require another one. */
+  boolean endRound() {
+    long idleUntil = System.nanoTime() + IDLE_FACTOR * roundNanos;
     idleUntilNanos = idleUntil - idleUntilNanos > 0 ? idleUntil : idleUntilNanos;
     return roundRevision < changedRevision.get();
   }

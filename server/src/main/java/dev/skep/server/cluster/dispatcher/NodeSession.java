@@ -59,18 +59,20 @@ final class NodeSession {
   private final Function<PayloadVersion, Bytes> decryptPayload;
 
   /**
+   * @param networkSegments the digests of the network state segments that the node already has
    * @param assignmentMapper maps an assignment to the version that should be sent to the node in
    *     the given state
    * @param decryptPayload decrypts the content of secrets and configs
    */
   NodeSession(
       SessionChannel channel,
+      List<String> networkSegments,
       BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper,
       Function<PayloadVersion, Bytes> decryptPayload) {
     this.channel = channel;
     this.assignmentMapper = assignmentMapper;
     this.decryptPayload = decryptPayload;
-    this.networks = new NetworkFeed(channel);
+    this.networks = new NetworkFeed(channel, networkSegments);
   }
 
   Id node() {

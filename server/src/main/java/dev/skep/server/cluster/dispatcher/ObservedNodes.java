@@ -46,6 +46,7 @@ final class ObservedNodes {
   private final Map<Id, HostProbe> probes = new ConcurrentHashMap<>();
   private final Map<Id, List<PullResult>> pulls = new ConcurrentHashMap<>();
   private volatile Instant termStart;
+  private volatile Instant lastArrival = Instant.EPOCH;
 
   ObservedNodes(InstantSource clock) {
     this.clock = clock;
@@ -54,7 +55,9 @@ final class ObservedNodes {
 
   void onSessionOpened(Hello hello, String address, Duration lease) {
     Instant now = clock.instant();
-    lastHeartbeats.put(hello.node(), now);
+    if (lastHeartbeats.put(hello.node(), now) == null) {
+      lastArrival = now;
+    }
     NodeObservation opened =
         new NodeObservation(now.plus(lease), true, address, hello.description(), 0);
     nodes.compute(
@@ -221,6 +224,7 @@ final class ObservedNodes {
     probes.clear();
     pulls.clear();
     termStart = clock.instant();
+    lastArrival = Instant.EPOCH;
   }
 
   Observations observations() {
@@ -228,6 +232,6 @@ final class ObservedNodes {
     probes
         .entrySet()
         .removeIf(probe -> !probe.getValue().silentSince().equals(silentSince(probe.getKey())));
-    return Observations.of(nodes).withProbes(probes).withPulls(pulls);
+    return Observations.of(nodes).withProbes(probes).withPulls(pulls).withLastArrival(lastArrival);
   }
 }

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
 import dev.skep.api.wire.agent.SessionMessage;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -38,6 +39,19 @@ final class SessionRegistry {
    */
   private final SequencedSet<SessionConnection> sendQueue = new LinkedHashSet<>();
 
+  /** The sessions that the current round of network updates has yet to serve. */
+  private final SequencedSet<SessionConnection> networkQueue = new LinkedHashSet<>();
+
+  private final Duration networkTimeSlice;
+
+  /**
+   * @param networkTimeSlice how long one call may spend on network updates. The sending thread also
+   *     opens sessions and passes on heartbeats, so a long delay makes nodes appear to be down.
+   */
+  SessionRegistry(Duration networkTimeSlice) {
+    this.networkTimeSlice = networkTimeSlice;
+  }
+
   /** Registers a session and returns the node's previous session, if it replaced one. */
   Optional<SessionConnection> open(SessionConnection connection) {
     return Optional.ofNullable(sessions.put(connection.node(), connection));
@@ -47,6 +61,7 @@ final class SessionRegistry {
   boolean close(SessionConnection connection) {
     marked.remove(connection);
     sendQueue.remove(connection);
+    networkQueue.remove(connection);
     return sessions.remove(connection.node(), connection);
   }
 
@@ -159,26 +174,36 @@ final class SessionRegistry {
         || connection.session().filter(NodeSession::hasPendingChanges).isPresent();
   }
 
-  /** Sends network updates. They are sent before tasks because the containers depend on them. */
+  /**
+   * Sends network updates. They are sent before tasks because the containers depend on them. A
+   * round that exceeds its time slice continues in the next call.
+   */
   private boolean sendNetworks(List<SessionConnection> batch, Supplier<ClusterState> state) {
-    long changed = networks.beginRound();
+    if (networkQueue.isEmpty()) {
+      networks.beginRound();
+    }
+    // A session that has already been served in this round is skipped at almost no cost.
+    networkQueue.addAll(batch);
     long startNanos = System.nanoTime();
     boolean anyPending = false;
-    for (SessionConnection connection : batch) {
-      boolean pending =
-          connection
-              .session()
-              .map(session -> session.networks().send(changed, () -> networks.networks(state)))
-              .orElse(false);
-      if (pending) {
+    while (!networkQueue.isEmpty()) {
+      SessionConnection connection = networkQueue.removeFirst();
+      if (connection
+          .session()
+          .filter(session -> networks.sendTo(session.networks(), state))
+          .isPresent()) {
         marked.add(connection);
         anyPending = true;
       }
+      if (System.nanoTime() - startNanos >= networkTimeSlice.toNanos()) {
+        break;
+      }
     }
-    if (networks.endRound(System.nanoTime() - startNanos)) {
-      marked.addAll(batch);
+    networks.recordWork(System.nanoTime() - startNanos);
+    if (networkQueue.isEmpty() && networks.endRound()) {
+      marked.addAll(sessions.values());
       anyPending = true;
     }
-    return anyPending;
+    return anyPending || !networkQueue.isEmpty();
   }
 }

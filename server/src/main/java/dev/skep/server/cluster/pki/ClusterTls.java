@@ -6,6 +6,7 @@ import dev.skep.store.atomix.transport.CipherSuites;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.ClientOptionsBase;
+import io.vertx.core.net.JdkSSLEngineOptions;
 import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.TCPSSLOptions;
 import io.vertx.core.net.TrustOptions;
@@ -59,7 +60,11 @@ public final class ClusterTls {
    * does not have one yet. Use {@link #peerIdentity} to authorize requests.
    */
   public HttpServerOptions configureServer(HttpServerOptions options) {
-    return configureMember(options).setClientAuth(ClientAuth.REQUEST);
+    // Handshakes run on worker threads. After an election, hundreds of them would otherwise block
+    // the event loop, which also serves heartbeats and API requests.
+    return configureMember(options)
+        .setClientAuth(ClientAuth.REQUEST)
+        .setSslEngineOptions(new JdkSSLEngineOptions().setUseWorkerThread(true));
   }
 
   /** Configures client options for a cluster member that connects to a manager. */

@@ -56,6 +56,7 @@ import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
 import dev.skep.api.wire.agent.SessionMessage.Welcome;
 import dev.skep.api.wire.codec.SessionCodec;
 import dev.skep.controllers.Observations;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -153,17 +154,8 @@ class DispatcherTest {
 
   @Test
   void servesNodesFairlyWhenRoundLimitIsExceeded() {
-    SessionRegistry sessions = new SessionRegistry();
-    List<FakeChannel> channels =
-        IntStream.rangeClosed(0, SessionRegistry.MAX_NODES_PER_ROUND)
-            .mapToObj(number -> new FakeChannel(Samples.id("n" + number), Role.WORKER))
-            .toList();
-    for (FakeChannel channel : channels) {
-      SessionConnection connection = dispatcher.onConnected(channel);
-      connection.open(new NodeSession(channel, (state, task) -> task, this::open));
-      sessions.open(connection);
-      sessions.mark(connection);
-    }
+    SessionRegistry sessions = new SessionRegistry(Duration.ofDays(1));
+    List<FakeChannel> channels = openSessions(sessions, SessionRegistry.MAX_NODES_PER_ROUND + 1);
     assertThat(sessions.sendMarked(store::state)).isTrue();
     assertThat(channels)
         .filteredOn(candidate -> candidate.sent(Assignments.class).isEmpty())
@@ -173,6 +165,43 @@ class DispatcherTest {
     sessions.markAll(store.state().revision());
     sessions.sendMarked(store::state);
     assertThat(channels).noneMatch(candidate -> candidate.sent(Assignments.class).isEmpty());
+  }
+
+  @Test
+  void networkUpdatesYieldTheThreadAndStillReachEveryNodeUnderConstantChange() {
+    SessionRegistry sessions = new SessionRegistry(Duration.ZERO);
+    List<FakeChannel> channels = openSessions(sessions, 5);
+
+    for (int served = 1; served <= channels.size(); served++) {
+      sessions.markNetworks(store.state().revision());
+      sessions.sendMarked(store::state);
+      assertThat(channels)
+          .filteredOn(channel -> !channel.sent(Networks.class).isEmpty())
+          .hasSize(served);
+    }
+  }
+
+  @Test
+  void reconnectWindowGrowsWithTheClusterUpToHalfALease() {
+    Duration lease = Duration.ofSeconds(15);
+
+    assertThat(InitialMessages.reconnectWindow(49, lease)).isZero();
+    assertThat(InitialMessages.reconnectWindow(200, lease)).hasSeconds(4);
+    assertThat(InitialMessages.reconnectWindow(5_000, lease)).hasMillis(7_500);
+  }
+
+  private List<FakeChannel> openSessions(SessionRegistry sessions, int count) {
+    List<FakeChannel> channels =
+        IntStream.range(0, count)
+            .mapToObj(number -> new FakeChannel(Samples.id("n" + number), Role.WORKER))
+            .toList();
+    for (FakeChannel channel : channels) {
+      SessionConnection connection = dispatcher.onConnected(channel);
+      connection.open(new NodeSession(channel, List.of(), (state, task) -> task, this::open));
+      sessions.open(connection);
+      sessions.mark(connection);
+    }
+    return channels;
   }
 
   private static List<Assignments> increments(FakeChannel channel) {

@@ -2,8 +2,19 @@ package dev.skep.server.cluster.dispatcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Node.Role;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.NetworkEdit;
+import dev.skep.api.wire.agent.NetworkStateLine;
+import dev.skep.api.wire.agent.SessionMessage.Networks;
+import dev.skep.api.wire.codec.NetworkSegments;
+import dev.skep.api.wire.codec.SessionCodec;
 import dev.skep.controllers.network.ClusterNetworks;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class NetworkFeedTest {
@@ -13,13 +24,14 @@ class NetworkFeedTest {
     channel.full = true;
 
     boolean pending =
-        new NetworkFeed(channel)
+        new NetworkFeed(channel, List.of())
             .send(
                 0,
                 () -> {
                   throw new AssertionError(
                       "networks must not be computed while the channel is full");
-                });
+                },
+                NetworkSegments::new);
 
     assertThat(pending).isTrue();
   }
@@ -27,12 +39,47 @@ class NetworkFeedTest {
   /** A node keeps the networks that it received in its previous session. */
   @Test
   void assumesNodeHasNetworksUntilEmptySetIsSent() {
-    NetworkFeed feed = new NetworkFeed(new FakeChannel(ClusterFixture.M2, Role.WORKER));
+    NetworkFeed feed = new NetworkFeed(new FakeChannel(ClusterFixture.M2, Role.WORKER), List.of());
     assertThat(feed.mayHaveNetworks()).isTrue();
 
-    boolean pending = feed.send(0, () -> ClusterNetworks.of(new ClusterFixture().store.state()));
+    boolean pending =
+        feed.send(
+            0, () -> ClusterNetworks.of(new ClusterFixture().store.state()), NetworkSegments::new);
 
     assertThat(pending).isFalse();
     assertThat(feed.mayHaveNetworks()).isFalse();
+  }
+
+  @Test
+  void newSessionSendsOnlyTheNetworksThatChanged() {
+    ClusterFixture fixture = new ClusterFixture();
+    Id task = fixture.assignOnNetwork("front", ClusterFixture.M2);
+    Networks initial = firstMessage(fixture, List.of());
+    Map<String, List<NetworkStateLine>> known =
+        new NetworkSegments().split(NetworkEdit.apply(List.of(), initial.edits()));
+    List<String> digests = List.copyOf(known.keySet());
+
+    Networks unchanged = firstMessage(fixture, digests);
+    assertThat(unchanged.reusedSegments()).hasSize(2).isEqualTo(digests);
+    assertThat(unchanged.edits()).isEmpty();
+
+    fixture.commit(
+        new Mutation.ReportTask(
+            task, ClusterFixture.M2, Task.Status.of(TaskState.RUNNING, "started")));
+    Networks changed = firstMessage(fixture, digests);
+    List<NetworkStateLine> reused =
+        changed.reusedSegments().stream().map(known::get).flatMap(List::stream).toList();
+    assertThat(changed.reusedSegments()).as("the members").containsExactly(digests.getFirst());
+    assertThat(NetworkEdit.apply(reused, changed.edits()))
+        .isEqualTo(NetworkEdit.apply(List.of(), firstMessage(fixture, List.of()).edits()));
+  }
+
+  /** Returns a session's first message as the node decodes it. */
+  private static Networks firstMessage(ClusterFixture fixture, List<String> knownSegments) {
+    FakeChannel channel = new FakeChannel(ClusterFixture.M2, Role.WORKER);
+    new NetworkFeed(channel, knownSegments)
+        .send(0, () -> ClusterNetworks.of(fixture.store.state()), NetworkSegments::new);
+    return (Networks)
+        SessionCodec.decode(SessionCodec.encode(channel.sent(Networks.class).getFirst()));
   }
 }

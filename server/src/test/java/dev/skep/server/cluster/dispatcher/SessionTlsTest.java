@@ -298,10 +298,10 @@ class SessionTlsTest {
         new AtomicReference<>(authority.credentials(M2, Role.MANAGER));
     try (WebSocketConnector connector =
         new WebSocketConnector(vertx, new ClusterTls(credentials::get))) {
-      connector.open(address(server)).close();
+      connector.open(address(server), Duration.ofSeconds(30)).close();
       credentials.set(authority.credentials(M2, Role.WORKER));
-      connector.open(address(server)).close();
-      connector.open(address(server)).close();
+      connector.open(address(server), Duration.ofSeconds(30)).close();
+      connector.open(address(server), Duration.ofSeconds(30)).close();
     }
     assertThat(seen).containsExactly(Role.MANAGER, Role.WORKER, Role.WORKER);
   }
@@ -442,6 +442,11 @@ class SessionTlsTest {
     @Override
     public Node.Description describe() {
       return Node.Description.unknown("m2").withEngineVersion(engineError.isEmpty() ? "28" : "");
+    }
+
+    @Override
+    public List<String> networkSegments() {
+      return List.of();
     }
 
     @Override

@@ -11,11 +11,12 @@ public interface ManagerLink extends AutoCloseable {
   /** Opens connections to managers. */
   interface Connector {
     /**
-     * Connects to a manager, with a timeout.
+     * Connects to a manager.
      *
      * @param address the manager's session address, as host:port
+     * @param timeout the timeout for connecting, including the TLS and WebSocket handshakes
      */
-    ManagerLink open(String address) throws IOException, InterruptedException;
+    ManagerLink open(String address, Duration timeout) throws IOException, InterruptedException;
   }
 
   /** An event on the connection. */

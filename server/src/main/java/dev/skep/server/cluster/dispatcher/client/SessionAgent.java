@@ -17,12 +17,20 @@ public interface SessionAgent {
   /** Returns the description of this host. May query the engine. */
   Node.Description describe();
 
+  /** Returns the digests of the network state segments that the next session can reuse. */
+  List<String> networkSegments();
+
   /**
    * Applies an update to the node's networks.
    *
    * @return true if the update is in sequence; if false, the session must be restarted
    */
   boolean applyNetworks(Networks change);
+
+  /** Returns whether a task on this node runs only while the managers renew its lease. */
+  default boolean needsLeases() {
+    return false;
+  }
 
   /** Returns the heartbeat to send now. Must return quickly. */
   Heartbeat heartbeat();

@@ -41,12 +41,6 @@ public final class SessionClient implements AutoCloseable {
   private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
 
   /**
-   * Timeout for the response to the hello message, which may be delayed until a leader election
-   * completes.
-   */
-  private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(5);
-
-  /**
    * Maximum time that closing waits for the session thread, which may be blocked in a call to the
    * engine.
    */
@@ -75,6 +69,7 @@ public final class SessionClient implements AutoCloseable {
   private volatile boolean established;
   private volatile boolean closed;
   private int redirects;
+  private ReconnectPacing pacing = ReconnectPacing.NONE;
 
   /** Callbacks for changes to the node's membership. Implementations may block. */
   public interface MembershipListener {
@@ -168,7 +163,28 @@ public final class SessionClient implements AutoCloseable {
 
   /** Runs one connection until it ends, and returns the delay before the next attempt. */
   private Duration attempt(String address) throws InterruptedException {
-    try (ManagerLink link = connector.open(address)) {
+    long startNanos = System.nanoTime();
+    try {
+      Duration delay = connect(address);
+      Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+      if (mustReconnectPromptly()) {
+        return delay;
+      }
+      return delay.plus(
+          established ? pacing.afterSession(random) : pacing.afterFailure(elapsed, random));
+    } finally {
+      established = false;
+    }
+  }
+
+  /** Leases expire without a session, and managers need theirs to reach other nodes. */
+  private boolean mustReconnectPromptly() {
+    return agent.needsLeases()
+        || managers.all().stream().anyMatch(manager -> manager.node().equals(node));
+  }
+
+  private Duration connect(String address) throws InterruptedException {
+    try (ManagerLink link = connector.open(address, pacing.timeout())) {
       current.set(link);
       return runSession(link, address);
     } catch (IOException e) {
@@ -183,7 +199,6 @@ public final class SessionClient implements AutoCloseable {
       }
       LOG.atError().addKeyValue("manager", address).setCause(e).log("session failed");
     } finally {
-      established = false;
       current.set(null);
     }
     managers.markFailed(address);
@@ -193,7 +208,7 @@ public final class SessionClient implements AutoCloseable {
   private Duration runSession(ManagerLink link, String address)
       throws IOException, InterruptedException {
     String engineError = agent.heartbeat().engineError();
-    link.send(new Hello(node, agent.describe(), process, engineError));
+    link.send(new Hello(node, agent.describe(), process, engineError, agent.networkSegments()));
     Event response = awaitHelloResponse(link);
     return switch (response) {
       case Event.Received(Welcome welcome) -> {
@@ -206,11 +221,11 @@ public final class SessionClient implements AutoCloseable {
     };
   }
 
-  private static Event awaitHelloResponse(ManagerLink link)
-      throws IOException, InterruptedException {
+  private Event awaitHelloResponse(ManagerLink link) throws IOException, InterruptedException {
     Event event;
     do {
-      event = link.next(HELLO_TIMEOUT).orElseThrow(() -> new IOException("no response to hello"));
+      event =
+          link.next(pacing.timeout()).orElseThrow(() -> new IOException("no response to hello"));
     } while (event instanceof Event.Woken);
     return event;
   }
@@ -229,6 +244,7 @@ public final class SessionClient implements AutoCloseable {
   private Duration serve(ActiveSession session, Welcome welcome, String address)
       throws IOException, InterruptedException {
     managers.update(welcome.managers());
+    pacing = new ReconnectPacing(welcome.reconnectWindowMillis());
     membership.onSessionEstablished();
     managers.markConnected(address);
     failures = 0;
@@ -374,6 +390,7 @@ public final class SessionClient implements AutoCloseable {
           lease = changed.lease();
           nextHeartbeatNanos = System.nanoTime();
           managers.update(changed.managers());
+          pacing = new ReconnectPacing(changed.reconnectWindowMillis());
         }
         default ->
             throw new IOException(

@@ -7,6 +7,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.WebSocketClient;
 import io.vertx.core.http.WebSocketClientOptions;
 import java.io.IOException;
+import java.time.Duration;
 
 /**
  * Opens connections to managers using the node's credentials. Resumed TLS sessions keep their
@@ -45,8 +46,9 @@ public final class WebSocketConnector implements ManagerLink.Connector, AutoClos
    * closed.
    */
   @Override
-  public ManagerLink open(String address) throws IOException, InterruptedException {
-    return WebSocketLink.open(currentClient(), address);
+  public ManagerLink open(String address, Duration timeout)
+      throws IOException, InterruptedException {
+    return WebSocketLink.open(currentClient(), address, timeout);
   }
 
   private synchronized WebSocketClient currentClient() {

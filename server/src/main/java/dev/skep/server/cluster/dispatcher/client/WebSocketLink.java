@@ -41,13 +41,6 @@ final class WebSocketLink implements ManagerLink {
    */
   static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-  /**
-   * Timeout for connecting, including the TLS and WebSocket handshakes. A manager under CPU load,
-   * for example when all nodes reconnect after an election, can take several seconds to respond. A
-   * shorter timeout would only force it to repeat the handshake.
-   */
-  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
-
   private static final short ABNORMAL_CLOSURE = 1006;
   private static final Event WOKEN = new Event.Woken();
 
@@ -74,7 +67,7 @@ final class WebSocketLink implements ManagerLink {
    *
    * @param client a client configured with the node's credentials
    */
-  static ManagerLink open(WebSocketClient client, String address)
+  static ManagerLink open(WebSocketClient client, String address, Duration timeout)
       throws IOException, InterruptedException {
     HostPort target = HostPort.parse(address, 0);
     WebSocketConnectOptions options =
@@ -82,7 +75,7 @@ final class WebSocketLink implements ManagerLink {
             .setHost(target.host())
             .setPort(target.port())
             .setURI(SessionSocket.PATH)
-            .setTimeout(OPEN_TIMEOUT.toMillis());
+            .setTimeout(timeout.toMillis());
     ClientWebSocket socket = client.webSocket();
     WebSocketLink link = new WebSocketLink(socket, address);
     var connecting = socket.connect(options);
@@ -90,7 +83,7 @@ final class WebSocketLink implements ManagerLink {
       connecting
           .toCompletionStage()
           .toCompletableFuture()
-          .get(OPEN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+          .get(timeout.toMillis(), TimeUnit.MILLISECONDS);
       return link;
     } catch (ExecutionException e) {
       throw new IOException(String.valueOf(e.getCause()), e);

@@ -166,6 +166,11 @@ final class TestNode implements AutoCloseable {
     }
 
     @Override
+    public List<String> networkSegments() {
+      return List.of();
+    }
+
+    @Override
     public boolean applyNetworks(Networks change) {
       return true;
     }

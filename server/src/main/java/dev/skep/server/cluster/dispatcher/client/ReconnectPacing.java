@@ -1,0 +1,46 @@
+package dev.skep.server.cluster.dispatcher.client;
+
+import java.time.Duration;
+import java.util.random.RandomGenerator;
+
+/**
+ * Spreads the reconnections of a large cluster over time. If all nodes connected at once, their TLS
+ * handshakes would time out together and be repeated, and a new leader might never catch up.
+ *
+ * @param windowMillis the period that the leader announced; 0 in a small cluster
+ */
+record ReconnectPacing(long windowMillis) {
+  static final ReconnectPacing NONE = new ReconnectPacing(0);
+
+  /**
+   * Timeout in a small cluster for the handshakes, and for the response to the hello message, which
+   * may be delayed until an election completes.
+   */
+  private static final Duration BASE_TIMEOUT = Duration.ofSeconds(5);
+
+  /** A connection attempt that fails after this time indicates an overloaded manager. */
+  private static final Duration SLOW_ATTEMPT = Duration.ofSeconds(4);
+
+  /**
+   * Returns the timeout for each step of opening a session. Giving up on a busy manager would only
+   * force it to repeat the handshake.
+   */
+  Duration timeout() {
+    return BASE_TIMEOUT.plusMillis(windowMillis);
+  }
+
+  /**
+   * Returns the additional delay after a session has ended. The first quarter of the window is left
+   * free for the election.
+   */
+  Duration afterSession(RandomGenerator random) {
+    return Duration.ofMillis(random.nextLong(windowMillis / 4, windowMillis + 1));
+  }
+
+  /** Returns the additional delay after a failed attempt that took the given time. */
+  Duration afterFailure(Duration elapsed, RandomGenerator random) {
+    return elapsed.compareTo(SLOW_ATTEMPT) < 0
+        ? Duration.ZERO
+        : Duration.ofMillis(random.nextLong(2 * windowMillis + 1));
+  }
+}
