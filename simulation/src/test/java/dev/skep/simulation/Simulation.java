@@ -1,6 +1,8 @@
 package dev.skep.simulation;
 
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.value.WaitPhrases;
 import java.util.List;
 import java.util.Optional;
 
@@ -121,7 +123,7 @@ final class Simulation {
     while (world.eventQueue().millis() - convergedSince < QUIET_PERIOD) {
       world.runUntil(world.eventQueue().millis() + POLL_INTERVAL);
       List<String> problems = ConvergenceCheck.problems(world);
-      if (!problems.isEmpty()) {
+      if (!problems.isEmpty() || hasTaskInBackOff(world.consensus().state())) {
         convergedSince = world.eventQueue().millis();
       }
       convergedSince = Math.max(convergedSince, world.lastCommitAt());
@@ -140,6 +142,15 @@ final class Simulation {
       }
     }
     return convergedSince - start;
+  }
+
+  /** A job can wait for its next attempt for longer than the quiet period, as in seed 339. */
+  private static boolean hasTaskInBackOff(ClusterState state) {
+    return state
+        .tasks()
+        .filter(task -> task.desired() == TaskState.READY)
+        .flatMap(task -> state.waitReason(task.id()).stream())
+        .anyMatch(reason -> reason.contains(WaitPhrases.BACK_OFF));
   }
 
   /**

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * Spreads the reconnections of a large cluster over time. If all nodes connected together, their TLS
- * handshakes would time out and be repeated, and a new leader might never catch up.
+ * Spreads the reconnections of a large cluster over time. If all nodes connected together, their
+ * TLS handshakes would time out and be repeated, and a new leader might never catch up.
  *
  * @param windowMillis the period that the leader announced; 0 in a small cluster
  */
