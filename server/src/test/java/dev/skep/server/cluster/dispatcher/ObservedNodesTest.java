@@ -125,4 +125,17 @@ class ObservedNodesTest {
         .as("node whose lease has expired")
         .isEqualTo(Long.MAX_VALUE);
   }
+
+  @Test
+  void onlyTheFirstSessionOfANodeCountsAsAnArrival() {
+    Instant[] time = {Instant.ofEpochSecond(100)};
+    ObservedNodes nodes = new ObservedNodes(() -> time[0]);
+    Hello hello = new Hello(NODE, Node.Description.unknown("n"), null);
+
+    nodes.onSessionOpened(hello, "10.0.0.1", LEASE);
+    time[0] = time[0].plusSeconds(5);
+    nodes.onSessionOpened(hello, "10.0.0.1", LEASE);
+
+    assertThat(nodes.observations().lastArrival()).isEqualTo(Instant.ofEpochSecond(100));
+  }
 }

@@ -22,6 +22,14 @@ record ReconnectPacing(long windowMillis) {
   private static final Duration SLOW_ATTEMPT = Duration.ofSeconds(4);
 
   /**
+   * Returns the pacing for one node. A manager needs its session to reach other nodes, and leases
+   * expire without one, so those nodes get neither a delay nor a longer timeout.
+   */
+  ReconnectPacing forNode(boolean isManager, boolean needsLeases) {
+    return isManager || needsLeases ? NONE : this;
+  }
+
+  /**
    * Returns the timeout for each step of opening a session. Giving up on a busy manager would only
    * force it to repeat the handshake.
    */

@@ -167,24 +167,20 @@ public final class SessionClient implements AutoCloseable {
     try {
       Duration delay = connect(address);
       Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-      if (mustReconnectPromptly()) {
-        return delay;
-      }
       return delay.plus(
-          established ? pacing.afterSession(random) : pacing.afterFailure(elapsed, random));
+          established ? pacing().afterSession(random) : pacing().afterFailure(elapsed, random));
     } finally {
       established = false;
     }
   }
 
-  /** Leases expire without a session, and managers need theirs to reach other nodes. */
-  private boolean mustReconnectPromptly() {
-    return agent.needsLeases()
-        || managers.all().stream().anyMatch(manager -> manager.node().equals(node));
+  private ReconnectPacing pacing() {
+    boolean isManager = managers.all().stream().anyMatch(manager -> manager.node().equals(node));
+    return pacing.forNode(isManager, agent.needsLeases());
   }
 
   private Duration connect(String address) throws InterruptedException {
-    try (ManagerLink link = connector.open(address, pacing.timeout())) {
+    try (ManagerLink link = connector.open(address, pacing().timeout())) {
       current.set(link);
       return runSession(link, address);
     } catch (IOException e) {
@@ -225,7 +221,7 @@ public final class SessionClient implements AutoCloseable {
     Event event;
     do {
       event =
-          link.next(pacing.timeout()).orElseThrow(() -> new IOException("no response to hello"));
+          link.next(pacing().timeout()).orElseThrow(() -> new IOException("no response to hello"));
     } while (event instanceof Event.Woken);
     return event;
   }

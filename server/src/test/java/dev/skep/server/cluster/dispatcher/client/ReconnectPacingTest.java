@@ -37,4 +37,12 @@ class ReconnectPacingTest {
     assertThat(ReconnectPacing.NONE.afterSession(random)).isZero();
     assertThat(ReconnectPacing.NONE.afterFailure(Duration.ofSeconds(5), random)).isZero();
   }
+
+  @Test
+  void managersAndNodesWithLeasesGetNoDelayAndNoLongerTimeout() {
+    assertThat(pacing.forNode(false, false).timeout()).hasSeconds(13);
+    assertThat(pacing.forNode(true, false)).isEqualTo(ReconnectPacing.NONE);
+    assertThat(pacing.forNode(false, true)).isEqualTo(ReconnectPacing.NONE);
+    assertThat(ReconnectPacing.NONE.timeout()).hasSeconds(5);
+  }
 }
