@@ -73,6 +73,18 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/DaemonInfo" }
         default: { $ref: "#/components/responses/Error" }
+  /whoami:
+    get:
+      tags: [swarm]
+      operationId: getIdentity
+      summary: Get the client's name and rights
+      responses:
+        "200":
+          description: The client's identity.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/IdentityView" }
+        default: { $ref: "#/components/responses/Error" }
   /status:
     get:
       tags: [swarm]
@@ -2134,6 +2146,19 @@ components:
         force:
           type: boolean
           description: Whether to leave even if this breaks quorum or removes the last manager.
+    IdentityView:
+      description: The identity under which the daemon handles a client's requests.
+      type: object
+      required: [name, access]
+      properties:
+        name:
+          type: string
+          description: The name that events and the audit log record.
+        access:
+          type: object
+          description: >-
+            The client's rights: `role` (`VIEWER`, `DEPLOYER` or `ADMIN`), the patterns of the `stacks` that a deployer
+            manages, and its `grants`, such as `BIND_MOUNTS`.
     JoinToken:
       description: The token and manager address that a node needs to join the cluster.
       type: object

@@ -3,6 +3,7 @@ package dev.skep.api.model;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.Strings;
 import java.util.List;
 import java.util.Map;
 
@@ -66,28 +67,8 @@ public record Notification(Metadata meta, Spec spec, long lastSentEvent, String 
     }
 
     private static boolean matches(List<String> patterns, String text) {
-      return patterns.isEmpty() || patterns.stream().anyMatch(pattern -> matches(pattern, text));
-    }
-
-    /**
-     * Matches a wildcard pattern without backtracking, so the cost is linear in the length of the
-     * string.
-     */
-    private static boolean matches(String pattern, String text) {
-      String[] parts = pattern.split("\\*", -1);
-      String last = parts[parts.length - 1];
-      if (parts.length == 1 || !text.startsWith(parts[0])) {
-        return text.equals(pattern);
-      }
-      int from = parts[0].length();
-      for (int i = 1; i < parts.length - 1; i++) {
-        int found = text.indexOf(parts[i], from);
-        if (found < 0) {
-          return false;
-        }
-        from = found + parts[i].length();
-      }
-      return text.length() - last.length() >= from && text.endsWith(last);
+      return patterns.isEmpty()
+          || patterns.stream().anyMatch(pattern -> Strings.matchesWildcard(pattern, text));
     }
   }
 }

@@ -42,6 +42,27 @@ public final class Strings {
     return text;
   }
 
+  /**
+   * Returns whether a string matches a pattern in which {@code *} matches any characters. There is
+   * no backtracking, so the cost is linear in the length of the string.
+   */
+  public static boolean matchesWildcard(String pattern, String text) {
+    String[] parts = pattern.split("\\*", -1);
+    String last = parts[parts.length - 1];
+    if (parts.length == 1 || !text.startsWith(parts[0])) {
+      return text.equals(pattern);
+    }
+    int from = parts[0].length();
+    for (int i = 1; i < parts.length - 1; i++) {
+      int found = text.indexOf(parts[i], from);
+      if (found < 0) {
+        return false;
+      }
+      from = found + parts[i].length();
+    }
+    return text.length() - last.length() >= from && text.endsWith(last);
+  }
+
   /** Formats a count with a regular noun, such as {@code 1 node} or {@code 2 nodes}. */
   public static String pluralize(long number, String noun) {
     return number + " " + noun + (number == 1 ? "" : "s");

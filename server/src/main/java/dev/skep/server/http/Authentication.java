@@ -1,5 +1,6 @@
 package dev.skep.server.http;
 
+import dev.skep.api.model.Access;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.cluster.pki.ClusterTls;
@@ -23,20 +24,20 @@ public final class Authentication {
    * Returns the sender of a request. Managers and clients of the local socket are administrators.
    */
   public static Principal principalOf(HttpServerRequest request) {
-    if (request.isSSL()) {
-      return ClusterTls.peerIdentity(request.connection().sslSession())
-          .map(node ->
-              new Principal(
-                  "node " + node.node(),
-                  node.isManager() ? Principal.Role.ADMIN : Principal.Role.NONE))
-          .orElse(Principal.ANONYMOUS);
+    if (request.connection().localAddress().isDomainSocket()) {
+      return new Principal("local", Access.ADMIN, Principal.LOCAL_ADDRESS);
     }
-    return request.connection().localAddress().isDomainSocket()
-        ? new Principal("local", Principal.Role.ADMIN, () -> unixUser(request))
-        : Principal.ANONYMOUS;
+    String address = request.connection().remoteAddress().hostAddress();
+    return request.isSSL()
+        ? ClusterTls.peerIdentity(request.connection().sslSession())
+            .map(node ->
+                new Principal(
+                    "node " + node.node(), node.isManager() ? Access.ADMIN : Access.NONE, address))
+            .orElseGet(() -> Principal.anonymous(address))
+        : Principal.anonymous(address);
   }
 
-  private static String unixUser(HttpServerRequest request) {
+  static String unixUser(HttpServerRequest request) {
     @Nullable UnixDomainPrincipal process =
         HttpExchanges.channel(request)
             .config()

@@ -29,9 +29,9 @@ public final class Authorizer {
    */
   public static void require(Principal principal, Permission permission) {
     boolean granted =
-        switch (principal.role()) {
+        switch (principal.access().role()) {
           case ADMIN -> true;
-          case MONITOR ->
+          case VIEWER, DEPLOYER ->
               permission == Permission.NODE_READ || permission == Permission.CLUSTER_READ;
           case NONE -> false;
         };

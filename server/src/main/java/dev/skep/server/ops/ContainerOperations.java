@@ -117,7 +117,7 @@ public final class ContainerOperations {
     String line = action.replaceAll("\\p{Cc}", " ");
     AUDIT
         .atInfo()
-        .addKeyValue("by", authorizer.principal().auditName().get())
+        .addKeyValue("by", authorizer.principal().name())
         .addKeyValue("task", container.name())
         .addKeyValue("id", container.task())
         .log(

@@ -1,34 +1,23 @@
 package dev.skep.server.ops;
 
-import java.util.function.Supplier;
+import dev.skep.api.model.Access;
 
 /**
  * The authenticated identity on whose behalf an operation runs.
  *
- * @param name the name to record in events
- * @param role determines what the principal may do
- * @param auditName supplies the name to record in the audit log; it is computed on demand because
- *     looking up a Unix user is too slow for every request
+ * @param name the name to record in events and in the audit log
+ * @param access determines what the principal may do
+ * @param address the client's IP address, {@link #LOCAL_ADDRESS}, or empty for the daemon itself
  */
-public record Principal(String name, Role role, Supplier<String> auditName) {
-  /** A client that presented no valid credentials. */
-  public static final Principal ANONYMOUS = new Principal("anonymous", Role.NONE);
+public record Principal(String name, Access access, String address) {
+  /** The address of a client of the local socket. */
+  public static final String LOCAL_ADDRESS = "local";
 
   /** The daemon itself, when it collects metrics and scrape targets. */
-  public static final Principal METRICS = new Principal("metrics", Role.MONITOR);
+  public static final Principal METRICS = new Principal("metrics", Access.VIEWER, "");
 
-  /** Creates a principal that has the same name in events and in the audit log. */
-  public Principal(String name, Role role) {
-    this(name, role, () -> name);
-  }
-
-  /** A named set of permissions. */
-  public enum Role {
-    /** Has all permissions. */
-    ADMIN,
-    /** May read the status of this node and the cluster state. */
-    MONITOR,
-    /** Has no permissions. */
-    NONE
+  /** Returns a client that presented no valid credentials. */
+  public static Principal anonymous(String address) {
+    return new Principal("anonymous", Access.NONE, address);
   }
 }

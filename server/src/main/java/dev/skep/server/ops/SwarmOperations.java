@@ -7,6 +7,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.IdentityView;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
@@ -26,6 +27,13 @@ public final class SwarmOperations {
 
   SwarmOperations(Authorizer authorizer) {
     this.authorizer = authorizer;
+  }
+
+  /** Returns the client's name and rights. */
+  public IdentityView identity() {
+    Principal principal = authorizer.principal();
+    Authorizer.require(principal, Permission.NODE_READ);
+    return new IdentityView(principal.name(), principal.access());
   }
 
   /** Returns this node's membership status. */

@@ -31,6 +31,10 @@ final class SwarmRoutes {
             "/info",
             context ->
                 CompletableFuture.completedStage(context.ops().swarm().info(NodeInfo::error))),
+        new Command(
+            GET,
+            "/whoami",
+            context -> CompletableFuture.completedStage(context.ops().swarm().identity())),
         new Command(POST, "/swarm/init", SwarmRoutes::init),
         new Command(POST, "/swarm/join", SwarmRoutes::join),
         new Command(POST, "/swarm/update", SwarmRoutes::update),

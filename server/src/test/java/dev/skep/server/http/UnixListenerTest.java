@@ -52,12 +52,7 @@ class UnixListenerTest {
             vertx,
             socket,
             request ->
-                request
-                    .response()
-                    .end(
-                        "{\"a\":\""
-                            + Authentication.principalOf(request).auditName().get()
-                            + "\"}"))
+                request.response().end("{\"a\":\"" + Authentication.unixUser(request) + "\"}"))
         .await();
     assertThat(new DaemonClient(socket).get("/any").at("a").text())
         .isEqualTo("user " + System.getProperty("user.name"));

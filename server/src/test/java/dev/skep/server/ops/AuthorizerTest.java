@@ -32,9 +32,9 @@ class AuthorizerTest {
   @Test
   void anonymousClientHasNoPermission() {
     for (Permission permission : Permission.values()) {
-      assertDenied(() -> Authorizer.require(Principal.ANONYMOUS, permission));
+      assertDenied(() -> Authorizer.require(Principal.anonymous("192.0.2.1"), permission));
     }
-    assertDenied(() -> ops.forPrincipal(Principal.ANONYMOUS).reads().open());
+    assertDenied(() -> ops.forPrincipal(Principal.anonymous("192.0.2.1")).reads().open());
   }
 
   @Test
