@@ -3600,7 +3600,7 @@ components:
           description: The stack that the object belongs to, or empty if none.
         digest:
           type: string
-          description: The keyed digest of the current content; within a cluster, equal content has the same digest.
+          description: The keyed digest of the current content; versions of one object have the same digest if their content is equal.
         sizeBytes:
           type: integer
           format: int64

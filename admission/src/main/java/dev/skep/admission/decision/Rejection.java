@@ -81,6 +81,9 @@ public sealed interface Rejection {
     }
   }
 
+  /** The requester's role, stacks or grants do not allow the request (HTTP 403). */
+  record Denied(String message) implements Rejection {}
+
   /** The request uses a feature that skep does not support (HTTP 501). */
   record Unsupported(String message) implements Rejection {}
 
@@ -168,6 +171,11 @@ public sealed interface Rejection {
   /** Like {@link #failedPrecondition(String)}, but with a {@linkplain #hint() hint}. */
   static RejectedException failedPrecondition(String message, String hint) {
     return new RejectedException(new FailedPrecondition(message, hint));
+  }
+
+  /** Returns an exception that wraps a {@link Denied} rejection. */
+  static RejectedException denied(String reason) {
+    return new RejectedException(new Denied("permission denied: " + reason));
   }
 
   /** Returns an exception that wraps a {@link Temporary} rejection. */

@@ -47,6 +47,11 @@ public record Stack(
     pruned = Immutable.list(pruned);
   }
 
+  /** Returns the name of the stack that an object's labels assign it to, or an empty string. */
+  public static String nameIn(Map<String, String> labels) {
+    return labels.getOrDefault(NAMESPACE_LABEL, "");
+  }
+
   /** Creates a stack that is not being removed and has no pruned resources. */
   public static Stack of(Metadata meta, String manifest, List<Revision> revisions) {
     return new Stack(meta, manifest, revisions, null, List.of());

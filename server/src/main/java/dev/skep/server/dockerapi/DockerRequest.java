@@ -1,5 +1,7 @@
 package dev.skep.server.dockerapi;
 
+import java.util.concurrent.CompletableFuture;
+import io.vertx.core.http.HttpMethod;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.docker.JsonTypes;
 import dev.skep.api.wire.docker.ListFilters;
@@ -12,12 +14,9 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.engineproxy.EngineRelay;
-import dev.skep.server.http.Authentication;
 import dev.skep.server.httpclient.BufferedResponse;
-import dev.skep.server.ops.Authorizer;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Permission;
 import dev.skep.server.ops.ServiceOperations;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.ext.web.RoutingContext;
@@ -41,9 +40,11 @@ record DockerRequest(
     ServiceJsonCache serviceJsonCache) {
   private static final Set<String> FALSE_VALUES = Set.of("", "0", "no", "false", "none");
 
-  /** Fetches the mapping between cluster networks and the local engine's networks. */
-  CompletionStage<NetworkIdMap> fetchNetworkIds() {
-    return NetworkIdMap.fetch(relay, networkIds);
+  /** Fetches the mapping between cluster networks and the local engine's networks. It is empty for
+   * a client without access to the engine, which sees only cluster IDs.
+   */
+CompletionStage<NetworkIdMap> fetchNetworkIds() {
+return hasEngineAccess() ? NetworkIdMap.fetch(relay, networkIds) : CompletableFuture.completedStage(NetworkIdMap.EMPTY);
   }
 
   /** Forwards this request to the local engine, and converts the response. */
@@ -68,7 +69,29 @@ record DockerRequest(
 
   /** Fails if the client may not send requests to the local engine. */
   void requireEngineAccess() {
-    Authorizer.require(Authentication.principalOf(context.request()), Permission.NODE_ENGINE);
+    var _ = ops.containers().localEngine();
+  }
+
+  /** Returns whether the client may send requests to the local engine. */
+  boolean hasEngineAccess() {
+    return ops.containers().mayUseEngine();
+  }
+
+  /** Returns the client for the local engine. Fails if the client may not use it. */
+  @Override
+  public EngineRelay relay() {
+    requireEngineAccess();
+    return relay;
+  }
+
+  /** The engine's endpoints that every client may read, because the Docker CLI needs them. */
+ enum Summary { INFO, VERSION }
+
+ /** Reads a summary from the local engine, without forwarding any part of the client's URI. */
+  CompletionStage<BufferedResponse> engineSummary(Summary summary) {
+    String version = ApiVersion.of(context.request().path()).map(it -> "/v" + it).orElse("");
+    String path = "/" + summary.name().toLowerCase(Locale.ROOT);
+    return relay.send(HttpMethod.GET, version + path, Buffer.buffer());
   }
 
   /** Returns the request's path and query. */

@@ -41,6 +41,9 @@ record NetworkIdMap(
 
   private static final int ENGINE_ID_LENGTH = 64;
 
+  /** The map of an engine that has no networks. */
+  static final NetworkIdMap EMPTY = new NetworkIdMap(List.of(), Map.of(), Map.of(), Map.of());
+
   /** The engine IDs of recently seen cluster networks. */
   static final class History {
     /** Maximum number of retained IDs. This is far more than a host has at any one time. */

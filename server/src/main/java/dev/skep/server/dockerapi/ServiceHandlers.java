@@ -1,5 +1,6 @@
 package dev.skep.server.dockerapi;
 
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Service;
@@ -66,7 +67,7 @@ final class ServiceHandlers {
                 toResponse(
                     state,
                     ObjectLookup.service(state, request.ref()),
-                    request.isSet("insertDefaults"))),
+                    request.reader().redaction(), request.isSet("insertDefaults"))),
         DockerRoute.post("/services/create", ServiceHandlers::create).asInline(),
         DockerRoute.post("/services/{ref}/update", ServiceHandlers::update).asInline(),
         DockerRoute.delete(
@@ -81,13 +82,14 @@ final class ServiceHandlers {
 
   private static CompletionStage<DockerResponse> list(DockerRequest request) {
     ListFilters filters = request.filters(FILTERS);
+Redaction redaction = request.reader().redaction();
     return request
         .latestState()
         .thenApply(state ->
             DockerResponse.ofJson(() ->
                 request
                     .serviceJsonCache()
-                    .list(state, matchingServices(state, filters), request.isSet("status"))));
+                    .list(state, matchingServices(state, filters), redaction, request.isSet("status"))));
   }
 
   private static List<Service> matchingServices(ClusterState state, ListFilters filters) {
@@ -110,14 +112,14 @@ final class ServiceHandlers {
   }
 
   /** Renders a service, optionally with Swarm's default values filled in. */
-  static Mapping toResponse(ClusterState state, Service service, boolean insertDefaults) {
+  static Mapping toResponse(ClusterState state, Service service, Redaction redaction, boolean insertDefaults) {
     ServiceView view =
         ServiceViews.of(new ClusterHealth(state, state.time()), service, _ -> Optional.empty());
     UnaryOperator<ServiceSpec> toSwarmSpec = spec -> ReferenceResolver.toSwarm(state, spec);
     UnaryOperator<ServiceSpec> renderSpec =
         spec -> toSwarmSpec.apply(insertDefaults ? withDefaults(spec) : spec);
     Mapping swarmService =
-        ServiceViews.toSwarmResponse(state, service, view, renderSpec, toSwarmSpec)
+        ServiceViews.toSwarmResponse(state, service, view, redaction, renderSpec, toSwarmSpec)
             .mapValue("Spec", json -> inClientSyntax(state.spec(service.id()), json))
             .mapValue(
                 "PreviousSpec", json -> inClientSyntax(PreviousSpec.of(state, service), json));

@@ -1,5 +1,7 @@
 package dev.skep.server.dockerapi;
 
+import java.util.concurrent.ConcurrentHashMap;
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Resource;
@@ -12,7 +14,6 @@ import java.lang.ref.SoftReference;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 final class ServiceJsonCache {
   private static final Snapshot EMPTY = new Snapshot(List.of(), Map.of());
 
-  private volatile SoftReference<Snapshot> cache = new SoftReference<>(EMPTY);
+  /** Maximum number of clients with different rights for which lists are cached. */
+  private static final int MAX_SNAPSHOTS = 8;
+
+  private final Map<Redaction, SoftReference<Snapshot>> cache = new ConcurrentHashMap<>();
 
   /**
    * The cache contents after the most recent request.
@@ -53,8 +57,8 @@ final class ServiceJsonCache {
    * @param includeStatus whether to include task counts, which change frequently and are not cached
    */
   @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
-  String list(ClusterState state, List<Service> services, boolean includeStatus) {
-    Snapshot previous = Objects.requireNonNullElse(cache.get(), EMPTY);
+  String list(ClusterState state, List<Service> services, Redaction redaction, boolean includeStatus) {
+Snapshot previous = Optional.ofNullable(cache.get(redaction)).map(SoftReference::get).orElse(EMPTY);
     List<Resource> networks = state.resources(Kind.NETWORK).toList();
     boolean sameNetworks = networks.equals(previous.networks);
     Map<Id, Entry> updated = new HashMap<>();
@@ -68,7 +72,7 @@ final class ServiceJsonCache {
       Entry entry =
           cached != null && cached.service == service && sameNetworks
               ? cached
-              : entry(state, service, cached);
+              : entry(state, service, redaction, cached);
       updated.put(service.id(), entry);
       json.append(json.length() > 1 ? "," : "").append(entry.json);
       if (includeStatus) {
@@ -76,11 +80,14 @@ final class ServiceJsonCache {
         appendStatus(json, ServiceViews.count(state, service));
       }
     }
-    cache = new SoftReference<>(new Snapshot(networks, updated));
+    if (cache.size() >= MAX_SNAPSHOTS && !cache.containsKey(redaction)) {
+ cache.clear();
+}
+cache.put(redaction, new SoftReference<>(new Snapshot(networks, updated)));
     return json.append(']').toString();
   }
 
-  private static Entry entry(ClusterState state, Service service, @Nullable Entry cached) {
+  private static Entry entry(ClusterState state, Service service, Redaction redaction, @Nullable Entry cached) {
     List<Optional<Network>> networks = networks(state, service);
     return cached != null && cached.isValidFor(service, networks)
         ? cached
@@ -90,7 +97,7 @@ final class ServiceJsonCache {
             // Omit WaitingOn, because it changes independently of the service and Docker clients do
             // not use it.
             JsonWriter.compact(
-                ServiceHandlers.toResponse(state, service, false).without("WaitingOn")));
+                ServiceHandlers.toResponse(state, service, redaction, false).without("WaitingOn")));
   }
 
   private static List<Optional<Network>> networks(ClusterState state, Service service) {

@@ -1,5 +1,6 @@
 package dev.skep.server.dockerapi;
 
+import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.docker.ClusterResponse;
 import dev.skep.api.wire.json.Mapping;
@@ -26,9 +27,7 @@ final class SystemHandlers {
 
   /** Handles {@code /version}, which some clients use to negotiate the API version. */
   private static CompletionStage<DockerResponse> version(DockerRequest request) {
-    return editEngineResponse(
-        request,
-        version -> {
+    return editEngineResponse(request.engineSummary(DockerRequest.Summary.VERSION), version -> {
           ApiVersion advertised = ApiVersion.advertised(version.text("ApiVersion"));
           return version.with("ApiVersion", Tree.of(advertised.toString()));
         });
@@ -36,14 +35,13 @@ final class SystemHandlers {
 
   private static CompletionStage<DockerResponse> info(DockerRequest request) {
     return membership(request)
-        .thenCompose(swarm -> editEngineResponse(request, info -> info.with("Swarm", swarm)));
+        .thenCompose(swarm -> editEngineResponse(request.engineSummary(DockerRequest.Summary.INFO), info -> info.with("Swarm", swarm)));
   }
 
-  /** Forwards a request to the engine and edits the response, unless it is an error. */
+  /** Edits the engine's response, unless it is an error. */
   private static CompletionStage<DockerResponse> editEngineResponse(
-      DockerRequest request, UnaryOperator<Mapping> edit) {
-    return request
-        .engine()
+      CompletionStage<BufferedResponse> response, UnaryOperator<Mapping> edit) {
+return response
         .thenApply(reply ->
             reply.isOk() && DockerResponse.json(reply) instanceof Mapping body
                 ? DockerResponse.ok(edit.apply(body))

@@ -1,5 +1,6 @@
 package dev.skep.server.dockerapi;
 
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
 import dev.skep.api.model.ServiceSpec;
@@ -31,7 +32,7 @@ final class TaskHandlers {
     return List.of(
         DockerRoute.read("/tasks", TaskHandlers::list),
         DockerRoute.read(
-            "/tasks/{ref}", (state, request) -> toResponse(state, task(state, request.ref()))));
+            "/tasks/{ref}", (state, request) -> toResponse(state, task(state, request.ref()), request.reader().redaction())));
   }
 
   static Task task(ClusterState state, String ref) {
@@ -53,6 +54,7 @@ final class TaskHandlers {
             "node",
             ref -> ObjectLookup.node(state, request.ops().swarm().resolveSelf(ref)).id());
     TaskViews views = new TaskViews(state);
+Redaction redaction = request.reader().redaction();
     return Tree.of(
         candidates(state, services, nodes)
             .filter(task -> nodes.isEmpty() || nodes.get().contains(task.node()))
@@ -65,7 +67,7 @@ final class TaskHandlers {
                 !filters.has("_up-to-date")
                     || filters.matchesExactly(
                         "_up-to-date", String.valueOf(views.isUpToDate(task))))
-            .map(task -> toResponse(state, task))
+            .map(task -> toResponse(state, task, redaction))
             .toList());
   }
 
@@ -95,7 +97,7 @@ final class TaskHandlers {
         .orElse(Map.of());
   }
 
-  static Tree toResponse(ClusterState state, Task task) {
+  static Tree toResponse(ClusterState state, Task task, Redaction redaction) {
     return TaskResponse.of(
         state,
         task,
@@ -103,7 +105,7 @@ final class TaskHandlers {
             .serviceRevision(task.revision())
             .map(revision -> jobIteration(state, task.service(), revision.spec()))
             .orElseGet(OptionalLong::empty),
-        network -> ObjectViews.of(state, network));
+        redaction::of, network -> ObjectViews.of(state, network));
   }
 
   /**

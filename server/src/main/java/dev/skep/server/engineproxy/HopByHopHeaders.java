@@ -37,6 +37,8 @@ final class HopByHopHeaders {
     HttpHeaders headers =
         DefaultHttpHeadersFactory.headersFactory().withValidation(false).newHeaders();
     request.headers().forEach((name, value) -> headers.add(name, value));
+    // The client's credentials must not reach another node, which may be a compromised worker.
+    headers.remove(HttpHeaderNames.AUTHORIZATION).remove(HttpHeaderNames.COOKIE);
     String upgrade = headers.get(HttpHeaderNames.UPGRADE, "");
     removeHopByHop(headers);
     if (requirements.hijacked() && !upgrade.isEmpty()) {

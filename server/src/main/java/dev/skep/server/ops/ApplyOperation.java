@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.RejectedException;
@@ -60,7 +61,8 @@ record ApplyOperation(
       case ReadResult.Rejected rejected ->
           throw OperationException.invalidManifest(rejected.problems());
       case ReadResult.Accepted accepted -> {
-        checkPolicies(accepted);
+        AccessReview.checkDeclared(change.principal().access(), accepted.state());
+ checkPolicies(accepted);
         yield resolveImages(accepted.state()).thenCompose(pinning -> submit(accepted, pinning));
       }
     };
@@ -122,7 +124,7 @@ record ApplyOperation(
     return images.find(
         ImagePinning.imagesToResolve(change.cluster().store().state(), state.stacks(), mode),
         mode,
-        logins.withClusterFallback(change.cluster()));
+        logins.withClusterFallback(change.cluster(), change.principal().access()));
   }
 
   private CompletionStage<ChangeReport> submit(ReadResult.Accepted accepted, ImagePinning pinning) {

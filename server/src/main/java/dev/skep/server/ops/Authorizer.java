@@ -1,12 +1,18 @@
 package dev.skep.server.ops;
 
+import dev.skep.server.ops.containers.TaskContainer;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.model.Access.Role;
+import dev.skep.server.ops.view.Redaction;
+import dev.skep.admission.access.AccessReview;
 import dev.skep.api.wire.json.Position;
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.cluster.store.ClusterAccess;
 
 /**
  * Makes all authorization decisions for a principal. Operations can reach the node and the cluster
- * only through this class, so they cannot omit the check.
+ * only through this class, so they cannot omit the check. {@link AccessReview} then checks each change of a deployer.
  */
 public final class Authorizer {
   private final NodeLifecycle lifecycle;
@@ -28,19 +34,35 @@ public final class Authorizer {
    * @throws OperationException with reason {@code DENIED} if the principal lacks the permission
    */
   public static void require(Principal principal, Permission permission) {
-    boolean granted =
-        switch (principal.access().role()) {
-          case ADMIN -> true;
-          case VIEWER, DEPLOYER ->
-              permission == Permission.NODE_READ || permission == Permission.CLUSTER_READ;
-          case NONE -> false;
-        };
-    if (!granted) {
+    Role role = principal.access().role();
+    if (allows(role, permission)) {
+      return;
+    }
+    if (role == Role.NONE) {
       throw new OperationException(
           OperationException.Reason.DENIED,
           "this endpoint is only available on the local socket and to managers",
           "the Docker API is available only on the local socket and to managers");
     }
+    String message =
+        "permission denied: %s has the %s role, and this request requires the %s role"
+            .formatted(
+                principal.name(),
+                role.wireName(),
+                allows(Role.DEPLOYER, permission) ? "deployer or admin" : "admin");
+    throw new OperationException(OperationException.Reason.DENIED, message, message);
+  }
+
+  private static boolean allows(Role role, Permission permission) {
+    return switch (permission) {
+      case NODE_READ, CLUSTER_READ -> role != Role.NONE;
+      case STACK_WRITE, CLUSTER_EXEC -> role == Role.DEPLOYER || role == Role.ADMIN;
+      default -> role == Role.ADMIN;
+    };
+  }
+
+  boolean allows(Permission permission) {
+    return allows(principal.access().role(), permission);
   }
 
   NodeLifecycle node(Permission permission) {
@@ -53,9 +75,36 @@ public final class Authorizer {
     return node(permission).cluster();
   }
 
-  /** Starts a request that changes the cluster's desired state. */
+  /** Returns the filter for the values that the principal may not see. */
+  Redaction redaction() {
+    return new Redaction(principal.access());
+  }
+
+  /** Returns the container of a task, provided that the principal may enter it. */
+  TaskContainer container(String task) {
+    ClusterState state = cluster(Permission.CLUSTER_EXEC).store().state();
+    AccessReview.checkTask(state, principal.access(), ObjectLookup.task(state, task));
+    return TaskContainer.of(state, task);
+  }
+
+  /** Starts an administrator's request that changes the cluster's desired state. */
   ChangeRequest change() {
-    return new ChangeRequest(
-        cluster(Permission.CLUSTER_WRITE), principal.name(), "", "", _ -> Position.NONE, false);
+    return change(Permission.CLUSTER_WRITE);
+  }
+
+  /** Starts a request that changes stacks or their objects, which deployers can also send. */
+  ChangeRequest changeStacks() {
+    return change(Permission.STACK_WRITE);
+  }
+
+  /** Starts a request that changes one stack. */
+  ChangeRequest changeStack(String name) {
+    ChangeRequest change = changeStacks();
+    AccessReview.checkStack(principal.access(), name);
+    return change.withTarget(name, "");
+  }
+
+  private ChangeRequest change(Permission permission) {
+    return new ChangeRequest(cluster(permission), principal, "", "", _ -> Position.NONE, false);
   }
 }

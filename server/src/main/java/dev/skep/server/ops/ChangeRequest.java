@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.PolicyViolation;
 import dev.skep.admission.decision.Request;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * A request that modifies the cluster. The response lists what changed or, for a dry run, what
  * would change.
  *
- * @param actor the actor to record in events
+ * @param principal the requester, whose rights limit every admission function of this request
  * @param stack the name of the target stack, or empty if the request is not for a stack
  * @param set the name of the target apply set, or empty if the request is not for an apply set
  * @param locator maps a policy violation to its position in the user's files
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 record ChangeRequest(
     ClusterAccess cluster,
-    String actor,
+    Principal principal,
     String stack,
     String set,
     Function<PolicyViolation, Position> locator,
@@ -65,7 +66,7 @@ record ChangeRequest(
 
   /** Returns a copy of this request for a stack or an apply set. One of the names is empty. */
   ChangeRequest withTarget(String newStack, String newSet) {
-    return new ChangeRequest(cluster, actor, newStack, newSet, locator, force);
+    return new ChangeRequest(cluster, principal, newStack, newSet, locator, force);
   }
 
   /**
@@ -73,12 +74,28 @@ record ChangeRequest(
    * positions.
    */
   ChangeRequest withLocator(Function<PolicyViolation, Position> newLocator) {
-    return new ChangeRequest(cluster, actor, stack, set, newLocator, force);
+    return new ChangeRequest(cluster, principal, stack, set, newLocator, force);
   }
 
   /** Returns a copy of this request that is forced, or is not. */
   ChangeRequest withForce(boolean newForce) {
-    return new ChangeRequest(cluster, actor, stack, set, locator, newForce);
+    return new ChangeRequest(cluster, principal, stack, set, locator, newForce);
+  }
+
+  /** Returns the actor to record in events. */
+  String actor() {
+    return principal.name();
+  }
+
+  /** Rejects the request unless the requester manages the object. */
+  void requireManaged(Resource object) {
+    AccessReview.checkObject(principal.access(), object);
+  }
+
+  /** Returns a function that rejects a transaction that exceeds the requester's rights. */
+  private AdmissionFunction authorized(AdmissionFunction admission) {
+    return (state, request) ->
+        AccessReview.of(state, principal.access(), admission.evaluate(state, request));
   }
 
   /** Converts a policy violation to a problem that can be shown to the user. */
@@ -92,7 +109,7 @@ record ChangeRequest(
 
   /** Runs an admission operation and commits the result, without building a report. */
   CompletionStage<SubmitResult> submit(AdmissionFunction admission) {
-    return cluster.submit(actor, admission);
+    return cluster.submit(actor(), authorized(admission));
   }
 
   /** Returns the ID of the object of a kind that a request created. */
@@ -116,9 +133,9 @@ record ChangeRequest(
    */
   CompletionStage<ChangeReport> commit(
       AdmissionFunction admission, Function<SubmitResult, List<Problem>> warnings) {
-    AdmissionFunction checked = ImpactReview.withEligibilityCheck(admission);
+    AdmissionFunction checked = ImpactReview.withEligibilityCheck(authorized(admission));
     return cluster
-        .submit(actor, force ? checked : ImpactReview.rejectingHarm(checked))
+        .submit(actor(), force ? checked : ImpactReview.rejectingHarm(checked))
         .thenApply(result ->
             toReport(
                 result.committed().revision(),
@@ -142,11 +159,11 @@ record ChangeRequest(
   private CompletionStage<ChangeReport> preview(
       ClusterState state, AdmissionFunction admission, List<Problem> warnings) {
     // Nothing is committed, so the ID only has to differ from those of committed requests.
-    Request request = new Request(new Id(0, 0), state.time(), actor);
+    Request request = new Request(new Id(0, 0), state.time(), actor());
     AdmittedRequest admitted =
         PolicyReview.of(
             state,
-            ImpactReview.withEligibilityCheck(admission).evaluate(state, request),
+            ImpactReview.withEligibilityCheck(authorized(admission)).evaluate(state, request),
             cluster.schemaValidator());
     return ImpactReview.previewTasks(state, admitted, request.receivedAt())
         .thenApply(tasks -> toReport(state.revision(), tasks, admitted, state, warnings));
@@ -221,7 +238,8 @@ record ChangeRequest(
   }
 
   private ChangeReport.FieldChange toView(FieldChange change) {
-    FieldChange field = change.redacted(value -> cluster.digest(Bytes.utf8(value)));
+    // The prefix keeps a client from obtaining the digest that a secret with this value would have.
+    FieldChange field = change.redacted(value -> cluster.digest(Bytes.utf8("value " + value)));
     return new ChangeReport.FieldChange(field.path(), field.before(), field.after(), field.setBy());
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.Task;
@@ -30,11 +31,13 @@ import java.util.function.Consumer;
  */
 public final class ClusterReader {
   private final ClusterAccess cluster;
-  private final ClusterLogs logs;
+  private final Redaction redaction;
+private final ClusterLogs logs;
   private final ObjectFeed objects;
 
-  ClusterReader(ClusterAccess cluster, ClusterLogs logs, ObjectFeed objects) {
-    this.cluster = cluster;
+  ClusterReader(ClusterAccess cluster, Redaction redaction, ClusterLogs logs, ObjectFeed objects) {
+this.cluster = cluster;
+this.redaction = redaction;
     this.logs = logs;
     this.objects = objects;
   }
@@ -58,9 +61,14 @@ public final class ClusterReader {
                 : CompletableFuture.failedStage(failure));
   }
 
-  /** Returns the view of a config, including its decrypted content. */
+  /** Returns the filter for the values that the principal may not see. */
+  public Redaction redaction() {
+    return redaction;
+  }
+
+  /** Returns the view of a config, including its content if the principal manages its stack. */
   public PayloadView.Config view(Config config) {
-    return ObjectViews.of(config, cluster);
+    return redaction.reveals(config.meta().labels()) ? ObjectViews.of(config, cluster) : new PayloadView.Config(ObjectViews.of(config), "");
   }
 
   /** Returns the view of a policy, including the services that violate it. */

@@ -83,6 +83,11 @@ public final class ContainerOperations {
         });
   }
 
+  /** Returns whether the client may send its own requests to a Docker Engine. */
+  public boolean mayUseEngine() {
+    return authorizer.allows(Permission.NODE_ENGINE);
+  }
+
   /** Authorizes a request to this host's engine, and returns its address, if the host has one. */
   public Optional<EngineAddress> localEngine() {
     Authorizer.require(authorizer.principal(), Permission.NODE_ENGINE);
@@ -99,7 +104,7 @@ public final class ContainerOperations {
 
   /** Authorizes a request to a node's engine, and returns the address of that engine. */
   public CompletionStage<EngineAddress> engineOf(Id node) {
-    Authorizer.require(authorizer.principal(), Permission.CLUSTER_EXEC);
+    Authorizer.require(authorizer.principal(), Permission.NODE_ENGINE);
     return endpoints.engines().addressOf(node);
   }
 
@@ -108,7 +113,7 @@ public final class ContainerOperations {
   }
 
   private TaskContainer container(String task) {
-    return TaskContainer.of(authorizer.cluster(Permission.CLUSTER_EXEC).store().state(), task);
+    return authorizer.container(task);
   }
 
   private TaskContainer audited(String task, String action) {

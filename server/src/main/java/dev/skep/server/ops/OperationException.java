@@ -124,7 +124,8 @@ public final class OperationException extends RuntimeException {
   private static OperationException fromRejection(Rejection rejection) {
     Reason reason =
         switch (rejection) {
-          case Rejection.NotFound _ -> Reason.NOT_FOUND;
+          case Rejection.Denied _ -> Reason.DENIED;
+ case Rejection.NotFound _ -> Reason.NOT_FOUND;
           case Rejection.Ambiguous _ -> Reason.AMBIGUOUS;
           case Rejection.AlreadyExists _ -> Reason.ALREADY_EXISTS;
           case Rejection.NetworkExists _ -> Reason.NETWORK_EXISTS;

@@ -72,7 +72,7 @@ record PayloadStaging(ClusterAccess cluster, String actor) {
       ClusterState state, Kind kind, Map<String, Bytes> contents) {
     Map<String, PayloadVersion> versions = new HashMap<>();
     contents.forEach((name, content) -> {
-      String digest = cluster.digest(content);
+      String digest = digest(kind, name, content);
       versions.put(
           name,
           findExistingVersion(state, kind, name, digest)
@@ -99,9 +99,24 @@ record PayloadStaging(ClusterAccess cluster, String actor) {
   }
 
   private CompletionStage<PayloadVersion> version(Kind kind, String name, Bytes content) {
-    return findExistingVersion(cluster.store().state(), kind, name, cluster.digest(content))
+    return findExistingVersion(cluster.store().state(), kind, name, digest(kind, name, content))
         .map(CompletableFuture::completedStage)
-        .orElseGet(() -> cluster.stage(actor, content));
+        .orElseGet(() -> stage(kind, name, content));
+  }
+
+  /** Stores the content of one secret or config. */
+  CompletionStage<PayloadVersion> stage(Kind kind, String name, Bytes content) {
+    return cluster.stage(actor, content).thenApply(staged ->
+        new PayloadVersion(digest(kind, name, content), staged.blob(), staged.sizeBytes()));
+  }
+
+  /**
+   * Returns the digest of a secret's or config's content. Every client can read digests, so they
+   * depend on the name. Otherwise, a deployer could test guesses for another stack's secret by
+   * storing them in its own.
+   */
+  String digest(Kind kind, String name, Bytes content) {
+    return cluster.digest(Bytes.utf8(kind + " " + name + " " + cluster.digest(content)));
   }
 
   private static Optional<PayloadVersion> findExistingVersion(

@@ -1,19 +1,24 @@
 package dev.skep.server.ops;
 
-/** The kinds of access that an operation can require. */
+/**
+ * The kinds of access that an operation can require. Only administrators have a permission, unless
+ * {@link Authorizer} gives it to another role.
+ */
 public enum Permission {
   /** Read this node's status, usage and metrics. Every API request requires this permission. */
   NODE_READ,
   /** Change this node's membership by creating, joining or leaving a cluster. */
   NODE_WRITE,
-  /** Send requests to this node's Docker Engine, which is equivalent to root on the host. */
+  /** Send requests to a node's Docker Engine, which is equivalent to root on the host. */
   NODE_ENGINE,
   /** Read the cluster's objects, events, usage and container logs, and test its network. */
   CLUSTER_READ,
-  /** Change the cluster's desired state. */
+  /** Change the principal's stacks. Each change is also checked against the principal's limits. */
+  STACK_WRITE,
+  /** Change any part of the cluster's desired state. */
   CLUSTER_WRITE,
   /** Read or rotate the join tokens. */
   CLUSTER_CREDENTIALS,
-  /** Run commands, copy files and open ports in the containers of tasks on any node. */
+  /** Run commands, copy files and open ports in the containers of the principal's stacks. */
   CLUSTER_EXEC
 }

@@ -35,7 +35,7 @@ public final class ResourceOperations {
   /** Creates a cluster network. */
   public CompletionStage<ChangeReport> createNetwork(DesiredNetwork desired) {
     return authorizer
-        .change()
+        .changeStacks()
         .commit((state, request) -> NetworkAdmission.create(state, request, desired));
   }
 
@@ -44,7 +44,7 @@ public final class ResourceOperations {
    * stores nothing.
    */
   public CompletionStage<ChangeReport> createPayload(Kind kind, PayloadView.CreateRequest body) {
-    ChangeRequest change = authorizer.change();
+    ChangeRequest change = authorizer.changeStacks();
     Bytes content = PayloadStaging.decode(body.name(), body.content());
     Function<PayloadVersion, AdmissionFunction> create =
         version ->
@@ -54,11 +54,11 @@ public final class ResourceOperations {
                     request,
                     new NewPayload(
                         kind, body.name(), body.labels(), body.templateDriver(), version));
-    PayloadVersion unstaged =
-        new PayloadVersion(change.cluster().digest(content), new Id(0, 0), content.length());
+    PayloadStaging staging = new PayloadStaging(change.cluster(), change.actor());
+PayloadVersion unstaged = new PayloadVersion(staging.digest(kind, body.name(), content), new Id(0, 0), content.length());
     return change
         .commitOrPreview(true, create.apply(unstaged), List.of())
-        .thenCompose(_ -> change.cluster().stage(change.actor(), content))
+        .thenCompose(_ -> staging.stage(kind, body.name(), content))
         .thenCompose(version -> change.commit(create.apply(version)));
   }
 
@@ -75,11 +75,13 @@ public final class ResourceOperations {
       String name,
       Optional<Bytes> content,
       Map<String, String> labels) {
-    ChangeRequest change = authorizer.change();
-    Optional<String> digest = content.map(change.cluster()::digest);
+    ChangeRequest change = authorizer.changeStacks();
+    PayloadStaging staging = new PayloadStaging(change.cluster(), change.actor());
+Optional<String> digest = content.map(bytes -> staging.digest(kind, name, bytes));
     return change.submit((state, request) -> {
       Payload payload = ObjectLookup.named(state, kind, Payload.class, ref);
-      OperationException.requireVersion(payload, version);
+      change.requireManaged(payload);
+OperationException.requireVersion(payload, version);
       if (!name.equals(payload.meta().name())
           || !digest.stream().allMatch(payload.versions().getLast().digest()::equals)) {
         throw Rejection.invalid("only updates to Labels are allowed");
@@ -90,12 +92,12 @@ public final class ResourceOperations {
 
   /** Removes a network, secret or config. Fails if it is in use. */
   public CompletionStage<ChangeReport> remove(Kind kind, String ref) {
-    return authorizer.change().commit(removal(kind, ref));
+    return authorizer.changeStacks().commit(removal(kind, ref));
   }
 
   /** Removes a network, secret or config, after waiting for the stopping tasks that use it. */
   public CompletionStage<Void> removeWhenReleased(Kind kind, String ref) {
-    return new DeleteOperation(authorizer.change(), kind, ref, removal(kind, ref)).remove();
+    return new DeleteOperation(authorizer.changeStacks(), kind, ref, removal(kind, ref)).remove();
   }
 
   private static AdmissionFunction removal(Kind kind, String ref) {

@@ -51,7 +51,7 @@ public final class ServiceOperations {
     ServiceSpec desired =
         buildSpec(() -> ServiceChange.create(body.image(), body.args(), body.flags()));
     return withImage(
-        authorizer.change(),
+        authorizer.changeStacks(),
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve(body.image(), body.flags()),
         pinning -> {
@@ -67,8 +67,8 @@ public final class ServiceOperations {
    */
   public CompletionStage<ChangeReport> update(
       String ref, ServiceView.UpdateRequest body, boolean force) {
-    return withImage(
-        authorizer.change().withForce(force),
+    ChangeRequest change = authorizer.changeStacks().withForce(force);
+ return withImage(change,
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve("", body.flags()),
         pinning -> {
@@ -77,7 +77,9 @@ public final class ServiceOperations {
                   pinning.applyTo(
                       buildSpec(() -> ServiceChange.update(current, body.flags())),
                       Optional.of(current));
-          return (state, request) -> ServiceAdmission.update(state, request, ref, edit);
+          return (state, request) -> {
+ change.requireManaged(ObjectLookup.service(state, ref));
+ return ServiceAdmission.update(state, request, ref, edit); };
         });
   }
 
@@ -92,7 +94,7 @@ public final class ServiceOperations {
             images.find(
                 Set.of(name),
                 ResolveImageMode.ALWAYS,
-                logins.withClusterFallback(change.cluster())))
+                logins.withClusterFallback(change.cluster(), change.principal().access())))
         .orElseGet(() -> CompletableFuture.completedStage(ImagePinning.none()))
         .thenCompose(pinning ->
             withLogins(change, logins, admissionFactory.apply(pinning))
@@ -136,7 +138,7 @@ public final class ServiceOperations {
   /** Sets the number of replicas of a replicated service. */
   public CompletionStage<ServiceView.ScaleResponse> scale(String ref, long replicas) {
     return authorizer
-        .change()
+        .changeStacks()
         .submit((state, request) -> ServiceAdmission.scale(state, request, ref, replicas))
         .thenApply(result -> {
           Service service = ObjectLookup.service(result.committed().state(), ref);
@@ -155,7 +157,7 @@ public final class ServiceOperations {
    */
   public CompletionStage<ChangeReport> rollback(String ref, boolean force) {
     return authorizer
-        .change()
+        .changeStacks()
         .withForce(force)
         .commit((state, request) -> ServiceAdmission.rollback(state, request, ref));
   }
@@ -163,7 +165,7 @@ public final class ServiceOperations {
   /** Removes a service. Its tasks stop afterward. */
   public CompletionStage<ChangeReport> remove(String ref) {
     return authorizer
-        .change()
+        .changeStacks()
         .commit((state, request) -> ServiceAdmission.remove(state, request, ref));
   }
 
@@ -173,7 +175,7 @@ public final class ServiceOperations {
    */
   public CompletionStage<?> removeAndRetainStack(String ref) {
     return authorizer
-        .change()
+        .changeStacks()
         .submit((state, request) -> StackAdmission.removeService(state, request, ref));
   }
 
@@ -195,8 +197,7 @@ public final class ServiceOperations {
    */
   public CompletionStage<Id> createFromSpec(
       ImageAuth auth, Function<ClusterState, ServiceSpec> spec) {
-    return submit(
-            auth, (state, request) -> ServiceAdmission.create(state, request, spec.apply(state)))
+    return submit(authorizer.changeStacks(), auth, (state, request) -> ServiceAdmission.create(state, request, spec.apply(state)))
         .thenApply(result -> ChangeRequest.createdId(result, Kind.SERVICE));
   }
 
@@ -211,11 +212,11 @@ public final class ServiceOperations {
       long version,
       ImageAuth auth,
       Optional<Function<ClusterState, ServiceEdit>> edit) {
-    return submit(
-            auth,
-            ImpactReview.withEligibilityCheck((state, request) -> {
+    ChangeRequest change = authorizer.changeStacks();
+ return submit(change, auth, ImpactReview.withEligibilityCheck((state, request) -> {
               Service service = ObjectLookup.service(state, ref);
-              OperationException.requireVersion(service, version);
+              change.requireManaged(service);
+ OperationException.requireVersion(service, version);
               String id = service.id().toString();
               return edit.isPresent()
                   ? ServiceAdmission.updateOrTouch(state, request, id, edit.get().apply(state))
@@ -224,8 +225,7 @@ public final class ServiceOperations {
         .thenApply(result -> ImpactReview.harms(result.admitted()));
   }
 
-  private CompletionStage<SubmitResult> submit(ImageAuth auth, AdmissionFunction admission) {
-    ChangeRequest change = authorizer.change();
+  private static CompletionStage<SubmitResult> submit(ChangeRequest change, ImageAuth auth, AdmissionFunction admission) {
     RequestLogins logins = RequestLogins.empty();
     try {
       logins.add(ImageName.of(auth.image()).registry(), auth.credentials());

@@ -31,22 +31,20 @@ public final class StackOperations {
   /** Applies the Compose files of a stack in one transaction. */
   public CompletionStage<ChangeReport> apply(String stack, ApplyRequest files, boolean force) {
     return ApplyOperation.execute(
-        authorizer.change().withTarget(stack, "").withForce(force), images, files);
+        authorizer.changeStack(stack).withForce(force), images, files);
   }
 
   /** Applies the manifests of an apply set in one transaction. */
   public CompletionStage<ChangeReport> applySet(String set, ApplyRequest files, boolean force) {
     return ApplyOperation.execute(
-        authorizer.change().withTarget("", set).withForce(force), images, files);
+        authorizer.changeStacks().withTarget("", set).withForce(force), images, files);
   }
 
   /** Restores an earlier revision of a stack, or a removed stack. */
   public CompletionStage<ChangeReport> rollback(
       String stack, StackView.RollbackRequest body, boolean force) {
     OptionalLong revision = body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
-    return authorizer
-        .change()
-        .withTarget(stack, "")
+    return authorizer.changeStack(stack)
         .withForce(force)
         .commitOrPreview(
             body.dryRun(),
@@ -60,9 +58,7 @@ public final class StackOperations {
    * @param purge whether to prevent the stack from being restored, even if it was removed earlier
    */
   public CompletionStage<ChangeReport> remove(String stack, boolean purge) {
-    return authorizer
-        .change()
-        .withTarget(stack, "")
+    return authorizer.changeStack(stack)
         .commit((state, request) ->
             purge
                 ? StackAdmission.purge(state, request, stack)
@@ -77,7 +73,7 @@ public final class StackOperations {
             .map(item -> new ObjectName(kind(item.kind()), item.name()))
             .toList();
     return authorizer
-        .change()
+        .changeStacks()
         .withTarget("", set)
         .withForce(force)
         .commitOrPreview(

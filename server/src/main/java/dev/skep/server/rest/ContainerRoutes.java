@@ -152,6 +152,14 @@ final class ContainerRoutes {
   private static void relay(
       RequestContext context, CompletionStage<EngineAddress> address, String uri) {
     HttpServerRequest request = context.routing().request();
+    // The other end trusts this connection fully. The client must not be able to switch it to
+    // another protocol, or to have the headers that delimit the request body removed.
+    request.headers().remove("Connection");
+    boolean upgrade = request.headers().contains("Upgrade") && uri.startsWith(NativeApi.PREFIX);
+    request.headers().remove("Upgrade");
+    if (upgrade) {
+      request.headers().set("Upgrade", "tcp");
+    }
     request.pause();
     address.whenComplete((engine, failure) -> {
       if (failure == null) {

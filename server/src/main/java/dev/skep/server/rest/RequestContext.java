@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Service;
@@ -33,6 +34,11 @@ record RequestContext(
   /** Returns read access to the cluster. Fails if this node is not an active manager. */
   ClusterReader reader() {
     return ops.reads().open();
+  }
+
+  /** Returns the filter for the values that the client may not see. */
+  Redaction redaction() {
+    return reader().redaction();
   }
 
   /** Returns the current health conditions of a state. */

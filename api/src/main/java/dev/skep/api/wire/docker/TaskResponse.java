@@ -1,5 +1,6 @@
 package dev.skep.api.wire.docker;
 
+import java.util.function.UnaryOperator;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -26,14 +27,15 @@ public final class TaskResponse {
    *
    * @param jobIteration the iteration of the job that the task belongs to, or empty if its service
    *     is not a job
-   * @param networks returns the view of a network that the task is attached to
+   * @param redaction hides the values that the client may not see
+ * @param networks returns the view of a network that the task is attached to
    */
   public static Mapping of(
       ClusterState state,
       Task task,
-      OptionalLong jobIteration,
+      OptionalLong jobIteration, UnaryOperator<ServiceSpec> redaction,
       Function<Network, NetworkView> networks) {
-    Optional<ServiceSpec> spec = state.serviceRevision(task.revision()).map(ServiceRevision::spec);
+    Optional<ServiceSpec> spec = state.serviceRevision(task.revision()).map(ServiceRevision::spec).map(redaction);
     JsonObjectBuilder json =
         ObjectResponse.of(
                 task.id().toString(),

@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.store;
 
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Access;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.registry.StagedLogins;
 import dev.skep.api.Bytes;
@@ -87,14 +89,18 @@ public final class RequestLogins {
   /**
    * Returns a function that selects the credentials for an image lookup. Credentials from the
    * request take precedence over those stored in the cluster.
+   *
+   * @param access the rights of the requester, who can use only the credentials of its own services
    */
-  public Function<ImageName, Optional<Bytes>> withClusterFallback(ClusterAccess cluster) {
+  public Function<ImageName, Optional<Bytes>> withClusterFallback(ClusterAccess cluster, Access access) {
     ClusterState state = cluster.store().state();
     List<RegistryLogin> clusterLogins = state.cluster().map(Cluster::logins).orElse(List.of());
     List<RegistryLogin> serviceLogins =
         state
             .services()
-            .map(Service::logins)
+            .filter(service -> !service.logins().isEmpty())
+.filter(service -> access.manages(Stack.nameIn(service.meta().labels())))
+.map(Service::logins)
             .flatMap(List::stream)
             .sorted(Comparator.comparing(RegistryLogin::storedAt))
             .toList();

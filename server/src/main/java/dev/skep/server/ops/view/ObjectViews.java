@@ -58,7 +58,7 @@ public final class ObjectViews {
    * Returns the name of the stack that an object belongs to, or an empty string if there is none.
    */
   public static String stackOf(Resource resource) {
-    return resource.meta().labels().getOrDefault(Stack.NAMESPACE_LABEL, "");
+    return Stack.nameIn(resource.meta().labels());
   }
 
   /**
@@ -148,8 +148,8 @@ public final class ObjectViews {
   }
 
   /** Returns the view of a notification, including its delivery status. */
-  public static NotificationView of(Notification notification) {
-    Notification.Spec spec = notification.spec();
+  public static NotificationView of(Notification notification, Redaction redaction) {
+Notification.Spec spec = redaction.of(notification.spec());
     return new NotificationView(
         notification.id().toString(),
         notification.meta().name(),

@@ -61,14 +61,13 @@ public final class ServiceViews {
         .toList();
   }
 
-  public static ServiceView.Detail detail(
-      ClusterHealth health, Service service, Function<Service, Optional<ChangeOutcome>> outcome) {
+  public static ServiceView.Detail detail(ClusterHealth health, Service service, Redaction redaction, Function<Service, Optional<ChangeOutcome>> outcome) {
     ClusterState state = health.state();
     ServiceView view = of(health, service, outcome);
     return new ServiceView.Detail(
         view,
         toSwarmResponse(
-            state, service, view, ServiceCodec::withDefaults, ServiceCodec::withDefaults),
+            state, service, view, redaction, ServiceCodec::withDefaults, ServiceCodec::withDefaults),
         addresses(state, service));
   }
 
@@ -81,13 +80,12 @@ public final class ServiceViews {
   public static Mapping toSwarmResponse(
       ClusterState state,
       Service service,
-      ServiceView view,
-      UnaryOperator<ServiceSpec> specMapper,
+      ServiceView view, Redaction redaction, UnaryOperator<ServiceSpec> specMapper,
       UnaryOperator<ServiceSpec> previousSpecMapper) {
     return ServiceResponse.of(
         view,
-        specMapper.apply(revision(state, service).spec()),
-        PreviousSpec.of(state, service).map(previousSpecMapper).orElse(null),
+        specMapper.apply(redaction.of(revision(state, service).spec())),
+        PreviousSpec.of(state, service).map(redaction::of).map(previousSpecMapper).orElse(null),
         addresses(state, service));
   }
 

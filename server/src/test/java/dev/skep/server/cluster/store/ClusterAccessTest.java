@@ -3,6 +3,7 @@ package dev.skep.server.cluster.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.api.model.Access;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
@@ -103,7 +104,7 @@ class ClusterAccessTest {
     assertThat(store.state().service(web.id()).orElseThrow().logins()).hasSize(1);
 
     assertThat(
-            RequestLogins.empty().withClusterFallback(access).apply(ImageName.of("reg:5000/app:1")))
+            RequestLogins.empty().withClusterFallback(access, Access.ADMIN).apply(ImageName.of("reg:5000/app:1")))
         .isEmpty();
   }
 

@@ -1,0 +1,103 @@
+package dev.skep.admission.access;
+
+import dev.skep.api.model.Access;
+import dev.skep.api.model.Access.Grant;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.TaskSpec.NetworkAttachment;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.Id;
+import dev.skep.api.value.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Finds the settings and references of a service that exceed a deployer's rights.
+ *
+ * @param written the objects that the request writes, by ID
+ */
+record ServiceLimits(ClusterState state, Access access, Map<Id, Resource> written) {
+  /** Returns a description of each problem, or an empty list if the deployer may run the spec. */
+  List<String> problems(ServiceSpec spec) {
+    List<RequiredGrant> required = new ArrayList<>(HostAccess.of(spec));
+    ContainerSpec container = spec.task().container();
+    addNetworks(spec, required);
+    addFiles(Kind.SECRET, container.secrets(), required);
+    addFiles(Kind.CONFIG, container.configs(), required);
+    for (Mount mount : container.mounts()) {
+      if (mount.type() == Mount.Type.VOLUME
+          && !mount.source().isEmpty()
+          && !new StackNames(state, access).ownsVolume(spec, mount)) {
+        required.add(outside(Grant.EXTERNAL_VOLUMES, Kind.VOLUME, mount.source()));
+      }
+    }
+    List<String> problems = new ArrayList<>();
+    for (RequiredGrant requirement : required) {
+      if (!access.has(requirement.grant())) {
+        problems.add(requirement.describe());
+      }
+    }
+    // Updating a dependency restarts its dependents, which its own deployer could not do then.
+    for (ServiceSpec.Dependency dependency : spec.dependencies()) {
+      if (state.serviceByName(dependency.service()).filter(it -> !manages(it)).isPresent()) {
+        problems.add("its dependency " + dependency.service() + " is outside your stacks");
+      }
+    }
+    return problems;
+  }
+
+  private void addNetworks(ServiceSpec spec, List<RequiredGrant> required) {
+    if (spec.task().networks().isEmpty() && !spec.endpoint().usesRoutingMesh()) {
+      required.add(
+          new RequiredGrant(
+              Grant.EXTERNAL_NETWORKS,
+              "the shared bridge network, which a service without networks uses,"));
+    }
+    for (NetworkAttachment attachment : spec.task().networks()) {
+      String name = attachment.network();
+      if (!name.equals(Network.HOST)
+          && !name.equals(Network.NONE)
+          && network(name).filter(this::manages).isEmpty()) {
+        required.add(outside(Grant.EXTERNAL_NETWORKS, Kind.NETWORK, name));
+      }
+    }
+  }
+
+  private Optional<Resource> network(String name) {
+    return state
+        .networkByName(name)
+        .map(Resource.class::cast)
+        .or(() ->
+            written.values().stream()
+                .filter(it -> it instanceof Network && it.meta().name().equals(name))
+                .findFirst());
+  }
+
+  /** Looks up each file by ID, because the name in a reference does not select the content. */
+  private void addFiles(Kind kind, List<FileReference> files, List<RequiredGrant> required) {
+    for (FileReference file : files) {
+      Optional<Resource> payload =
+          Optional.ofNullable(file.object())
+              .flatMap(
+                  id -> state.resource(kind, id).or(() -> Optional.ofNullable(written.get(id))));
+      if (payload.filter(this::manages).isEmpty()) {
+        required.add(outside(Grant.EXTERNAL_SECRETS, kind, file.name()));
+      }
+    }
+  }
+
+  private boolean manages(Resource resource) {
+    return access.manages(Stack.nameIn(resource.meta().labels()));
+  }
+
+  private static RequiredGrant outside(Grant grant, Kind kind, String name) {
+    return new RequiredGrant(grant, kind.displayName() + " " + name + " is outside your stacks and");
+  }
+}

@@ -1,0 +1,89 @@
+package dev.skep.server.ops.view;
+
+import dev.skep.api.model.Access;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ContainerSpec.HealthCheck;
+import dev.skep.api.model.ContainerSpec.LogDriver;
+import dev.skep.api.model.Notification;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Hides the values that often contain credentials from a client that does not manage their stack.
+ * Every view that includes a service spec, a manifest or a notification requires an instance.
+ */
+public record Redaction(Access access) {
+  /** The text that replaces a hidden value. */
+  public static final String HIDDEN = "(hidden)";
+
+  /** Returns whether the client may see all values of an object that has these labels. */
+  public boolean reveals(Map<String, String> labels) {
+    return access.manages(Stack.nameIn(labels));
+  }
+
+  /** Returns a spec as the client may see it. */
+  public ServiceSpec of(ServiceSpec spec) {
+    return reveals(spec.labels())
+        ? spec
+        : spec.withTask(spec.task().withContainer(hide(spec.task().container())));
+  }
+
+  /** Returns a notification's spec as the client may see it. A webhook URL is often a token. */
+  Notification.Spec of(Notification.Spec spec) {
+    return access.isAdmin()
+        ? spec
+        : spec.withUrl(HIDDEN)
+            .withHeaders(hide(spec.headers()))
+            .withBody(JsonWriter.compact(Tree.of(HIDDEN)));
+  }
+
+  /** Variables are often interpolated into commands and options, so these are hidden as well. */
+  private static ContainerSpec hide(ContainerSpec container) {
+    @Nullable LogDriver log = container.log();
+    return container.toBuilder()
+        .env(container.env().stream().map(Redaction::hideValue).toList())
+        .command(hide(container.command()))
+        .args(hide(container.args()))
+        .healthCheck(hide(container.healthCheck()))
+        .log(log == null ? null : new LogDriver(log.name(), hide(log.options())))
+        .mounts(
+            container.mounts().stream()
+                .map(mount -> mount.withVolumeOptions(hide(mount.volumeOptions())))
+                .toList())
+        .build();
+  }
+
+  private static String hideValue(String variable) {
+    int equals = variable.indexOf('=');
+    return equals < 0 ? variable : variable.substring(0, equals + 1) + HIDDEN;
+  }
+
+  private static @Nullable HealthCheck hide(@Nullable HealthCheck check) {
+    if (check == null || check.test().isEmpty() || check.test().equals(List.of("NONE"))) {
+      return check;
+    }
+    return new HealthCheck(
+        List.of("CMD", HIDDEN),
+        check.interval(),
+        check.timeout(),
+        check.startPeriod(),
+        check.startInterval(),
+        check.retries());
+  }
+
+  private static List<String> hide(List<String> words) {
+    return words.isEmpty() ? words : List.of(HIDDEN);
+  }
+
+  private static Map<String, String> hide(Map<String, String> options) {
+    return options.isEmpty()
+        ? options
+        : options.keySet().stream().collect(Collectors.toMap(name -> name, _ -> HIDDEN));
+  }
+}

@@ -1,0 +1,107 @@
+package dev.skep.server.access;
+
+import static dev.skep.server.access.AccessFixture.SHOP_DEPLOYER;
+import static dev.skep.server.access.AccessFixture.files;
+
+import dev.skep.api.model.Access;
+import dev.skep.testbed.measurement.MeasurementLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Measures how much authorization adds to a request. The baseline is an administrator, for whom
+ * every check is one comparison. The store is in memory, so no disk or TLS hides the difference.
+ */
+public final class AuthorizationBenchmark {
+  private static final int OTHER_STACKS = 20;
+  private static final int SERVICES_PER_STACK = 10;
+
+  /** Number of measured pairs of requests. The same number warms up the JVM first. */
+  private static final int ROUNDS = 1_000;
+
+  private static final double BUDGET = 1.05;
+
+  /** Has no replicas, so that the controllers do not compete with the requests. */
+  private static final String SERVICE =
+      """
+        s%1$d:
+          image: web:1
+          environment: {ROUND: "%2$d", MODE: production}
+          secrets: [key]
+          volumes: ["s%1$d_data:/data"]
+          deploy: {replicas: 0}
+      """;
+
+  private final AccessFixture cluster;
+
+  private AuthorizationBenchmark(AccessFixture cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Prints the median latencies and their ratio for each kind of request. */
+  public static void main(String[] arguments) throws IOException {
+    Path directory = Files.createTempDirectory("skep-bench");
+    try (AccessFixture cluster = new AccessFixture(directory)) {
+      IntStream.range(0, OTHER_STACKS).forEach(i -> cluster.apply("other" + i, stack(0)));
+      cluster.apply("shop", stack(0));
+      new AuthorizationBenchmark(cluster).run();
+    } finally {
+      Files.deleteIfExists(directory.resolve("peer.sock"));
+      Files.deleteIfExists(directory.resolve("skep.sock"));
+      Files.delete(directory);
+    }
+  }
+
+  private static String stack(int round) {
+    return "secrets: {key: {environment: SECRET}}\nvolumes:\n"
+        + forEachService(i -> "  s" + i + "_data: {}\n")
+        + "services:\n"
+        + forEachService(i -> SERVICE.formatted(i, round));
+  }
+
+  private static String forEachService(IntFunction<String> text) {
+    return IntStream.range(0, SERVICES_PER_STACK).mapToObj(text).collect(Collectors.joining());
+  }
+
+  private void run() {
+    measure(Access.VIEWER, "GET /skep/v1/services/shop_s1", _ -> "");
+    measure(Access.VIEWER, "GET /services", _ -> "");
+    measure(
+        SHOP_DEPLOYER,
+        "PATCH /skep/v1/services/shop_s1",
+        round -> "{\"flags\":{\"env-add\":[\"ROUND=" + round + "\"]}}");
+    measure(SHOP_DEPLOYER, "POST /skep/v1/stacks/shop", round -> files(stack(round), false));
+  }
+
+  private void measure(Access limited, String request, IntFunction<String> body) {
+    long[][] nanos = new long[2][ROUNDS];
+    for (int i = 0; i < 4 * ROUNDS; i++) {
+      // The order is ABBA, so that neither client always follows the other.
+      int client = (i + 1) / 2 % 2;
+      String text = body.apply(i + 1);
+      long begin = System.nanoTime();
+      cluster.require(client == 0 ? Access.ADMIN : limited, request, text);
+      nanos[client][i / 2 % ROUNDS] = System.nanoTime() - begin;
+    }
+    double ratio = median(nanos[1]) / median(nanos[0]);
+    String role = limited.role().wireName();
+    MeasurementLog.cost("authorization: " + request + ", " + role + " / admin", ratio);
+    System.out.printf(
+        "%s: admin %.3f ms, %s %.3f ms, %+.1f%%%s%n",
+        request,
+        median(nanos[0]) / 1e6,
+        role,
+        median(nanos[1]) / 1e6,
+        100 * (ratio - 1),
+        ratio > BUDGET ? " (exceeds the budget of 5%)" : "");
+  }
+
+  private static double median(long[] nanos) {
+    return (double) Arrays.stream(nanos).sorted().toArray()[nanos.length / 2];
+  }
+}

@@ -1,0 +1,373 @@
+package dev.skep.server.access;
+
+import static dev.skep.server.access.AccessFixture.SHOP_DEPLOYER;
+import static dev.skep.server.access.AccessFixture.files;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Access;
+import dev.skep.api.model.Access.Grant;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.EngineOptions;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.TaskSpec;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.server.access.AccessFixture.Response;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tries each way for a deployer to reach a host or another stack. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class DeployerLimitsTest {
+  private static final String APPLY = "POST /skep/v1/stacks/shop";
+  private static final String PLAIN = compose("", "");
+  private static final String PRIVILEGED = compose("privileged: true", "");
+  private static final Access ALL_GRANTS = Access.deployer(SHOP_DEPLOYER.stacks(), Grant.values());
+
+  private static final String OTHER_STACK =
+      """
+      services:
+        web:
+          image: web:1
+          environment: {PASSWORD: hunter2}
+          secrets: [key]
+          configs: [settings]
+          volumes: ["data:/data", "eu_data:/eu"]
+      volumes: {data: {}, eu_data: {}}
+      secrets: {key: {environment: SECRET}}
+      configs: {settings: {content: a}}
+      """;
+
+  private AccessFixture cluster;
+
+  @BeforeAll
+  void start(@TempDir Path directory) {
+    cluster = new AccessFixture(directory);
+    cluster.apply("billing", OTHER_STACK);
+    cluster.apply("shop_db", OTHER_STACK);
+    cluster.apply("shop_old", OTHER_STACK);
+    cluster.require(Access.ADMIN, "DELETE /skep/v1/stacks/shop_old", "");
+    cluster.require(Access.ADMIN, "POST /skep/v1/networks", "{\"name\":\"shop_unlabeled\"}");
+    cluster.apply("shop", PLAIN);
+  }
+
+  @AfterAll
+  void stop() {
+    cluster.close();
+  }
+
+  private static String compose(String service, String topLevel) {
+    return "services:\n  web: {image: 'web:1', %s}\n%s\n".formatted(service, topLevel);
+  }
+
+  /** Asserts that a request is denied, and that it changes no object that a user manages. */
+  private void assertDenied(Access as, String request, String body, String message) {
+    List<String> before = versions();
+    Response response = cluster.send(as, request, body);
+    assertThat(response.status()).as("%s", response).isEqualTo(403);
+    assertThat(response.body()).contains("permission denied", message);
+    assertThat(before).containsAll(versions());
+  }
+
+  private List<String> versions() {
+    return Stream.of(Kind.SERVICE_REVISION, Kind.NETWORK, Kind.SECRET, Kind.CONFIG, Kind.SET)
+        .flatMap(cluster.state()::resources)
+        .filter(object -> !object.meta().name().equals(Network.INGRESS))
+        .map(object -> object.id() + " " + object.meta().labels())
+        .toList();
+  }
+
+  /** Asserts that a request needs exactly this grant. The request must change nothing for good. */
+  private void assertNeeds(String grantName, String request, String body) {
+    Grant grant = Grant.parse(grantName);
+    Grant[] others = EnumSet.complementOf(EnumSet.of(grant)).toArray(Grant[]::new);
+    assertDenied(Access.deployer(List.of("shop"), others), request, body, "'" + grantName + "'");
+    cluster.require(Access.deployer(List.of("shop"), grant), request, body);
+  }
+
+  @ParameterizedTest(name = "{1} {2}")
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          bind-mounts | volumes: ['/:/host'] | ``
+          bind-mounts | volumes: ['/etc:/host:ro'] | ``
+          bind-mounts | volumes: ['./data:/data'] | ``
+          bind-mounts | volumes: ['/var/run/docker.sock:/var/run/docker.sock'] | ``
+          bind-mounts | volumes: [{type: bind, source: /run/skep, target: /run/skep}] | ``
+          bind-mounts | volumes: ['v:/v'] | volumes: {v: {driver_opts: {type: none, o: bind, device: /}}}
+          bind-mounts | volumes: ['v:/v'] | volumes: {v: {driver_opts: {type: ext4, device: /dev/sda1}}}
+          bind-mounts | volumes: ['v:/v'] | volumes: {v: {driver: local-persist}}
+          privileged | privileged: true | ``
+          privileged | pre_start: [{command: sh, privileged: true}] | ``
+          privileged | cap_add: [SYS_ADMIN] | ``
+          privileged | cap_add: [CHOWN, cap_sys_module] | ``
+          privileged | cap_add: [ALL] | ``
+          privileged | devices: ['/dev/sda:/dev/sda'] | ``
+          privileged | device_cgroup_rules: ['b *:* rwm'] | ``
+          privileged | gpus: all | ``
+          privileged | security_opt: ['seccomp=unconfined'] | ``
+          privileged | security_opt: ['no-new-privileges:true', 'apparmor=unconfined'] | ``
+          privileged | security_opt: ['label=disable'] | ``
+          privileged | security_opt: ['no-new-privileges:false'] | ``
+          privileged | sysctls: {net.ipv4.ip_forward: 1} | ``
+          privileged | sysctls: {kernel.shmmax: 1} | ``
+          privileged | pid: host | ``
+          privileged | ipc: host | ``
+          privileged | uts: host | ``
+          privileged | userns_mode: host | ``
+          privileged | cgroup: host | ``
+          privileged | cgroup_parent: system.slice | ``
+          privileged | runtime: nvidia | ``
+          privileged | annotations: {org.systemd.property.DeviceAllow: a} | ``
+          privileged | storage_opt: {dm.basesize: 1G} | ``
+          privileged | oom_score_adj: -1000 | ``
+          privileged | oom_kill_disable: true | ``
+          privileged | cpu_rt_runtime: 950000 | ``
+          privileged | ulimits: {rtprio: 99} | ``
+          privileged | tmpfs: ['/tmp:size=1m,dev'] | ``
+          privileged | logging: {driver: fluentd} | ``
+          privileged | logging: {options: {syslog-address: 'unix:///var/run/docker.sock'}} | ``
+          host-network | network_mode: host | ``
+          host-network | networks: [n] | networks: {n: {external: true, name: host}}
+          host-network | networks: [n] | networks: {n: {ipam: {config: [{subnet: 192.168.1.0/24}]}}}
+          host-ports | ports: [{target: 80, published: 8080, mode: host}] | ``
+          host-ports | ports: ['22:22'] | ``
+          external-networks | network_mode: bridge | ``
+          external-networks | networks: [n] | networks: {n: {external: true, name: billing_default}}
+          external-networks | networks: [n] | networks: {n: {external: true, name: shop_db_default}}
+          external-networks | networks: [n] | networks: {n: {external: true, name: shop_unlabeled}}
+          external-secrets | secrets: [s] | secrets: {s: {external: true, name: billing_key}}
+          external-secrets | secrets: [s] | secrets: {s: {external: true, name: shop_db_key}}
+          external-secrets | configs: [billing_settings] | configs: {billing_settings: {external: true}}
+          external-volumes | volumes: ['billing_data:/v'] | volumes: {billing_data: {external: true}}
+          external-volumes | volumes: ['v:/v'] | volumes: {v: {name: billing_data}}
+          external-volumes | volumes: ['v:/v'] | volumes: {v: {name: data}}
+          external-volumes | volumes: ['v:/v'] | volumes: {v: {name: shopping_data}}
+          external-volumes | volumes: ['db_data:/v'] | volumes: {db_data: {}}
+          external-volumes | volumes: ['db_future:/v'] | volumes: {db_future: {}}
+          external-volumes | volumes: ['old_data:/v'] | volumes: {old_data: {}}
+          external-volumes | volumes: ['v:/v'] | volumes: {v: {name: '{{.Node.Hostname}}_data'}}
+          external-volumes | volumes: ['v:/v'], deploy: {labels: {v: billing_data}} | volumes: {v: {name: '{{.Service.Labels.v}}'}}
+          external-volumes | volumes: ['v:/v'], deploy: {labels: {v: b_data}} | volumes: {v: {name: 'shop_d{{.Service.Labels.v}}'}}
+          """)
+  void composeSettingNeedsItsGrant(String grant, String service, String topLevel) {
+    assertDenied(SHOP_DEPLOYER, APPLY, files(compose(service, topLevel), false), grant);
+    assertNeeds(grant, APPLY, files(compose(service, topLevel), true));
+  }
+
+  @ParameterizedTest(name = "{0} {1}")
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          volumes: ['app_data:/v', /anonymous] | volumes: {app_data: {driver: local}}
+          volumes: ['v:/v'] | volumes: {v: {name: '{{.Service.Name}}-{{.Task.Slot}}'}}
+          volumes: ['v:/v'] | volumes: {v: {external: true, name: shop-eu_data}}
+          secrets: [s] | secrets: {s: {environment: SECRET, name: shop_key_v2}}
+          cap_drop: [ALL], cap_add: [NET_BIND_SERVICE], security_opt: ['no-new-privileges:true'] | ``
+          ports: ['80:80', '8443:443', '9000'], sysctls: {net.core.somaxconn: 1024} | ``
+          tmpfs: ['/tmp:size=1m,exec'], ulimits: {nofile: 65536}, ipc: private, user: root | ``
+          logging: {driver: json-file, options: {max-size: 10m}} | ``
+          network_mode: none | ``
+          """)
+  void ordinarySettingNeedsNoGrant(String service, String topLevel) {
+    cluster.require(SHOP_DEPLOYER, APPLY, files(compose(service, topLevel), true));
+  }
+
+  @ParameterizedTest(name = "{1}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          bind-mounts | "Mounts":[{"Type":"bind","Source":"/","Target":"/h"}]
+          bind-mounts | "mounts":[{"type":"bind","source":"/","target":"/h"}]
+          bind-mounts | "Mounts":[{"Source":"/","Target":"/h"}]
+          bind-mounts | "Mounts":[{"Type":"volume","Target":"/h","VolumeOptions":{"DriverConfig":{"Options":{"type":"none","o":"bind","device":"/"}}}}]
+          privileged | "CapabilityAdd":["CAP_SYS_ADMIN"]
+          privileged | "Privileges":{"Seccomp":{"Mode":"unconfined"}}
+          privileged | "Privileges":{"AppArmor":{"Mode":"disabled"}}
+          external-volumes | "Mounts":[{"Type":"volume","Source":"billing_data","Target":"/v","VolumeOptions":{"Labels":{"com.docker.stack.namespace":"shop"}}}]
+          external-secrets | "Secrets":[{"SecretName":"billing_key","File":{"Name":"k","UID":"0","GID":"0","Mode":256}}]
+          """)
+  void dockerApiSettingNeedsItsGrant(String grant, String setting) {
+    String spec =
+        """
+        {"Name":"shop_new","Labels":{"com.docker.stack.namespace":"shop"},"TaskTemplate":
+        {"ContainerSpec":{"Image":"a:1",%s},"Networks":[{"Target":"shop_default"}]}}""";
+
+    assertNeeds(grant, "POST /services/create", spec.formatted(setting));
+    cluster.require(SHOP_DEPLOYER, "DELETE /services/shop_new", "");
+  }
+
+  @ParameterizedTest(name = "{0} {1}")
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          POST /skep/v1/services | {"image":"a:1","flags":{"name":["shop_new"]}} | has no com.docker.stack.namespace label
+          POST /skep/v1/services | {"image":"a:1","flags":{"name":["shop_new"],"label":["NS=billing"]}} | belongs to stack billing
+          POST /skep/v1/services | {"image":"a:1","flags":{"name":["billing_db"],"label":["NS=shop"]}} | starts with 'shop_'
+          POST /skep/v1/services | {"image":"a:1","flags":{"name":["shop_db_new"],"label":["NS=shop"]}} | another stack
+          PATCH /skep/v1/services/shop_web | {"flags":{"label-add":["NS=billing"]}} | belongs to stack billing
+          PATCH /skep/v1/services/shop_web | {"flags":{"label-rm":["NS"]}} | has no com.docker.stack.namespace label
+          PATCH /skep/v1/services/billing_web | {"flags":{"label-add":["NS=shop"]}} | belongs to stack billing
+          PATCH /skep/v1/services/billing_web | {"flags":{"env-add":["PASSWORD=hunter2"]}} | belongs to stack billing
+          DELETE /skep/v1/services/shop_db_web | `` | belongs to stack shop_db
+          POST /skep/v1/stacks/shop_old/rollback | `` | not one of your stacks
+          POST /skep/v1/secrets | {"name":"tls_key","content":"YQ==","labels":{"NS":"shop"}} | starts with 'shop_'
+          POST /skep/v1/networks | {"name":"proxy","labels":{"NS":"shop"}} | starts with 'shop_'
+          DELETE /skep/v1/networks/shop_unlabeled | `` | has no com.docker.stack.namespace label
+          POST /secrets/billing_key/update?version=1 | {"Name":"billing_key","Labels":{"NS":"shop"}} | belongs to stack billing
+          POST /skep/v1/sets/apps/removal | {"objects":[{"kind":"stack","name":"billing"}]} | billing
+          """)
+  void noGrantGivesAccessToAnotherStack(String request, String body, String message) {
+    assertDenied(ALL_GRANTS, request, body.replace("NS", "com.docker.stack.namespace"), message);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "kind: Node\nmetadata: {name: node-2}\nspec: {role: manager}",
+        "kind: Cluster\nmetadata: {name: default}\nspec: {taskHistoryLimit: 1}",
+        "kind: Network\nmetadata: {name: shop_net}",
+        "kind: Policy\nmetadata: {name: shop_p}\nspec: {message: m, schema: {type: object}}",
+        "kind: Notification\nmetadata: {name: shop_n}\nspec: {url: 'https://example.com'}"
+      })
+  void otherKindsAreReservedForAdministrators(String document) {
+    String body = files("apiVersion: skep.dev/v1\n" + document, true);
+
+    assertDenied(ALL_GRANTS, "POST /skep/v1/sets/apps", body, "admin role");
+    cluster.require(Access.ADMIN, "POST /skep/v1/sets/apps?force=true", body);
+  }
+
+  @Test
+  void applySetCannotPruneAnotherStack() {
+    cluster.require(Access.ADMIN, "POST /skep/v1/sets/all", files("name: wiki\n" + PLAIN, false));
+    String own = files("name: shop-set\n" + PLAIN, false);
+    cluster.require(SHOP_DEPLOYER, "POST /skep/v1/sets/all", own);
+
+    String pruning = own.replace("\"dryRun\":false", "\"prune\":true");
+    assertDenied(ALL_GRANTS, "POST /skep/v1/sets/all?force=true", pruning, "wiki");
+  }
+
+  @Test
+  void serviceWithoutNetworksCannotUseTheSharedBridge() {
+    String body =
+        """
+        {"Name":"shop_a","Labels":{"com.docker.stack.namespace":"shop"},
+        "TaskTemplate":{"ContainerSpec":{"Image":"a:1"}}}""";
+
+    assertDenied(SHOP_DEPLOYER, "POST /services/create", body, "bridge");
+  }
+
+  @Test
+  void stackWithALongerNameCannotMountTheVolumeOfAShorterOne() {
+    Access deployer = Access.deployer(List.of("billing_eu"));
+    String apply = "POST /skep/v1/stacks/billing_eu";
+
+    String data = compose("volumes: ['data:/v']", "volumes: {data: {}}");
+    assertDenied(deployer, apply, files(data, false), "volume billing_eu_data");
+    cluster.require(deployer, apply, files(data.replace("data", "cache"), true));
+  }
+
+  @Test
+  void errorNamesTheFileAndEveryProblem() {
+    String body = files(compose("privileged: true, volumes: ['/:/host']", ""), false);
+
+    assertThat(cluster.send(SHOP_DEPLOYER, APPLY, body).body())
+        .contains(
+            "stack.yml:2:",
+            "service shop_web: the bind mount at /host requires the grant 'bind-mounts'; privileged"
+                + " mode requires the grant 'privileged'");
+  }
+
+  @Test
+  void privilegedServiceInOwnStackCanOnlyBeReplacedOrRemoved() {
+    cluster.apply("shop-a", PRIVILEGED);
+    String task = cluster.awaitTask("shop-a_web");
+
+    Map.of(
+            "PATCH /skep/v1/services/shop-a_web",
+            "{\"flags\":{\"image\":[\"evil:1\"]}}",
+            "POST /skep/v1/tasks/" + task + "/exec",
+            "{\"command\":[\"sh\"]}",
+            "PUT /skep/v1/tasks/" + task + "/archive?path=/",
+            "")
+        .forEach((request, body) -> assertDenied(SHOP_DEPLOYER, request, body, "privileged"));
+    cluster.require(SHOP_DEPLOYER, "POST /skep/v1/stacks/shop-a", files(PLAIN, false));
+  }
+
+  @Test
+  void rollbacksCannotBringPrivilegesBack() {
+    String rollsBack = compose("deploy: {update_config: {failure_action: rollback}}", "");
+    cluster.apply("shop-b", PRIVILEGED);
+    cluster.apply("shop-b", rollsBack);
+    long version = cluster.state().serviceByName("shop-b_web").orElseThrow().meta().version();
+
+    for (String request :
+        List.of(
+            "POST /skep/v1/stacks/shop-b/rollback",
+            "POST /skep/v1/services/shop-b_web/rollback",
+            "POST /services/shop-b_web/update?rollback=previous&version=" + version)) {
+      assertDenied(SHOP_DEPLOYER, request, "", "privileged");
+    }
+    // A forced update keeps the rollback target, and the deployer could make it fail.
+    String force = "{\"flags\":{\"force\":[\"true\"]}}";
+    assertDenied(SHOP_DEPLOYER, "PATCH /skep/v1/services/shop-b_web", force, "rollback target");
+  }
+
+  @Test
+  void restoreCannotBringPrivilegesBack() {
+    cluster.apply("shop-c", PRIVILEGED);
+    cluster.require(SHOP_DEPLOYER, "DELETE /skep/v1/stacks/shop-c", "");
+
+    assertDenied(SHOP_DEPLOYER, "POST /skep/v1/stacks/shop-c/rollback", "", "privileged");
+  }
+
+  @Test
+  void digestsDoNotConfirmAGuessForAnotherSecret() {
+    String guess =
+        compose("secrets: [key], environment: [SECRET]", "secrets: {key: {environment: SECRET}}");
+    String secret = cluster.require(SHOP_DEPLOYER, "GET /skep/v1/secrets/billing_key", "");
+
+    assertThat(cluster.require(SHOP_DEPLOYER, APPLY, files(guess, true)))
+        .contains("environment.SECRET")
+        .doesNotContain(JsonReader.read(secret).at("digest").text().substring(0, 8));
+  }
+
+  @Test
+  void everyFieldOfASpecHasBeenReviewed() {
+    Map<Class<?>, Integer> reviewed =
+        Map.of(
+            ServiceSpec.class, 9,
+            ServiceSpec.PublishedPort.class, 5,
+            TaskSpec.class, 7,
+            ContainerSpec.class, 28,
+            ContainerSpec.Mount.class, 14,
+            EngineOptions.class, 13,
+            EngineOptions.Namespaces.class, 6,
+            EngineOptions.Tuning.class, 11,
+            Network.Spec.class, 8);
+
+    reviewed.forEach((type, fields) ->
+        assertThat(type.getRecordComponents())
+            .as("check whether HostAccess must limit the new field and Redaction must hide it")
+            .hasSize(fields));
+  }
+}
