@@ -5,7 +5,8 @@ info:
   summary: The native HTTP API of skepd.
   description: |
     The API is served on the local Unix socket, `/run/skep/skep.sock`. Any user who can open the socket can manage the
-    cluster. Managers also serve the API on port 2377 with mutual TLS, to clients that present a manager certificate.
+    cluster. Managers also serve the API on port 2377 with TLS, to clients that send an access token in the header
+    `Authorization: Bearer TOKEN`, or that present the client certificate of a token or a manager.
 
     Reads return the state of the manager that handles the request, which may lag slightly behind the leader. With
     `fresh=true`, the manager first synchronizes with the leader, and the request fails if there is no quorum. With
@@ -16,12 +17,14 @@ info:
     API uses these status codes for errors:
 
     - 400: The request is invalid.
+    - 401: The token is malformed, revoked, expired, or from another cluster.
     - 403: The request is not allowed.
     - 404: The object or route does not exist.
     - 409: The request conflicts with the cluster state.
     - 410: The requested revision is no longer in the history.
     - 413: The request body is too large.
     - 422: A manifest is invalid.
+    - 429: The client has too many failed authentications or open connections.
     - 500: An internal error occurred.
     - 501: The feature is not supported yet.
     - 503: This node is not a manager, has no quorum, or is still loading the cluster state.
@@ -58,6 +61,8 @@ tags:
   - name: notifications
   - name: registries
     description: Manage the registry credentials that nodes use to pull images.
+  - name: tokens
+    description: Manage the access tokens of remote clients. Only for administrators.
   - name: watch
   - name: logs
 paths:
@@ -1216,6 +1221,56 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/NotificationView" }
         default: { $ref: "#/components/responses/Error" }
+  /tokens:
+    get:
+      tags: [tokens]
+      operationId: listTokens
+      summary: List access tokens
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The tokens, including expired ones, sorted by name.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/TokenView" } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      tags: [tokens]
+      operationId: createToken
+      summary: Create an access token
+      description: The token replaces an expired token with the same name.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/TokenViewCreateRequest" }
+      responses:
+        "200":
+          description: The token was created.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/TokenViewCredentials" }
+        default: { $ref: "#/components/responses/Error" }
+  /tokens/{name}:
+    delete:
+      tags: [tokens]
+      operationId: revokeToken
+      summary: Revoke an access token
+      description: Revokes the token and its client certificate. All managers close the token's connections.
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The name of the token.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The token was revoked.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
   /registries:
     get:
       tags: [registries]
@@ -1650,6 +1705,8 @@ components:
             - unsupported
             - rejected
             - force-required
+            - unauthenticated
+            - rate-limited
             - too-large
             - not-manager
             - loading
@@ -2843,6 +2900,84 @@ components:
           description: The consequences that the user should know about.
           type: array
           items: { type: string }
+    TokenView:
+      description: An access token, without its credentials.
+      type: object
+      required: [id, name, role, stacks, grants, certificate, createdBy, createdAt]
+      properties:
+        id:
+          type: string
+        name:
+          type: string
+        role:
+          type: string
+          enum: [viewer, deployer, admin]
+        stacks:
+          type: array
+          items: { type: string }
+          description: The names of the stacks that a deployer manages, in which `*` matches any characters.
+        grants:
+          type: array
+          items: { type: string }
+          description: The exceptions to a deployer's limits, such as `bind-mounts`.
+        certificate:
+          type: boolean
+          description: Whether the token has a client certificate.
+        createdBy:
+          type: string
+        createdAt:
+          type: string
+          format: date-time
+        expiresAt:
+          type: string
+          format: date-time
+          description: The time from which the token is rejected. Absent if the token does not expire.
+    TokenViewCreateRequest:
+      description: A request to create an access token.
+      type: object
+      required: [name, role]
+      properties:
+        name:
+          type: string
+        role:
+          type: string
+          enum: [viewer, deployer, admin]
+        stacks:
+          type: array
+          items: { type: string }
+          description: The names of the stacks that a deployer manages, in which `*` matches any characters.
+        grants:
+          type: array
+          items: { type: string }
+          description: The exceptions to a deployer's limits, such as `bind-mounts`.
+        ttlSeconds:
+          type: integer
+          format: int64
+          description: The token's lifetime, or 0 if it does not expire.
+        certificate:
+          type: boolean
+          description: Whether to also create a client certificate.
+    TokenViewCredentials:
+      description: The credentials of a new token. They cannot be retrieved again.
+      type: object
+      required: [token, managers, ca, certificate, key]
+      properties:
+        token:
+          type: string
+          description: The bearer token.
+        managers:
+          type: array
+          items: { type: string }
+          description: The managers' addresses as `HOST:PORT`, starting with the manager that sent the response.
+        ca:
+          type: string
+          description: The cluster's root certificate in PEM format.
+        certificate:
+          type: string
+          description: The client certificate in PEM format, or empty if none was requested.
+        key:
+          type: string
+          description: The private key of the client certificate in PEM format, or empty if none was requested.
     RegistryView:
       description: A registry login stored in the cluster. The password is never included.
       type: object

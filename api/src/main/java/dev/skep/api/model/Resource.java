@@ -29,7 +29,8 @@ import java.util.Set;
   @Type(value = Blob.class, name = "blob"),
   @Type(value = ApplySet.class, name = "set"),
   @Type(value = Notification.class, name = "notification"),
-  @Type(value = Volume.class, name = "volume")
+  @Type(value = Volume.class, name = "volume"),
+  @Type(value = Token.class, name = "token")
 })
 public sealed interface Resource
     permits Cluster,
@@ -45,7 +46,8 @@ public sealed interface Resource
         Blob,
         ApplySet,
         Notification,
-        Volume {
+        Volume,
+        Token {
   /** The resource kinds for which {@link #contents} can be non-empty. */
   Set<Kind> KINDS_WITH_CONTENTS =
       Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER, Kind.REMOVED_STACK);
@@ -76,6 +78,7 @@ public sealed interface Resource
       case ApplySet ignored -> Kind.SET;
       case Notification ignored -> Kind.NOTIFICATION;
       case Volume ignored -> Kind.VOLUME;
+      case Token ignored -> Kind.TOKEN;
     };
   }
 
@@ -110,6 +113,7 @@ public sealed interface Resource
       case ApplySet set -> set.withMeta(newMeta);
       case Notification notification -> notification.withMeta(newMeta);
       case Volume volume -> volume.withMeta(newMeta);
+      case Token token -> token.withMeta(newMeta);
     };
   }
 }

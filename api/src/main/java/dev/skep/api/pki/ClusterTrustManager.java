@@ -59,6 +59,29 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
   }
 
   /**
+   * Returns a client's trust manager that accepts only managers whose chain leads to a pinned CA.
+   *
+   * @param caPin the {@linkplain CaPin pin} from an access token
+   */
+  public static ClusterTrustManager forPin(String caPin) {
+    return of(chain -> CaPin.find(chain, caPin));
+  }
+
+  /**
+   * Returns a server's trust manager that also lets any certificate with a {@link UserIdentity}
+   * complete the handshake. The server must look up such a certificate for each request.
+   */
+  public ClusterTrustManager withUserCertificates() {
+    return new ClusterTrustManager(
+        chain -> {
+          if (UserIdentity.of(chain[0]).isEmpty()) {
+            clientVerifier.verify(chain);
+          }
+        },
+        serverVerifier);
+  }
+
+  /**
    * Returns a client's trust manager that accepts any server, so that the caller can inspect its
    * certificate. The handshake proves only that the server holds the private key. Never send
    * application data over such a connection.

@@ -16,7 +16,8 @@ public enum Kind {
   BLOB,
   SET,
   NOTIFICATION,
-  VOLUME;
+  VOLUME,
+  TOKEN;
 
   /** Returns the lowercase name shown to users, for example {@code service}. */
   public String displayName() {

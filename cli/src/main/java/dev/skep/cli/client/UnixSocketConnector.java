@@ -13,7 +13,8 @@ import java.time.Duration;
  */
 record UnixSocketConnector(Path socket, Duration timeout) implements Connector {
   private static final String PERMISSION_DENIED =
-      "permission denied; run this as root or as a member of the socket's group";
+      "permission denied; run this as root or as a member of the socket's group, which the"
+          + " socket-group setting of skepd selects";
 
   @Override
   public DaemonChannel connect() {

@@ -1,5 +1,6 @@
 package dev.skep.cli.command;
 
+import dev.skep.cli.command.token.TokenCommands;
 import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
@@ -92,6 +93,7 @@ public final class RootCommand extends CommandGroup {
     add("secret", SecretCommands::new);
     add("config", ConfigCommand::new);
     add("registry", RegistryCommands::new);
+    add("token", TokenCommands::new);
     group("Other Commands");
     add("info", InfoCommand::new);
     add("version", VersionCommand::new);

@@ -1,5 +1,9 @@
 package dev.skep.cli.text;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Locale;
+import java.time.Duration;
+import dev.skep.api.wire.rest.TokenView;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.NotificationView;
@@ -11,7 +15,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Builds the tables for policies, notifications, registry credentials, apply sets and the cluster.
+ * Builds the tables for policies, notifications, registry credentials, tokens, apply sets and the cluster.
  * Rows keep the daemon's order, which is by name.
  */
 public final class ObjectTables {
@@ -69,6 +73,31 @@ public final class ObjectTables {
                 : login.service() + " (" + login.repository() + ")",
             HumanDuration.since(login.storedAt(), now)));
     return table;
+  }
+
+  /** Builds the table of access tokens. */
+  public static TextTable tokens(List<TokenView> tokens, Instant now) {
+    TextTable table =
+        TextTable.of("NAME", "ROLE", "STACKS", "GRANTS", "CREATED", "BY", "EXPIRES");
+    tokens.forEach(token ->
+        table.addRow(
+            token.name(),
+            token.role(),
+            String.join(",", token.stacks()),
+            String.join(",", token.grants()),
+            HumanDuration.since(token.createdAt(), now),
+            token.createdBy(),
+            expiry(token.expiresAt(), now)));
+    return table;
+  }
+
+  private static String expiry(@Nullable Instant expiresAt, Instant now) {
+    if (expiresAt == null) {
+      return "never";
+    }
+    return expiresAt.isAfter(now)
+        ? "in " + HumanDuration.format(Duration.between(now, expiresAt)).toLowerCase(Locale.ROOT)
+        : "expired " + HumanDuration.since(expiresAt, now);
   }
 
   /** Builds the table of apply sets. */

@@ -1,5 +1,7 @@
 package dev.skep.server.daemon;
 
+import dev.skep.server.http.TokenAuthenticator;
+import java.nio.file.attribute.GroupPrincipal;
 import dev.skep.agent.docker.TaskSocket;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
@@ -68,7 +70,7 @@ final class Daemon implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
-  private final Router router;
+  private final TokenAuthenticator api;
   private final NodeEndpoints endpoints;
 
   /** Resources to close on shutdown, in reverse order of creation. */
@@ -151,7 +153,14 @@ final class Daemon implements AutoCloseable {
               vertx, node, runtime.images(), logs, endpoints, InstantSource.system());
       NativeApi rest = new NativeApi(vertx, ops);
       resources.push(rest);
-      this.router = rest.router();
+      Router router = rest.router();
+      this.api =
+          new TokenAuthenticator(
+              () -> node.cluster().store(),
+              router,
+              rejections,
+              InstantSource.system(),
+              System::nanoTime);
       Operations monitor = ops.forPrincipal(Principal.METRICS);
       NodeMetrics.register(
           metrics, monitor, settings.dataDir(), engineMonitor::imageDisk, Skepd.VERSION);
@@ -168,7 +177,7 @@ final class Daemon implements AutoCloseable {
         listenForTasks(vertx, settings.taskSocket().path());
       }
       resume(node);
-      listen(vertx, settings.socket());
+      listen(vertx, settings.socket(), settings.socketGroup());
       if (!settings.simulated()) {
         remountInBackground(settings.taskSocket());
       }
@@ -206,7 +215,7 @@ final class Daemon implements AutoCloseable {
   }
 
   private void serve(HttpServerRequest request) {
-    router.handle(request);
+    api.handle(request);
   }
 
   private VolumeStore volumesOf(Id node) {
@@ -224,9 +233,9 @@ final class Daemon implements AutoCloseable {
     }
   }
 
-  private void listen(Vertx vertx, Path socket) throws StartupException {
+  private void listen(Vertx vertx, Path socket, Optional<GroupPrincipal> group) throws StartupException {
     try {
-      await(UnixListener.listen(vertx, socket, router).toCompletionStage(), LISTEN_TIMEOUT);
+      await(UnixListener.listen(vertx, socket, group, api).toCompletionStage(), LISTEN_TIMEOUT);
     } catch (ExecutionException e) {
       throw StartupException.failure(
           "cannot listen on " + socket + ": " + Futures.unwrap(e).getMessage());
@@ -248,7 +257,7 @@ final class Daemon implements AutoCloseable {
               + e
               + "; run skepd as root, or use another path with --socket");
     }
-    listen(vertx, socket);
+    listen(vertx, socket, Optional.empty());
   }
 
   private void remountInBackground(TaskSocket socket) {

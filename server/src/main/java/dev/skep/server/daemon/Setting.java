@@ -9,6 +9,12 @@ import java.util.Optional;
 enum Setting {
   DATA_DIR("data-dir", "DIR", "/var/lib/skep", "Directory for the node's identity and state"),
   SOCKET("socket", "PATH", "/run/skep/skep.sock", "Unix socket on which to serve the API"),
+  SOCKET_GROUP(
+      "socket-group",
+      "GROUP",
+      "",
+      "Group whose members can open the socket, which makes them administrators of the cluster and"
+          + " equivalent to root on all nodes"),
   ENGINE("engine", "URL", "unix:///var/run/docker.sock", "Address of this host's container engine"),
   RUNTIME(
       "runtime",
@@ -19,7 +25,7 @@ enum Setting {
       "listen-addr",
       "HOST:PORT",
       "0.0.0.0:2377",
-      "Address on which a manager listens for other nodes"),
+      "Address on which a manager listens for other nodes and remote clients"),
   RAFT_ADDR(
       "raft-addr",
       "HOST:PORT",

@@ -1,5 +1,7 @@
 package dev.skep.server.daemon;
 
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.FileSystems;
 import dev.skep.agent.docker.TaskSocket;
 import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.server.cluster.dispatcher.HostPort;
@@ -28,6 +30,7 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
  *
  * @param dataDir see {@link Setting#DATA_DIR}
  * @param socket see {@link Setting#SOCKET}
+ * @param socketGroup see {@link Setting#SOCKET_GROUP}; empty for the group of the daemon
  * @param engine see {@link Setting#ENGINE}
  * @param simulated whether containers are simulated instead of run
  * @param listen see {@link Setting#LISTEN_ADDR}
@@ -39,6 +42,7 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 record Settings(
     Path dataDir,
     Path socket,
+    Optional<GroupPrincipal> socketGroup,
     String engine,
     boolean simulated,
     HostPort listen,
@@ -161,6 +165,7 @@ record Settings(
     return new Settings(
         Path.of(value(values, Setting.DATA_DIR)).toAbsolutePath(),
         Path.of(value(values, Setting.SOCKET)).toAbsolutePath(),
+        group(value(values, Setting.SOCKET_GROUP)),
         value(values, Setting.ENGINE),
         runtime.equals("simulated"),
         address(values, Setting.LISTEN_ADDR, DEFAULT_PORT),
@@ -170,6 +175,20 @@ record Settings(
             : Optional.of(address(values, Setting.METRICS_ADDR, DEFAULT_METRICS_PORT)),
         parsePercent(value(values, Setting.IMAGE_LIMIT)),
         level);
+  }
+
+  private static Optional<GroupPrincipal> group(String name) throws StartupException {
+    if (name.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByGroupName(name));
+    } catch (IOException e) {
+      throw StartupException.usage(
+          "socket-group %s does not exist; create it with 'groupadd --system %s'"
+              .formatted(name, name));
+    }
   }
 
   private static void checkEngine(String address) throws StartupException {

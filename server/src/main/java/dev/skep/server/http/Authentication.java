@@ -1,5 +1,10 @@
 package dev.skep.server.http;
 
+import java.util.Optional;
+import io.netty.util.AttributeKey;
+import io.netty.channel.ChannelException;
+import io.netty.channel.Channel;
+import dev.skep.api.model.Token;
 import dev.skep.api.model.Access;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ErrorResponse;
@@ -18,16 +23,28 @@ import org.jspecify.annotations.Nullable;
 
 /** Identifies the client of an HTTP connection. */
 public final class Authentication {
+  private static final AttributeKey<@Nullable String> UNIX_USER =
+      AttributeKey.valueOf(Authentication.class, "user");
+
   private Authentication() {}
 
   /**
-   * Returns the sender of a request. Managers and clients of the local socket are administrators.
+   * Returns the sender of a request. A token that {@link TokenAuthenticator} has verified takes
+   * precedence. Otherwise, managers and clients of the local socket are administrators.
    */
   public static Principal principalOf(HttpServerRequest request) {
-    if (request.connection().localAddress().isDomainSocket()) {
-      return new Principal("local", Access.ADMIN, Principal.LOCAL_ADDRESS);
+    Channel channel = HttpExchanges.channel(request);
+    boolean local = request.connection().localAddress().isDomainSocket();
+    String address =
+        local ? Principal.LOCAL_ADDRESS : request.connection().remoteAddress().hostAddress();
+    Optional<Token> token = TokenConnections.tokenOf(channel);
+    if (token.isPresent()) {
+      // The name of a Unix user cannot contain a colon, so a token cannot impersonate one.
+      return new Principal("token:" + token.get().meta().name(), token.get().access(), address);
     }
-    String address = request.connection().remoteAddress().hostAddress();
+    if (local) {
+      return new Principal(unixUser(channel), Access.ADMIN, address);
+    }
     return request.isSSL()
         ? ClusterTls.peerIdentity(request.connection().sslSession())
             .map(node ->
@@ -37,12 +54,25 @@ public final class Authentication {
         : Principal.anonymous(address);
   }
 
-  static String unixUser(HttpServerRequest request) {
-    @Nullable UnixDomainPrincipal process =
-        HttpExchanges.channel(request)
-            .config()
-            .getOption(NioChannelOption.of(ExtendedSocketOptions.SO_PEERCRED));
-    return process == null ? "local" : "user " + process.user().getName();
+  /** Returns the name of the connected process's user, which is looked up once per connection. */
+  private static String unixUser(Channel channel) {
+    @Nullable String name = channel.attr(UNIX_USER).get();
+    if (name == null) {
+      name = lookUpUser(channel);
+      channel.attr(UNIX_USER).set(name);
+    }
+    return name;
+  }
+
+  private static String lookUpUser(Channel channel) {
+    try {
+      @Nullable UnixDomainPrincipal process =
+          channel.config().getOption(NioChannelOption.of(ExtendedSocketOptions.SO_PEERCRED));
+      return process == null ? "unknown" : process.user().getName();
+    } catch (ChannelException e) {
+      // The client disconnected before its request was handled.
+      return "unknown";
+    }
   }
 
   /**

@@ -1,5 +1,7 @@
 package dev.skep.server.http;
 
+import java.nio.file.attribute.GroupPrincipal;
+import java.util.Optional;
 import dev.skep.server.cluster.tunnel.HalfCloseReadHandle;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -51,6 +53,16 @@ public final class UnixListener {
    */
   public static Future<HttpServer> listen(
       Vertx vertx, Path socket, Handler<HttpServerRequest> handler) {
+    return listen(vertx, socket, Optional.empty(), handler);
+  }
+
+  /**
+   * Like {@link #listen(Vertx, Path, Handler)}, but can change the socket's group.
+   *
+   * @param group the socket's group, or empty for the group of this process
+   */
+  public static Future<HttpServer> listen(
+      Vertx vertx, Path socket, Optional<GroupPrincipal> group, Handler<HttpServerRequest> handler) {
     HttpServerOptions options =
         new HttpServerOptions()
             .setMaxInitialLineLength(MAX_HEADER_BYTES)
@@ -70,6 +82,9 @@ public final class UnixListener {
                 .listen(SocketAddress.domainSocketAddress(path.toString())))
         .compose(server ->
             vertx.executeBlocking(() -> {
+              if (group.isPresent()) {
+                Files.setAttribute(socket, "posix:group", group.get());
+              }
               Files.setPosixFilePermissions(socket, OWNER_AND_GROUP);
               return server;
             }));

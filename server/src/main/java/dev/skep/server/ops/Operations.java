@@ -26,6 +26,7 @@ public record Operations(
     ContainerOperations containers,
     UsageOperations usage,
     StatusOperations status,
+    TokenOperations tokens,
     NetworkCheckOperations networkCheck) {
 
   /** Provides the operations of a node to its clients. */
@@ -62,6 +63,7 @@ public record Operations(
           new ContainerOperations(authorizer, endpoints, terminalHangup),
           new UsageOperations(authorizer, usage),
           new StatusOperations(authorizer, nodeChecker, clock),
+          new TokenOperations(authorizer),
           new NetworkCheckOperations(authorizer, networkChecker));
     };
   }

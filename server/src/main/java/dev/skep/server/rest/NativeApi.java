@@ -71,6 +71,7 @@ public final class NativeApi implements AutoCloseable {
     routes.addAll(VolumeRoutes.all());
     routes.addAll(ContainerRoutes.all());
     routes.addAll(UsageRoutes.all());
+    routes.addAll(TokenRoutes.all());
     routes.addAll(NetworkCheckRoutes.all());
     routes.add(new Read("/events", EventViews::of));
     routes.add(new Stream(GET, "/watch", WatchStream::open));

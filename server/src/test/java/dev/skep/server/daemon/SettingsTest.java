@@ -66,6 +66,7 @@ class SettingsTest {
     assertRejected("unknown flag --quiet; see 'skepd --help'", "--quiet");
     assertRejected("flag --data-dir requires a value", "--data-dir");
     assertRejected("runtime must be docker or simulated, not podman", "--runtime", "podman");
+    assertRejected("socket-group no-such does not exist", "--socket-group", "no-such");
     assertRejected("log-level must be one of", "--log-level", "loud");
     assertRejected("image-limit must be a percentage", "--image-limit", "100");
     assertRejected("listen-addr must be HOST or HOST:PORT", "--listen-addr", "a:b:");

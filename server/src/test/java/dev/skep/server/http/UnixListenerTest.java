@@ -52,10 +52,15 @@ class UnixListenerTest {
             vertx,
             socket,
             request ->
-                request.response().end("{\"a\":\"" + Authentication.unixUser(request) + "\"}"))
+                request
+                    .response()
+                    .end(
+                        "{\"a\":\""
+                            + Authentication.principalOf(request).name()
+                            + "\"}"))
         .await();
     assertThat(new DaemonClient(socket).get("/any").at("a").text())
-        .isEqualTo("user " + System.getProperty("user.name"));
+        .isEqualTo(System.getProperty("user.name"));
   }
 
   @Test

@@ -68,7 +68,8 @@ public record Indexes(
           CLUSTER,
           SET,
           NOTIFICATION,
-          VOLUME ->
+          VOLUME,
+          TOKEN ->
           new NameKey(resource.kind(), resource.meta().name());
       case SERVICE ->
           ((Service) resource).isRemoving()

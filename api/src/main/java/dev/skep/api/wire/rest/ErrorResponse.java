@@ -50,6 +50,12 @@ public record ErrorResponse(String code, String message, List<ManifestProblem> p
    */
   public static final String FORCE_REQUIRED = "force-required";
 
+  /** Error code returned when a token is malformed, revoked, expired or from another cluster. */
+  public static final String UNAUTHENTICATED = "unauthenticated";
+
+  /** Error code returned when a client has too many failed authentications or connections. */
+  public static final String RATE_LIMITED = "rate-limited";
+
   /** Error code returned when the request body exceeds the daemon's size limit. */
   public static final String TOO_LARGE = "too-large";
 

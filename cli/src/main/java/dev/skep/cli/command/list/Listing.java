@@ -1,5 +1,6 @@
 package dev.skep.cli.command.list;
 
+import dev.skep.api.wire.rest.TokenView;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
@@ -147,6 +148,14 @@ public record Listing<T extends Record>(
           (logins, wide, now) -> ObjectTables.logins(logins, now),
           RegistryView::registry,
           RegistryView::registry);
+
+  public static final Listing<TokenView> TOKENS =
+      ofTable(
+          "token",
+          TokenView.class,
+          (tokens, wide, now) -> ObjectTables.tokens(tokens, now),
+          TokenView::name,
+          TokenView::name);
 
   public static final Listing<VolumeView> VOLUMES =
       ofTable(

@@ -23,7 +23,7 @@ import java.time.InstantSource;
  * @param agents the factory for the agent
  * @param tunnelTarget the local endpoints that managers can reach through tunnels
  * @param volumes connects a manager to the volumes of any node
- * @param api the handler that serves the native API to other managers
+ * @param api the handler that serves the API to other managers, and authenticates users
  * @param rejections logs rejected connections on all ports
  * @param metrics the metrics registry for all components
  * @param clock the host's clock

@@ -121,15 +121,23 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
               .addExtension(
                   Extension.extendedKeyUsage,
                   false,
-                  new ExtendedKeyUsage(
-                      new KeyPurposeId[] {
-                        KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
-                      }))
+                  usages(identity))
               .addExtension(Extension.subjectAlternativeName, false, names(identity, addresses));
       return sign(builder, this.key);
     } catch (IOException e) {
       throw new IllegalStateException("cannot encode the certificate extensions", e);
     }
+  }
+
+  /**
+   * Only managers can act as servers. A node chooses the addresses in its certificate, so a worker
+   * could otherwise impersonate a manager to the Docker CLI, which does not check the role.
+   */
+  private static ExtendedKeyUsage usages(NodeIdentity identity) {
+    return identity.isManager()
+        ? new ExtendedKeyUsage(
+            new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth})
+        : new ExtendedKeyUsage(KeyPurposeId.id_kp_clientAuth);
   }
 
   private static GeneralNames names(NodeIdentity identity, List<String> addresses) {

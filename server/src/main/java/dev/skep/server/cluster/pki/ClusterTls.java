@@ -57,12 +57,13 @@ public final class ClusterTls {
 
   /**
    * Configures server options for TLS. Client certificates are optional because an enrolling node
-   * does not have one yet. Use {@link #peerIdentity} to authorize requests.
+   * does not have one yet. Use {@link #peerIdentity} to authorize a node, and {@link UserRequests} for a user.
    */
   public HttpServerOptions configureServer(HttpServerOptions options) {
     // Handshakes run on worker threads. After an election, hundreds of them would otherwise block
     // the event loop, which also serves heartbeats and API requests.
     return configureMember(options)
+        .setTrustOptions(TrustOptions.wrap(trustManager().withUserCertificates()))
         .setClientAuth(ClientAuth.REQUEST)
         .setSslEngineOptions(new JdkSSLEngineOptions().setUseWorkerThread(true));
   }
@@ -89,7 +90,7 @@ public final class ClusterTls {
         }));
   }
 
-  private TrustManager trustManager() {
+  private ClusterTrustManager trustManager() {
     return ClusterTrustManager.of(_ -> credentials.get().root());
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.manager;
 
+import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import dev.skep.store.atomix.transport.UnauthenticatedConnections;
@@ -8,7 +9,7 @@ import io.vertx.core.http.HttpConnection;
 import java.time.Duration;
 
 /**
- * Limits a manager's connections from clients without a certificate, such as joining nodes. Each
+ * Limits a manager's connections from clients without a node certificate, such as joining nodes, until they present a valid access token. Each
  * connection must send a complete request within a short time, and the number of such connections
  * is limited.
  */
@@ -48,7 +49,7 @@ final class AnonymousConnections {
                 reject(oldest, "too many unauthenticated connections without a complete request"));
   }
 
-  /** Starts tracking a new connection, unless it has a client certificate. */
+  /** Starts tracking a new connection, unless it has a node certificate. */
   void onConnected(HttpConnection connection) {
     if (ClusterTls.peerIdentity(connection.sslSession()).isPresent()) {
       return;
@@ -79,7 +80,9 @@ final class AnonymousConnections {
   }
 
   private void reject(HttpConnection connection, String reason) {
-    rejections.record(String.valueOf(connection.remoteAddress()), reason);
-    connection.close();
+    if (!UserRequests.isAuthenticated(connection)) {
+      rejections.record(String.valueOf(connection.remoteAddress()), reason);
+      connection.close();
+    }
   }
 }

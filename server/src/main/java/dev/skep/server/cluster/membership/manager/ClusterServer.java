@@ -6,6 +6,8 @@ import static io.netty.handler.codec.http.HttpResponseStatus.INTERNAL_SERVER_ERR
 import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
 import static io.netty.handler.codec.http.HttpResponseStatus.TOO_MANY_REQUESTS;
 
+import dev.skep.server.cluster.pki.UserRequests;
+import java.util.Set;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
@@ -48,8 +50,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The server that a manager exposes to other nodes on a single TLS 1.3 port. It provides enrollment
- * to nodes with a join token, sessions and certificate renewal to members, and the API to managers.
- * Everything except enrollment requires the certificate of a current member.
+ * to nodes with a join token, sessions and certificate renewal to members, and the API to managers
+ * and to users with an access token.
  */
 final class ClusterServer implements AutoCloseable {
 
@@ -61,6 +63,17 @@ final class ClusterServer implements AutoCloseable {
 
   /** Long enough for an overloaded host. */
   private static final long LISTEN_TIMEOUT_SECONDS = 120;
+
+  /** Maximum size of the request line, and of the headers. Docker builds put arguments in both. */
+  private static final int MAX_HEADER_BYTES = 64 * 1024;
+
+  /** The paths for which a user's credential counts for nothing. */
+  private static final Set<String> NODE_PATHS =
+      Set.of(
+          EnrollmentProtocol.ENROLL_PATH,
+          EnrollmentProtocol.RENEW_PATH,
+          SessionSocket.PATH,
+          NodeTunnels.PATH);
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterServer.class);
 
@@ -103,7 +116,7 @@ final class ClusterServer implements AutoCloseable {
    * Creates the server.
    *
    * @param ready returns whether the cluster state is loaded; all requests are rejected until then
-   * @param api the handler for API requests from other managers
+   * @param api the handler for API requests, which must verify the credentials of {@linkplain UserRequests users}
    * @param rejections logs rejected requests
    */
   ClusterServer(
@@ -131,6 +144,8 @@ final class ClusterServer implements AutoCloseable {
             rejections);
     HttpServerOptions options =
         new HttpServerOptions()
+            .setMaxInitialLineLength(MAX_HEADER_BYTES)
+            .setMaxHeaderSize(MAX_HEADER_BYTES)
             .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
             .setIdleTimeoutUnit(TimeUnit.SECONDS);
     this.server =
@@ -161,6 +176,10 @@ final class ClusterServer implements AutoCloseable {
   }
 
   private void route(HttpServerRequest request) {
+    if (UserRequests.hasCredential(request) && !NODE_PATHS.contains(request.path())) {
+      api.handle(request);
+      return;
+    }
     if (!ready.getAsBoolean()) {
       // Agents try another manager and retry this one later.
       String message = String.valueOf(LifecycleException.loading().getMessage());
@@ -292,7 +311,9 @@ final class ClusterServer implements AutoCloseable {
         request,
         FORBIDDEN,
         Reason.NOT_MEMBER,
-        "a client certificate from a current cluster member is required");
+        NODE_PATHS.contains(request.path())
+            ? "a client certificate from a current cluster member is required"
+            : "authentication is required; create an access token with 'skep token create'");
   }
 
   private Future<Void> reject(

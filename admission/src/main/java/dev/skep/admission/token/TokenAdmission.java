@@ -1,0 +1,86 @@
+package dev.skep.admission.token;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.model.Access;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Token;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.NameRules;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+
+/** Creates and revokes access tokens. */
+public final class TokenAdmission {
+  /** Maximum number of tokens, which is ample for one per person and pipeline. */
+  static final int MAX_TOKENS = 1_000;
+
+  /** Maximum lifetime of a token that expires. A longer one is probably in the wrong unit. */
+  private static final Duration MAX_TTL = Duration.ofDays(3_650);
+
+  private TokenAdmission() {}
+
+  /**
+   * A token to create. See {@link Token} for the components.
+   *
+   * @param ttl the token's lifetime, or zero if it does not expire
+   */
+  public record NewToken(
+      Id id, String name, Access access, String hash, String certificateHash, Duration ttl) {}
+
+  /** Creates a token. It replaces an expired token with the same name. */
+  public static AdmittedRequest create(ClusterState state, Request request, NewToken desired) {
+    Rejection.check(NameRules.validateFileName(desired.name()));
+    Rejection.check(desired.access().findProblem());
+    if (desired.ttl().isNegative() || desired.ttl().compareTo(MAX_TTL) > 0) {
+      throw Rejection.invalid(
+          "a token's lifetime must be between 1 second and " + MAX_TTL.toDays() + " days");
+    }
+    TransactionBuilder tx = new TransactionBuilder(request, "token create");
+    Optional<Token> existing = find(state, desired.name());
+    if (existing.isPresent() && !existing.get().isExpired(request.receivedAt())) {
+      throw Rejection.alreadyExists(
+          "token %s already exists; choose another name, or run 'skep token revoke %s' first"
+              .formatted(desired.name(), desired.name()));
+    }
+    if (existing.isEmpty() && state.count(Kind.TOKEN) >= MAX_TOKENS) {
+      throw Rejection.failedPrecondition(
+          "a cluster can have at most "
+              + MAX_TOKENS
+              + " tokens; remove unused or expired ones with 'skep token revoke'");
+    }
+    existing.ifPresent(tx::delete);
+    Token token =
+        new Token(
+            Metadata.of(desired.id(), desired.name(), Map.of()),
+            desired.access(),
+            desired.hash(),
+            desired.certificateHash(),
+            request.requester(),
+            desired.ttl().isZero() ? null : request.receivedAt().plus(desired.ttl()));
+    tx.create(token);
+    String message = "created with the role " + desired.access().role().wireName();
+    return tx.event(token, "TokenCreated", message).build();
+  }
+
+  /**
+   * Revokes the token with the given name. ID prefixes are not accepted, because a mistyped name
+   * could then revoke another token.
+   */
+  public static AdmittedRequest revoke(ClusterState state, Request request, String name) {
+    Token token = find(state, name).orElseThrow(() -> ObjectLookup.notFound(Kind.TOKEN, name));
+    TransactionBuilder tx = new TransactionBuilder(request, "token revoke");
+    tx.event(token, "TokenRevoked", "revoked").delete(token);
+    return tx.build();
+  }
+
+  private static Optional<Token> find(ClusterState state, String name) {
+    return ObjectLookup.findByName(state, Kind.TOKEN, name).map(Token.class::cast);
+  }
+}

@@ -1,0 +1,5 @@
+/** Admission rules for access tokens. */
+@NullMarked
+package dev.skep.admission.token;
+
+import org.jspecify.annotations.NullMarked;

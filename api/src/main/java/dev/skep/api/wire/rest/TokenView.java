@@ -1,0 +1,84 @@
+package dev.skep.api.wire.rest;
+
+import dev.skep.api.value.Immutable;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The API representation of an access token. It includes neither the credentials nor their hashes.
+ *
+ * @param id the token's ID, which is not secret
+ * @param name the token's name
+ * @param role {@code viewer}, {@code deployer} or {@code admin}
+ * @param stacks the patterns of the stacks that a deployer manages
+ * @param grants the exceptions to a deployer's limits
+ * @param certificate whether the token has a client certificate
+ * @param createdBy the name of the principal that created the token
+ * @param createdAt the commit time of the token's creation
+ * @param expiresAt the time from which the token is rejected, or null if it does not expire
+ */
+public record TokenView(
+    String id,
+    String name,
+    String role,
+    List<String> stacks,
+    List<String> grants,
+    boolean certificate,
+    String createdBy,
+    Instant createdAt,
+    @Nullable Instant expiresAt) {
+
+  public TokenView {
+    stacks = Immutable.list(stacks);
+    grants = Immutable.list(grants);
+  }
+
+  /**
+   * A request to create a token.
+   *
+   * @param ttlSeconds the token's lifetime, or 0 if it does not expire
+   * @param certificate whether to also create a client certificate
+   */
+  public record CreateRequest(
+      String name,
+      String role,
+      List<String> stacks,
+      List<String> grants,
+      long ttlSeconds,
+      boolean certificate) {
+
+    public CreateRequest {
+      name = Immutable.string(name);
+      role = Immutable.string(role);
+      stacks = Immutable.list(stacks);
+      grants = Immutable.list(grants);
+    }
+  }
+
+  /**
+   * The credentials of a new token. They cannot be retrieved again.
+   *
+   * @param token the bearer token
+   * @param managers the managers' advertised addresses as {@code HOST:PORT}, starting with the
+   *     manager that sent this response
+   * @param ca the cluster's root certificate in PEM format
+   * @param certificate the client certificate in PEM format, or empty if none was requested
+   * @param key the certificate's private key in PEM format, or empty if none was requested
+   */
+  public record Credentials(
+      String token, List<String> managers, String ca, String certificate, String key) {
+
+    public Credentials {
+      managers = Immutable.list(managers);
+      certificate = Immutable.string(certificate);
+      key = Immutable.string(key);
+    }
+
+    /** Returns a description that omits the token and the key. */
+    @Override
+    public String toString() {
+      return "Credentials" + managers;
+    }
+  }
+}

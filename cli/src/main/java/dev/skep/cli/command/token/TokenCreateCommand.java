@@ -1,0 +1,141 @@
+package dev.skep.cli.command.token;
+
+import dev.skep.api.wire.rest.TokenView;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.DurationConverter;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+
+/** Implements {@code skep token create}. Only the token is printed to standard output. */
+@Command(name = "create", description = "Create an access token and print it once")
+final class TokenCreateCommand extends ClientCommand {
+  @Parameters(paramLabel = "NAME", description = "Name that identifies the token's user")
+  private String name = "";
+
+  @Option(
+      names = "--role",
+      required = true,
+      paramLabel = "ROLE",
+      description = "Role: viewer, deployer or admin")
+  private String role = "";
+
+  @Option(
+      names = "--stack",
+      paramLabel = "PATTERN",
+      description = "Stack that a deployer manages; '*' matches any characters (repeatable)")
+  private List<String> stacks = new ArrayList<>();
+
+  @Option(
+      names = "--grant",
+      paramLabel = "NAME",
+      description = "Exception to a deployer's limits, such as bind-mounts (repeatable)")
+  private List<String> grants = new ArrayList<>();
+
+  @Option(
+      names = "--ttl",
+      paramLabel = "DURATION",
+      converter = TtlConverter.class,
+      description = "Time until the token expires, such as 8h or 90d (default: no expiry)")
+  private Duration ttl = Duration.ZERO;
+
+  @Option(
+      names = "--docker-context",
+      paramLabel = "FILE",
+      description = "Also write a client certificate to a new file for 'docker context import'")
+  private @Nullable Path dockerContext;
+
+  /** Converts a duration of at least one second. Unlike other durations, it can be in days. */
+  static final class TtlConverter implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      Duration ttl =
+          text.matches("[0-9]{1,6}d")
+              ? Duration.ofDays(Long.parseLong(text.substring(0, text.length() - 1)))
+              : new DurationConverter().convert(text);
+      if (ttl.toSeconds() < 1) {
+        throw new TypeConversionException(
+            "invalid duration '" + text + "': it must be at least 1s; omit --ttl for no expiry");
+      }
+      return ttl;
+    }
+  }
+
+  @Override
+  public Integer call() {
+    @Nullable Path file = dockerContext;
+    TokenView.Credentials credentials = file == null ? create(false) : createWithContext(file);
+    println(credentials.token());
+    invocation().out().flush();
+    String hosts =
+        credentials.managers().stream()
+            .map(address -> "https://" + address)
+            .collect(Collectors.joining(","));
+    invocation()
+        .printNotice(
+            "Save the token now, because it cannot be shown again. To use it, set SKEP_TOKEN to it"
+                + " and SKEP_HOST to "
+                + hosts);
+    if (file != null) {
+      invocation()
+          .printNotice("To use the Docker CLI, run: docker context import skep " + file);
+    }
+    return ok();
+  }
+
+  private TokenView.Credentials create(boolean certificate) {
+    TokenView.CreateRequest request =
+        new TokenView.CreateRequest(name, role, stacks, grants, ttl.toSeconds(), certificate);
+    return daemon().post("/tokens", request, TokenView.Credentials.class);
+  }
+
+  /** Creates the file first, so that an unusable path does not leave a token behind. */
+  private TokenView.Credentials createWithContext(Path file) {
+    Path path = invocation().directory().resolve(file);
+    try {
+      Files.createFile(
+          path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    } catch (IOException e) {
+      throw CliException.failed("cannot create " + file + ": " + describe(e));
+    }
+    try {
+      TokenView.Credentials credentials = create(true);
+      DockerContextArchive.write(
+          Files.newOutputStream(path), name, credentials.managers().getFirst(), credentials);
+      return credentials;
+    } catch (IOException e) {
+      throw CliException.failed(
+          "cannot write %s: %s; run 'skep token revoke %s' and try again"
+              .formatted(file, describe(e), name));
+    } catch (RuntimeException e) {
+      if (!path.toFile().delete()) {
+        invocation().printNotice("cannot remove the empty file " + file);
+      }
+      throw e;
+    }
+  }
+
+  private static String describe(IOException failure) {
+    return switch (failure) {
+      case FileAlreadyExistsException _ -> "the file exists; remove it or use another path";
+      case NoSuchFileException _ -> "no such directory";
+      case AccessDeniedException _ -> "permission denied";
+      default -> String.valueOf(failure.getMessage());
+    };
+  }
+}

@@ -1,0 +1,88 @@
+package dev.skep.server.cluster.pki;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Token;
+import dev.skep.api.pki.CaPin;
+import dev.skep.api.pki.UserIdentity;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.AccessToken;
+import dev.skep.api.value.Kind;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+
+/** A credential that a user presented, which has not been verified yet. */
+public sealed interface UserCredential {
+
+  /** The result of verifying a credential. */
+  sealed interface Verdict {}
+
+  /** The credential belongs to a token that has not expired. */
+  record Valid(Token token) implements Verdict {}
+
+  /** The credential is rejected, for a reason that can be shown to the client. */
+  record Invalid(String reason) implements Verdict {}
+
+  /** Looks up the credential's token in a cluster state. */
+  Verdict verify(ClusterState state, Instant now);
+
+  /** A token from the {@code Authorization} header. */
+  record Bearer(AccessToken token) implements UserCredential {
+    @Override
+    public Verdict verify(ClusterState state, Instant now) {
+      return find(state, token.id())
+          .filter(stored -> isEqual(stored.hash(), token.hash()))
+          .map(stored -> checkExpiry(stored, now))
+          .orElseGet(() ->
+              new Invalid(
+                  state.cluster().filter(this::isPinned).isPresent()
+                      ? "the token was revoked or is incorrect; ask an administrator for a new one"
+                      : "the token belongs to another cluster, or was revoked; check the address"
+                          + " and the token"));
+    }
+
+    private boolean isPinned(Cluster cluster) {
+      return CaPin.of(Pem.certificate(cluster.trust().caCertificate())).equals(token.caPin());
+    }
+  }
+
+  /**
+   * A client certificate whose private key the client has proved to hold.
+   *
+   * @param hash the certificate's {@linkplain UserCertificate#hashOf hash}
+   */
+  record Certificate(UserIdentity identity, String hash) implements UserCredential {
+    @Override
+    public Verdict verify(ClusterState state, Instant now) {
+      return find(state, identity.token())
+          .filter(stored -> isEqual(stored.certificateHash(), hash))
+          .map(stored -> checkExpiry(stored, now))
+          .orElseGet(() ->
+              new Invalid(
+                  state.cluster().map(Cluster::id).equals(Optional.of(identity.cluster()))
+                      ? "the client certificate was revoked; ask an administrator for a new one"
+                      : "the client certificate belongs to another cluster; check the address"));
+    }
+  }
+
+  private static Optional<Token> find(ClusterState state, Id id) {
+    return state.resource(Kind.TOKEN, id).map(Token.class::cast);
+  }
+
+  private static boolean isEqual(String stored, String presented) {
+    return MessageDigest.isEqual(
+        stored.getBytes(StandardCharsets.US_ASCII), presented.getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private static Verdict checkExpiry(Token token, Instant now) {
+    Instant expiry = token.expiresAt();
+    return expiry != null && token.isExpired(now)
+        ? new Invalid(
+            "token %s expired at %s; ask an administrator for a new one"
+                .formatted(token.meta().name(), expiry.truncatedTo(ChronoUnit.SECONDS)))
+        : new Valid(token);
+  }
+}

@@ -1,0 +1,215 @@
+package dev.skep.server.http;
+
+import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
+import static io.netty.handler.codec.http.HttpResponseStatus.TOO_MANY_REQUESTS;
+import static io.netty.handler.codec.http.HttpResponseStatus.UNAUTHORIZED;
+
+import dev.skep.server.ops.OperationException;
+import dev.skep.api.store.StoreException;
+import dev.skep.api.model.Token;
+import dev.skep.api.store.Store;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.pki.UserCredential;
+import dev.skep.server.cluster.pki.UserCredential.Invalid;
+import dev.skep.server.cluster.pki.UserCredential.Valid;
+import dev.skep.server.cluster.pki.UserCredential.Verdict;
+import dev.skep.server.cluster.pki.UserRequests;
+import dev.skep.store.atomix.transport.RejectionLogger;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.util.AttributeKey;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Verifies the bearer token or user certificate of each request that has one, before any route sees
+ * the request. Other requests pass through. {@link Authentication#principalOf} returns the result.
+ *
+ * <p>Credentials are looked up in the cluster state for every request, and never cached.
+ */
+public final class TokenAuthenticator implements Handler<HttpServerRequest> {
+  /** How long a rejected client can take to finish its request and read the response. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final AttributeKey<Boolean> REJECTED =
+      AttributeKey.valueOf(TokenAuthenticator.class, "rejected");
+
+  private final Supplier<Store> store;
+  private final Handler<HttpServerRequest> next;
+  private final RejectionLogger rejections;
+  private final InstantSource clock;
+  private final LongSupplier nanoTime;
+  private final ConfirmedState confirmed;
+  private final FailureLimiter failures = new FailureLimiter();
+  private final TokenConnections connections =
+      new TokenConnections(this::isStillValid, TokenConnections.MAX_PER_TOKEN);
+
+  /**
+   * Creates an authenticator, which all listeners of a daemon share.
+   *
+   * @param store returns this manager's store, or throws {@link LifecycleException} or {@link StoreException} if this node is
+   *     not an active manager
+   * @param next handles the requests that are not rejected
+   * @param clock determines when tokens expire
+   * @param nanoTime a monotonic clock, such as {@link System#nanoTime}
+   */
+  public TokenAuthenticator(
+      Supplier<Store> store,
+      Handler<HttpServerRequest> next,
+      RejectionLogger rejections,
+      InstantSource clock,
+      LongSupplier nanoTime) {
+    this.store = store;
+    this.next = next;
+    this.rejections = rejections;
+    this.clock = clock;
+    this.nanoTime = nanoTime;
+    this.confirmed = new ConfirmedState(nanoTime);
+  }
+
+  @Override
+  public void handle(HttpServerRequest request) {
+    Channel channel = HttpExchanges.channel(request);
+    if (channel.hasAttr(REJECTED) || !channel.isOpen()) {
+      // This request was pipelined. Ignoring it makes each guess cost a TLS handshake.
+      return;
+    }
+    if (!UserRequests.hasCredential(request)) {
+      connections.unbind(channel);
+      next.handle(request);
+      return;
+    }
+    UserCredential credential;
+    Store current;
+    try {
+      credential = UserRequests.credentialOf(request);
+      current = store.get();
+    } catch (IllegalArgumentException e) {
+      rejectCredential(request, String.valueOf(e.getMessage()), recordFailure(request));
+      return;
+    } catch (LifecycleException | StoreException e) {
+      rejectUnverified(request, e);
+      return;
+    }
+    authenticate(request, credential, current);
+  }
+
+  private void authenticate(HttpServerRequest request, UserCredential credential, Store current) {
+    boolean recent = confirmed.isRecent(current);
+    switch (credential.verify(current.state(), clock.instant())) {
+      case Valid(Token token) when recent -> accept(request, token);
+      case Invalid(String reason) when !recordFailure(request) ->
+          rejectCredential(request, reason, false);
+      // A token that this manager does not know may just have been created on another one.
+      case Verdict _ -> authenticateWithLeader(request, credential, current);
+    }
+  }
+
+  private void authenticateWithLeader(
+      HttpServerRequest request, UserCredential credential, Store current) {
+    request.pause();
+    Future.fromCompletionStage(confirmed.latest(current), Vertx.currentContext())
+        .map(state -> credential.verify(state, clock.instant()))
+        .onComplete(result -> {
+          if (!HttpExchanges.channel(request).isOpen()) {
+            return;
+          }
+          request.resume();
+          switch (result.result()) {
+            case Valid(Token token) -> accept(request, token);
+            case Invalid(String reason) -> rejectCredential(request, reason, true);
+            case null -> rejectUnverified(request, result.cause());
+          }
+        });
+  }
+
+  private void accept(HttpServerRequest request, Token token) {
+    if (!connections.bind(HttpExchanges.channel(request), token)) {
+      reject(
+          request,
+          TOO_MANY_REQUESTS,
+          ErrorResponse.RATE_LIMITED,
+          "token %s has %d open connections to this manager; close some of them"
+              .formatted(token.meta().name(), TokenConnections.MAX_PER_TOKEN));
+      return;
+    }
+    UserRequests.markAuthenticated(request.connection());
+    // Some routes relay the request to a worker, which must not learn the token.
+    request.headers().remove(HttpHeaders.AUTHORIZATION);
+    next.handle(request);
+  }
+
+  private boolean isStillValid(Token token) {
+    try {
+      Store current = store.get();
+      return confirmed.isRecent(current)
+          && current.state().resource(Kind.TOKEN, token.id()).isPresent()
+          && !token.isExpired(clock.instant());
+    } catch (LifecycleException | StoreException e) {
+      // This node is no longer a manager, so it would not notice a revocation.
+      return false;
+    }
+  }
+
+  private boolean recordFailure(HttpServerRequest request) {
+    return failures.tryRecord(HttpExchanges.channel(request).remoteAddress(), nanoTime.getAsLong());
+  }
+
+  private void rejectCredential(HttpServerRequest request, String reason, boolean withinLimit) {
+    if (withinLimit) {
+      request.response().putHeader("WWW-Authenticate", "Bearer realm=\"skep\"");
+      reject(request, UNAUTHORIZED, ErrorResponse.UNAUTHENTICATED, reason);
+    } else {
+      request.response().putHeader("Retry-After", "" + FailureLimiter.INTERVAL.toSeconds());
+      String message = "too many failed authentication attempts from your address: " + reason;
+      reject(request, TOO_MANY_REQUESTS, ErrorResponse.RATE_LIMITED, message);
+    }
+  }
+
+  /** Rejects a request that another manager may accept, without revealing cluster details. */
+  private void rejectUnverified(HttpServerRequest request, Throwable failure) {
+    ErrorResponse error =
+        switch (OperationException.of(failure).reason()) {
+          case LOADING -> ErrorResponse.of(ErrorResponse.LOADING, "is loading the cluster state");
+          case NO_QUORUM ->
+              ErrorResponse.of(ErrorResponse.NO_QUORUM, "cannot reach a majority of the managers");
+          default -> ErrorResponse.of(ErrorResponse.NOT_MANAGER, "is not an active manager");
+        };
+    String message =
+        "this node cannot verify the token, because it "
+            + error.message()
+            + "; use another manager, or the local socket without a token";
+    reject(request, SERVICE_UNAVAILABLE, error.code(), message);
+  }
+
+  /** Sends an error that both APIs' clients can read, and closes the connection. */
+  private void reject(
+      HttpServerRequest request, HttpResponseStatus status, String code, String message) {
+    Channel channel = HttpExchanges.channel(request);
+    channel.attr(REJECTED).set(true);
+    rejections.record(String.valueOf(request.remoteAddress()), message);
+    // Discard the body first. Otherwise, a client that is still sending would miss the response.
+    Future<Void> received = request.isEnded() ? Future.succeededFuture() : request.end();
+    request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
+    HttpExchanges.sendJson(
+        request.response(), status.code(), ApiCodec.encode(ErrorResponse.of(code, message)));
+    received.onComplete(_ -> request.connection().close());
+    var timeout =
+        channel
+            .eventLoop()
+            .schedule(
+                () -> TokenConnections.abort(channel), CLOSE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    channel.closeFuture().addListener(_ -> timeout.cancel(false));
+  }
+}

@@ -1,0 +1,118 @@
+package dev.skep.server.ops;
+
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.token.TokenAdmission;
+import dev.skep.api.Id;
+import dev.skep.api.model.Access;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Token;
+import dev.skep.api.pki.CaPin;
+import dev.skep.api.pki.UserIdentity;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.AccessToken;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.TokenView;
+import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.cluster.pki.UserCertificate;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Creates, lists and revokes access tokens. */
+public final class TokenOperations {
+  private final Authorizer authorizer;
+
+  TokenOperations(Authorizer authorizer) {
+    this.authorizer = authorizer;
+  }
+
+  /** Returns the tokens of a cluster state, including expired ones, sorted by name. */
+  public List<TokenView> list(ClusterState state) {
+    Authorizer.require(authorizer.principal(), Permission.CLUSTER_CREDENTIALS);
+    return state
+        .resources(Kind.TOKEN)
+        .map(token -> view((Token) token))
+        .sorted(Comparator.comparing(TokenView::name))
+        .toList();
+  }
+
+  /** Creates a token and returns its credentials, of which the cluster keeps only hashes. */
+  public CompletionStage<TokenView.Credentials> create(TokenView.CreateRequest body) {
+    Cluster cluster =
+        authorizer.cluster(Permission.CLUSTER_CREDENTIALS).store().state().cluster().orElseThrow();
+    Access access = accessOf(body);
+    String ca = cluster.trust().caCertificate();
+    AccessToken token = AccessToken.generate(CaPin.of(Pem.certificate(ca)), new SecureRandom());
+    Optional<UserCertificate> client =
+        body.certificate()
+            ? Optional.of(UserCertificate.create(new UserIdentity(token.id(), cluster.id())))
+            : Optional.empty();
+    TokenAdmission.NewToken desired =
+        new TokenAdmission.NewToken(
+            token.id(),
+            body.name(),
+            access,
+            token.hash(),
+            client.map(it -> UserCertificate.hashOf(it.certificate())).orElse(""),
+            Duration.ofSeconds(body.ttlSeconds()));
+    return authorizer
+        .change()
+        .submit((state, request) -> TokenAdmission.create(state, request, desired))
+        .thenApply(result ->
+            new TokenView.Credentials(
+                token.text(),
+                managers(result.committed().state()),
+                ca,
+                client.map(it -> Pem.of(it.certificate())).orElse(""),
+                client.map(it -> Pem.of(it.key())).orElse("")));
+  }
+
+  /** Revokes the token with the given name, including its client certificate. */
+  public CompletionStage<?> revoke(String name) {
+    Authorizer.require(authorizer.principal(), Permission.CLUSTER_CREDENTIALS);
+    return authorizer
+        .change()
+        .submit((state, request) -> TokenAdmission.revoke(state, request, name));
+  }
+
+  private static Access accessOf(TokenView.CreateRequest body) {
+    try {
+      return new Access(
+          Access.Role.parse(body.role()),
+          body.stacks(),
+          body.grants().stream().map(Access.Grant::parse).collect(Collectors.toSet()));
+    } catch (IllegalArgumentException e) {
+      throw Rejection.invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Returns the managers' addresses, starting with this manager's. */
+  private List<String> managers(ClusterState state) {
+    Optional<Id> self = authorizer.node(Permission.NODE_READ).info().node();
+    return state.nodesById().stream()
+        .sorted(Comparator.comparing(node -> !self.equals(Optional.of(node.id()))))
+        .flatMap(node -> Stream.ofNullable(node.manager()))
+        .map(Node.Manager::apiAddress)
+        .toList();
+  }
+
+  private static TokenView view(Token token) {
+    Access access = token.access();
+    return new TokenView(
+        token.id().toString(),
+        token.meta().name(),
+        access.role().wireName(),
+        access.stacks(),
+        access.grants().stream().map(Access.Grant::wireName).toList(),
+        !token.certificateHash().isEmpty(),
+        token.createdBy(),
+        token.meta().createdAt(),
+        token.expiresAt());
+  }
+}
