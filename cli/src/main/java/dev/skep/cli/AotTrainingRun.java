@@ -7,6 +7,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 
 /**
  * Runs several commands in one process to train the JVM's ahead-of-time cache during packaging.
@@ -42,7 +43,7 @@ public final class AotTrainingRun {
         "%s %s HTTP/1.1\r\nHost: skepd\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
             .formatted(fields[0], fields[1], body.length(), body);
     try (HijackedConnection daemon =
-        invocation.daemon("").hijack(request.getBytes(StandardCharsets.US_ASCII))) {
+        invocation.daemon(Map.of()).hijack(request.getBytes(StandardCharsets.US_ASCII))) {
       String response = new String(daemon.input().readAllBytes(), StandardCharsets.UTF_8);
       if (response.startsWith("HTTP/1.1 2")) {
         return 0;

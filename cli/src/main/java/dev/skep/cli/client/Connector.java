@@ -1,7 +1,5 @@
 package dev.skep.cli.client;
 
-import java.util.Optional;
-
 /** Opens connections to a daemon. */
 interface Connector {
   /**
@@ -21,13 +19,8 @@ interface Connector {
     return false;
   }
 
-  /** Closes any connection that was kept for reuse. */
+  /** Closes any connection that was kept for reuse, and any SSH tunnel. */
   default void disconnect() {}
-
-  /** Returns the current target if it is a manager on another host. */
-  default Optional<RemoteManager> remoteManager() {
-    return Optional.empty();
-  }
 
   /** Describes the target for error messages, for example {@code skepd at /run/skep/skep.sock}. */
   String describeTarget();

@@ -20,6 +20,18 @@ abstract class DaemonChannel extends InputStream {
   /** Half-closes the connection. The remote side can still respond. */
   abstract void shutdownOutput() throws IOException;
 
+  /** Returns the address that this channel is connected to. */
+  abstract DaemonAddress address();
+
+  /**
+   * Returns whether the connection can be reused, which requires that the daemon has neither closed
+   * it nor sent unexpected data.
+   */
+  abstract boolean isIdle();
+
+  /** Changes the timeout for subsequent reads. */
+  abstract void setTimeout(Duration timeout) throws IOException;
+
   /** Disables the timeout for all subsequent reads and writes. */
   abstract void disableTimeout() throws IOException;
 

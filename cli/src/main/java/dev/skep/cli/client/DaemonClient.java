@@ -17,18 +17,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Client for the native API of skepd on its Unix socket. All methods throw {@link DaemonException}
- * on failure.
- */
+/** Client for the native API of skepd. All methods throw {@link DaemonException} on failure. */
 public final class DaemonClient {
   /** Path prefix of the native API. */
-  private static final String PREFIX = "/skep/v1";
+  static final String PREFIX = "/skep/v1";
 
   /**
    * Request timeout, sized for the slowest operations. Joining a cluster can take 20 s, and a write
@@ -47,12 +43,18 @@ public final class DaemonClient {
   /** Timeout for requests that a manager serves from memory, such as a health check. */
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
-  private final Path socket;
+  private final DaemonTarget target;
   private final Connector connector;
   private final Runnable retryDelay;
 
+  /** Creates a client for a daemon on this machine. */
   public DaemonClient(Path socket) {
-    this(socket, DaemonClient::sleepBeforeRetry);
+    this(DaemonTarget.local(socket));
+  }
+
+  /** Creates a client that connects on its first request. Call {@link #disconnect} after use. */
+  public DaemonClient(DaemonTarget target) {
+    this(target, DaemonClient::sleepBeforeRetry);
   }
 
   /**
@@ -60,12 +62,12 @@ public final class DaemonClient {
    *
    * @param retryDelay runs between two attempts while the manager is still loading
    */
-  DaemonClient(Path socket, Runnable retryDelay) {
-    this(socket, new UnixSocketConnector(socket, REQUEST_TIMEOUT), retryDelay);
+  DaemonClient(DaemonTarget target, Runnable retryDelay) {
+    this(target, target.connector(REQUEST_TIMEOUT, true), retryDelay);
   }
 
-  private DaemonClient(Path socket, Connector connector, Runnable retryDelay) {
-    this.socket = socket;
+  private DaemonClient(DaemonTarget target, Connector connector, Runnable retryDelay) {
+    this.target = target;
     this.connector = connector;
     this.retryDelay = retryDelay;
   }
@@ -74,19 +76,24 @@ public final class DaemonClient {
    * Returns a client that fails over to other managers, for long-running commands. While the local
    * manager is unavailable, requests go to another manager and authenticate with this node's
    * certificate, which only root can read. Requests about the local node then describe that
-   * manager's node instead.
+   * manager's node instead. A client for remote hosts is returned unchanged, because it already
+   * fails over among the hosts that it was given.
    */
   public DaemonClient withFailover(InstantSource clock) {
+    if (target.localSocket().isEmpty()) {
+      return this;
+    }
+    Path socket = target.localSocket().get();
     DaemonClient local =
         new DaemonClient(
-            socket, new UnixSocketConnector(socket, SHORT_TIMEOUT), DaemonClient::sleepBeforeRetry);
+            target, new UnixSocketConnector(socket, SHORT_TIMEOUT), DaemonClient::sleepBeforeRetry);
     Connector failover =
         new FailoverConnector(
             connector,
             local::isControlAvailable,
             () -> TlsConnector.forOtherManagers(socket, REQUEST_TIMEOUT),
             clock);
-    return new DaemonClient(socket, failover, retryDelay);
+    return new DaemonClient(target, failover, retryDelay);
   }
 
   /**
@@ -94,18 +101,18 @@ public final class DaemonClient {
    * is called.
    */
   public DaemonClient withKeepAlive() {
-    return new DaemonClient(socket, new KeepAliveConnector(connector), retryDelay);
+    return new DaemonClient(target, new KeepAliveConnector(connector), retryDelay);
   }
 
   /**
-   * Returns a client for shell completion. It times out after 2 s and does not wait for a manager
-   * that is still loading.
+   * Returns a client for shell completion. It times out after 2 s, never prompts, and does not wait
+   * for a manager that is still loading.
    */
   public DaemonClient withShortTimeout() {
-    return new DaemonClient(socket, new UnixSocketConnector(socket, SHORT_TIMEOUT), () -> {});
+    return new DaemonClient(target, target.connector(SHORT_TIMEOUT, false), () -> {});
   }
 
-  /** Closes the keep-alive connection, if there is one. */
+  /** Closes the keep-alive connection and the SSH tunnels, if there are any. */
   public void disconnect() {
     connector.disconnect();
   }
@@ -122,9 +129,14 @@ public final class DaemonClient {
     LockSupport.parkNanos(LOADING_RETRY_DELAY.toNanos());
   }
 
-  /** Returns the path of the daemon's socket. */
-  public Path socket() {
-    return socket;
+  /** Describes the daemon in use, for example {@code skepd at /run/skep/skep.sock}. */
+  public String describeTarget() {
+    return connector.describeTarget();
+  }
+
+  /** Returns the hosts that this client can connect to. */
+  public List<DaemonHost> hosts() {
+    return target.hosts();
   }
 
   /** Returns the API path of the service with the given name or ID. */
@@ -213,14 +225,11 @@ public final class DaemonClient {
     });
   }
 
-  /**
-   * Selects a reachable manager for a caller that opens its own connection.
-   *
-   * @return the manager that this client has failed over to, or empty for the local {@link #socket}
-   */
-  public Optional<RemoteManager> selectManager() {
-    connector.connect().disconnect();
-    return connector.remoteManager();
+  /** Selects a reachable manager for a caller that opens its own connection. */
+  public DaemonAddress selectManager() {
+    DaemonChannel channel = connector.connect();
+    channel.disconnect();
+    return channel.address();
   }
 
   /**
@@ -309,7 +318,11 @@ public final class DaemonClient {
       kept = response.isKeepAlive() && connector.offerForReuse(channel);
       return json;
     } catch (IOException e) {
-      throw connectionFailure(e);
+      DaemonException failure = connectionFailure(e);
+      throw method.equals("GET")
+          ? failure
+          : failure.withMessage(
+              failure.getMessage() + "; the change may have been applied; check before retrying");
     } catch (IllegalArgumentException e) {
       throw DaemonException.unreachable(
           connector.describeTarget() + " sent an invalid response: " + e.getMessage());

@@ -141,11 +141,6 @@ final class FailoverConnector implements Connector {
         .toList();
   }
 
-  @Override
-  public synchronized Optional<RemoteManager> remoteManager() {
-    return fallback.flatMap(Connector::remoteManager);
-  }
-
   /** Describes the manager currently in use, which may be a remote one. */
   @Override
   public synchronized String describeTarget() {

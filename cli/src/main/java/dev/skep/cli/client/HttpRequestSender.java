@@ -83,7 +83,12 @@ final class HttpRequestSender {
   private static void sendHead(DaemonChannel channel, String method, String path, String headers)
       throws IOException {
     String line = method + " " + path + " HTTP/1.1\r\n";
-    channel.send(ascii(line + "Host: skepd\r\nUser-Agent: skep\r\n" + headers + "\r\n\r\n"));
+    String authorization =
+        channel.address() instanceof RemoteManager manager
+            ? manager.authorization().map(value -> "Authorization: " + value + "\r\n").orElse("")
+            : "";
+    channel.send(
+        ascii(line + "Host: skepd\r\nUser-Agent: skep\r\n" + authorization + headers + "\r\n\r\n"));
   }
 
   private static byte[] ascii(String text) {

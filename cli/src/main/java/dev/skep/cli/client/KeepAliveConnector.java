@@ -3,12 +3,10 @@ package dev.skep.cli.client;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A connector that keeps one connection to the local daemon open for the next request. Thread-safe.
- */
+/** A connector that keeps one connection to the daemon open for the next request. Thread-safe. */
 final class KeepAliveConnector implements Connector {
   private final Connector delegate;
-  private final AtomicReference<@Nullable UnixChannel> idleChannel = new AtomicReference<>();
+  private final AtomicReference<@Nullable DaemonChannel> idleChannel = new AtomicReference<>();
 
   KeepAliveConnector(Connector delegate) {
     this.delegate = delegate;
@@ -16,7 +14,7 @@ final class KeepAliveConnector implements Connector {
 
   @Override
   public DaemonChannel connect() {
-    @Nullable UnixChannel channel = idleChannel.getAndSet(null);
+    @Nullable DaemonChannel channel = idleChannel.getAndSet(null);
     if (channel != null && channel.isIdle()) {
       return channel;
     }
@@ -26,12 +24,13 @@ final class KeepAliveConnector implements Connector {
 
   @Override
   public boolean offerForReuse(DaemonChannel channel) {
-    return channel instanceof UnixChannel local && idleChannel.compareAndSet(null, local);
+    return idleChannel.compareAndSet(null, channel);
   }
 
   @Override
   public void disconnect() {
     close(idleChannel.getAndSet(null));
+    delegate.disconnect();
   }
 
   private static void close(@Nullable DaemonChannel channel) {

@@ -18,6 +18,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManagerFactory;
@@ -120,7 +121,9 @@ record NodeCredentials(
     String self = certificate.getSubjectX500Principal().getName();
     return managers.stream()
         .filter(manager -> !self.startsWith("CN=" + manager.node() + ","))
-        .map(manager -> new RemoteManager(manager.address(), keyManagerFactory, trust))
+        .map(manager ->
+            new RemoteManager(
+                manager.address(), Optional.of(keyManagerFactory), trust, Optional.empty()))
         .toList();
   }
 

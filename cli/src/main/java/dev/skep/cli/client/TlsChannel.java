@@ -24,10 +24,13 @@ final class TlsChannel extends DaemonChannel {
   private final Socket connection;
   private final SSLSocket sslSocket;
   private final InputStream in;
-  private final Duration readTimeout;
+  private final RemoteManager manager;
+  private Duration readTimeout;
 
-  private TlsChannel(Socket connection, SSLSocket sslSocket, Duration readTimeout)
+  private TlsChannel(
+      Socket connection, SSLSocket sslSocket, RemoteManager manager, Duration readTimeout)
       throws IOException {
+    this.manager = manager;
     this.connection = connection;
     this.sslSocket = sslSocket;
     this.in = new BufferedInputStream(sslSocket.getInputStream(), BUFFER_BYTES);
@@ -37,13 +40,13 @@ final class TlsChannel extends DaemonChannel {
   /**
    * Connects and verifies the peer's certificate.
    *
-   * @param address the manager's address, as host:port
    * @param connectTimeout the timeout for connecting and for each step of the handshake
    * @param readTimeout the read timeout after the handshake
    */
   static TlsChannel connect(
-      SSLContext tls, String address, Duration connectTimeout, Duration readTimeout)
+      SSLContext tls, RemoteManager manager, Duration connectTimeout, Duration readTimeout)
       throws IOException {
+    String address = manager.address();
     int colon = address.lastIndexOf(':');
     String host = address.substring(0, colon).replaceAll("[\\[\\]]", "");
     int port = Integer.parseInt(address.substring(colon + 1));
@@ -58,7 +61,7 @@ final class TlsChannel extends DaemonChannel {
       sslSocket.setEnabledCipherSuites(CIPHER_SUITES);
       sslSocket.startHandshake();
       sslSocket.setSoTimeout((int) readTimeout.toMillis());
-      return new TlsChannel(connection, sslSocket, readTimeout);
+      return new TlsChannel(connection, sslSocket, manager, readTimeout);
     } catch (IOException | RuntimeException e) {
       connection.close();
       throw e;
@@ -73,6 +76,34 @@ final class TlsChannel extends DaemonChannel {
   @Override
   void shutdownOutput() throws IOException {
     sslSocket.shutdownOutput();
+  }
+
+  @Override
+  DaemonAddress address() {
+    return manager;
+  }
+
+  @Override
+  boolean isIdle() {
+    try {
+      // A blocking socket detects a closed connection only by reading.
+      sslSocket.setSoTimeout(1);
+      try {
+        in.read();
+        return false;
+      } catch (SocketTimeoutException nothingToRead) {
+        setTimeout(readTimeout);
+        return true;
+      }
+    } catch (IOException reset) {
+      return false;
+    }
+  }
+
+  @Override
+  void setTimeout(Duration timeout) throws IOException {
+    readTimeout = timeout;
+    sslSocket.setSoTimeout((int) timeout.toMillis());
   }
 
   @Override

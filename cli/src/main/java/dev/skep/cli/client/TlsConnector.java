@@ -1,6 +1,9 @@
 package dev.skep.cli.client;
 
+import dev.skep.api.pki.ClusterTrustManager;
+import dev.skep.api.value.AccessToken;
 import java.io.IOException;
+import java.net.UnknownHostException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -9,15 +12,35 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
 /**
- * Connects to a manager on another host over TLS, authenticating as the local manager.
+ * Connects to a manager on another host over TLS, authenticating with a token or as the local
+ * manager.
  *
  * @param timeout the read timeout
  */
 record TlsConnector(RemoteManager manager, Duration timeout) implements Connector {
+
+  /**
+   * Returns a connector that verifies the manager against the token's CA pin before it sends the
+   * token.
+   *
+   * @throws DaemonException if there is no token
+   */
+  static Connector withToken(DaemonHost.Https host, Optional<AccessToken> token, Duration timeout) {
+    if (token.isEmpty()) {
+      throw DaemonException.rejected(
+          host.url()
+              + " requires an access token; set SKEP_TOKEN, or store one with 'skep context create"
+              + " --token-stdin'");
+    }
+    TrustManager trust = ClusterTrustManager.forPin(token.get().caPin());
+    return new TlsConnector(
+        new RemoteManager(host.address(), Optional.empty(), trust, token), timeout);
+  }
 
   /**
    * Returns connectors for all managers except the local one.
@@ -53,17 +76,15 @@ record TlsConnector(RemoteManager manager, Duration timeout) implements Connecto
   public DaemonChannel connect() {
     try {
       SSLContext tls = SSLContext.getInstance("TLSv1.3");
-      tls.init(manager.keys().getKeyManagers(), new TrustManager[] {manager.trust()}, null);
-      return TlsChannel.connect(tls, manager.address(), RemoteManager.CONNECT_TIMEOUT, timeout);
+      tls.init(
+          manager.keys().map(KeyManagerFactory::getKeyManagers).orElse(null),
+          new TrustManager[] {manager.trust()},
+          null);
+      return TlsChannel.connect(tls, manager, RemoteManager.CONNECT_TIMEOUT, timeout);
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      throw DaemonException.unreachable(
-          "cannot connect to " + describeTarget() + ": " + e.getMessage());
+      String reason = e instanceof UnknownHostException ? "unknown host" : e.getMessage();
+      throw DaemonException.unreachable("cannot connect to " + describeTarget() + ": " + reason);
     }
-  }
-
-  @Override
-  public Optional<RemoteManager> remoteManager() {
-    return Optional.of(manager);
   }
 
   @Override

@@ -17,10 +17,12 @@ import java.time.Duration;
 final class UnixChannel extends DaemonChannel {
   private final SocketChannel channel;
   private final Selector selector;
-  private final Duration timeout;
+  private final Path socket;
+  private Duration timeout;
   private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
 
-  private UnixChannel(SocketChannel channel, Selector selector, Duration timeout) {
+  private UnixChannel(SocketChannel channel, Selector selector, Path socket, Duration timeout) {
+    this.socket = socket;
     this.channel = channel;
     this.selector = selector;
     this.timeout = timeout;
@@ -36,7 +38,7 @@ final class UnixChannel extends DaemonChannel {
     try {
       channel.connect(UnixDomainSocketAddress.of(socket));
       channel.configureBlocking(false);
-      return new UnixChannel(channel, Selector.open(), timeout);
+      return new UnixChannel(channel, Selector.open(), socket, timeout);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
@@ -82,10 +84,17 @@ final class UnixChannel extends DaemonChannel {
     return count;
   }
 
-  /**
-   * Returns whether the connection can be reused, which requires that the daemon has neither closed
-   * it nor sent unexpected data.
-   */
+  @Override
+  DaemonAddress address() {
+    return new DaemonAddress.LocalSocket(socket);
+  }
+
+  @Override
+  void setTimeout(Duration timeout) {
+    this.timeout = timeout;
+  }
+
+  @Override
   boolean isIdle() {
     try {
       return !buffer.hasRemaining() && channel.read(ByteBuffer.allocate(1)) == 0;

@@ -4,6 +4,7 @@ import dev.skep.cli.command.token.TokenCommands;
 import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.ConnectionOptions;
 import dev.skep.cli.command.base.ErrorHandler;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Invocation;
@@ -17,6 +18,7 @@ import dev.skep.cli.command.cluster.SwarmCommands;
 import dev.skep.cli.command.container.CopyCommand;
 import dev.skep.cli.command.container.ExecCommand;
 import dev.skep.cli.command.container.PortForwardCommand;
+import dev.skep.cli.command.context.ContextCommands;
 import dev.skep.cli.command.dashboard.DashboardCommand;
 import dev.skep.cli.command.help.Completer;
 import dev.skep.cli.command.help.CompletionCommand;
@@ -95,6 +97,7 @@ public final class RootCommand extends CommandGroup {
     add("registry", RegistryCommands::new);
     add("token", TokenCommands::new);
     group("Other Commands");
+    add("context", ContextCommands::new);
     add("info", InfoCommand::new);
     add("version", VersionCommand::new);
     add("completion", CompletionCommand::new);
@@ -132,7 +135,7 @@ public final class RootCommand extends CommandGroup {
     if (arguments.length > 0 && arguments[0].equals(Completer.COMMAND)) {
       return root.complete(List.of(arguments).subList(1, arguments.length));
     }
-    String[] ordered = root.moveSocketAfterCommand(arguments);
+    String[] ordered = root.moveConnectionOptions(arguments);
     CommandLine skep =
         root.commandLine(ordered)
             .setOut(new PrintWriter(invocation.out(), true, invocation.out().charset()))
@@ -176,27 +179,49 @@ public final class RootCommand extends CommandGroup {
     return words.subList(0, length);
   }
 
-  /** Allows {@code --socket} before the command, where Docker users put {@code -H}. */
-  private String[] moveSocketAfterCommand(String... arguments) {
-    if (arguments.length < 2 || !arguments[0].matches("--socket(=.*)?")) {
+  /**
+   * Allows the connection options before the command, as in the Docker CLI. In that position, they
+   * are ignored by commands that do not connect, so that they can be part of a shell alias.
+   */
+  private String[] moveConnectionOptions(String... arguments) {
+    List<String> words = new ArrayList<>(List.of(arguments));
+    List<String> options = removeConnectionOptions(words);
+    if (options.isEmpty()) {
       return arguments;
     }
-    int optionLength = arguments[0].contains("=") ? 1 : 2;
-    List<String> words =
-        new ArrayList<>(List.of(arguments).subList(optionLength, arguments.length));
-    words.addAll(
-        new RootCommand(invocation).commandPath(words).size(),
-        List.of(arguments).subList(0, optionLength));
+    RootCommand probe = new RootCommand(invocation);
+    List<String> path = probe.commandPath(words);
+    CommandLine command = probe.commandLine(path.toArray(String[]::new));
+    for (String name : path) {
+      command = command.getSubcommands().getOrDefault(name, command);
+    }
+    if (command.getCommand() instanceof ClientCommand) {
+      words.addAll(path.size(), options);
+    }
     return words.toArray(String[]::new);
+  }
+
+  /** Removes the leading connection options, and returns them as pairs of name and value. */
+  private static List<String> removeConnectionOptions(List<String> words) {
+    List<String> options = new ArrayList<>();
+    while (words.size() > 1) {
+      String[] parts = words.getFirst().split("=", 2);
+      String name = parts[0].equals("--host") ? ConnectionOptions.HOST : parts[0];
+      if (!ConnectionOptions.NAMES.contains(name)) {
+        break;
+      }
+      words.removeFirst();
+      options.add(name);
+      options.add(parts.length > 1 ? parts[1] : words.removeFirst());
+    }
+    return options;
   }
 
   private int complete(List<String> words) {
     // Build only the commands that have been fully typed. "help" can be followed by any command.
-    String[] path =
-        words.stream()
-            .limit(Math.max(0, words.size() - 1))
-            .dropWhile("help"::equals)
-            .toArray(String[]::new);
+    List<String> typed = new ArrayList<>(words.subList(0, Math.max(0, words.size() - 1)));
+    removeConnectionOptions(typed);
+    String[] path = typed.stream().dropWhile("help"::equals).toArray(String[]::new);
     Completer.complete(commandLine(path), invocation, words).forEach(invocation.out()::println);
     invocation.out().flush();
     return ok();

@@ -91,11 +91,13 @@ class DaemonClientTest {
     fakeDaemon.json("GET /nodes", 503, loading);
     DaemonClient retrying =
         new DaemonClient(
-            fakeDaemon.socket(), () -> fakeDaemon.json("GET /nodes", 200, "{\"a\":1}"));
+            DaemonTarget.local(fakeDaemon.socket()),
+            () -> fakeDaemon.json("GET /nodes", 200, "{\"a\":1}"));
     assertThat(retrying.get("/nodes").at("a").number()).isEqualTo(1);
 
     fakeDaemon.json("GET /watch", 503, loading);
-    assertThatThrownBy(() -> new DaemonClient(fakeDaemon.socket(), () -> {}).events("/watch"))
+    assertThatThrownBy(() ->
+            new DaemonClient(DaemonTarget.local(fakeDaemon.socket()), () -> {}).events("/watch"))
         .as("the number of retries is limited")
         .hasMessage("in a moment");
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -60,6 +61,19 @@ class FailoverConnectorTest {
 
     @Override
     void shutdownOutput() throws IOException {}
+
+    @Override
+    DaemonAddress address() {
+      return new DaemonAddress.LocalSocket(Path.of("unused"));
+    }
+
+    @Override
+    boolean isIdle() {
+      return false;
+    }
+
+    @Override
+    void setTimeout(Duration timeout) {}
 
     @Override
     void disableTimeout() throws IOException {}

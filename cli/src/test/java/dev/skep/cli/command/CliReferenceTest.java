@@ -22,7 +22,8 @@ class CliReferenceTest {
   private static final Path PAGE = Path.of("../docs/reference/cli.md");
 
   /** Options that the introduction describes once for all commands. */
-  private static final List<String> COMMON_OPTIONS = List.of("--help", "--socket");
+  private static final List<String> COMMON_OPTIONS =
+      List.of("--help", "--context", "-H", "--socket");
 
   private static final String INTRODUCTION =
       """
@@ -33,8 +34,9 @@ class CliReferenceTest {
       This page lists every `skep` command with its options and examples. `skep help COMMAND` prints the same information.
       For output formats, filters and exit codes, see [CLI conventions](cli-conventions.md).
 
-      Every command accepts `-h` or `--help`. Commands that connect to the daemon also accept `--socket PATH`, which
-      defaults to `$SKEP_SOCKET` or `/run/skep/skep.sock`. `skep --version` prints the version of the CLI.
+      Every command accepts `-h` or `--help`. Commands that connect to the daemon also accept `--context CONTEXT`, `-H URL`
+      or `--socket PATH` to [select it](cli-conventions.md#connect-to-the-daemon). `skep --version` prints the version of
+      the CLI.
       """;
 
   @Test

@@ -27,6 +27,11 @@ public final class DashboardCommandRunner {
    * @param socket the manager's API socket
    */
   public DashboardCommandRunner(Path socket) throws IOException {
+    this(Map.of("SKEP_SOCKET", socket.toString()));
+  }
+
+  /** Starts the command with the environment variables that select its daemon. */
+  public DashboardCommandRunner(Map<String, String> environment) throws IOException {
     PipedInputStream input = new PipedInputStream(stdin);
     PipedOutputStream output = new PipedOutputStream();
     links =
@@ -38,8 +43,8 @@ public final class DashboardCommandRunner {
             new PrintStream(output, false, StandardCharsets.UTF_8),
             System.err,
             false,
-            Map.of("SKEP_SOCKET", socket.toString()),
-            socket.resolveSibling("."),
+            environment,
+            Path.of("").toAbsolutePath(),
             InstantSource.system(),
             Thread::sleep,
             _ -> () -> {});

@@ -165,6 +165,23 @@ public final class Prerequisites {
     Command.of("sh", "-ec", script, directory.toString()).run(INSTALL_TIMEOUT).orThrow();
   }
 
+  /**
+   * Unpacks the OpenSSH server into a directory and installs the client. The server's package is
+   * not installed, because it would enable logins to this machine.
+   *
+   * @return the path of {@code sshd}
+   */
+  public static Path unpackSshd(Path directory) {
+    // The tcpd package depends on libwrap, which sshd needs.
+    ensure(
+        "the SSH test",
+        () -> findMissing(List.of(new Tool("ssh", "openssh-client"), new Tool("tcpdchk", "tcpd"))));
+    String script =
+        "mkdir -p \"$0\"; cd \"$0\"; apt-get download -q openssh-server; dpkg -x *.deb .";
+    Command.of("sh", "-ec", script, directory.toString()).run(INSTALL_TIMEOUT).orThrow();
+    return directory.resolve("usr/sbin/sshd");
+  }
+
   /** Installs docker-py, Ansible with its Docker modules, and npm. */
   public static void ensureForClients() {
     ensure("the Docker API client test", () -> findMissing(CLIENTS));

@@ -2,8 +2,11 @@ package dev.skep.cli.command.base;
 
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.client.DaemonHost;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -13,19 +16,58 @@ import picocli.CommandLine.Option;
 /** Base class for commands that connect to a daemon. */
 public abstract class ClientCommand extends Subcommand implements Callable<Integer> {
   @Option(
-      names = "--socket",
+      names = ConnectionOptions.CONTEXT,
+      paramLabel = "CONTEXT",
+      description = "Context to use (default: $SKEP_CONTEXT or the current context)")
+  private @Nullable String context;
+
+  // There is no long name, because "service create" uses --host for entries in /etc/hosts.
+  @Option(
+      names = ConnectionOptions.HOST,
+      paramLabel = "URL",
+      description = "Daemon to connect to, such as ssh://USER@HOST (default: $SKEP_HOST)")
+  private @Nullable String host;
+
+  @Option(
+      names = ConnectionOptions.SOCKET,
       paramLabel = "PATH",
       description = "Path of the skepd socket (default: $SKEP_SOCKET or /run/skep/skep.sock)")
-  private String socket = "";
+  private @Nullable String socket;
 
   private @Nullable DaemonClient daemon;
 
-  /** Returns the client for the local daemon. Consecutive requests share one connection. */
+  /** Returns the client for the selected daemon. Consecutive requests share one connection. */
   public synchronized DaemonClient daemon() {
     if (daemon == null) {
-      daemon = invocation().daemon(socket).withKeepAlive();
+      Map<String, String> options = new HashMap<>();
+      putIfSet(options, ConnectionOptions.CONTEXT, context);
+      putIfSet(options, ConnectionOptions.HOST, host);
+      putIfSet(options, ConnectionOptions.SOCKET, socket);
+      daemon = invocation().daemon(options).withKeepAlive();
     }
     return daemon;
+  }
+
+  private static void putIfSet(Map<String, String> options, String name, @Nullable String value) {
+    if (value != null) {
+      options.put(name, value);
+    }
+  }
+
+  /**
+   * Returns the client for a command that changes the daemon's own node, such as {@code swarm
+   * leave}.
+   *
+   * @throws CliException if several hosts are selected, because failover could pick any of them
+   */
+  protected DaemonClient nodeClient() {
+    List<DaemonHost> hosts = daemon().hosts();
+    if (hosts.size() > 1) {
+      throw CliException.usage(
+          "this command changes a single node, but %d hosts are selected; choose one, as in '-H %s'"
+              .formatted(hosts.size(), hosts.getFirst().url()));
+    }
+    return daemon();
   }
 
   /** Closes the connection to the daemon after the command has finished. */

@@ -34,9 +34,6 @@ public record Invocation(
     InstantSource clock,
     ConvergenceWaiter.Sleeper sleeper,
     InterruptRegistry interrupts) {
-  /** Default path of the skepd socket. */
-  public static final String DEFAULT_SOCKET = "/run/skep/skep.sock";
-
   /** Environment variable that overrides the socket path. */
   public static final String SOCKET_VARIABLE = "SKEP_SOCKET";
 
@@ -63,15 +60,13 @@ public record Invocation(
   }
 
   /**
-   * Returns a client for the socket given by the option, the environment or the default, in that
-   * order of precedence.
+   * Returns a client for the daemon given by the options, the environment or the current context,
+   * in that order of precedence.
+   *
+   * @param options the values of the {@link ConnectionOptions} on the command line, by name
    */
-  public DaemonClient daemon(String socketOption) {
-    String socketPath =
-        socketOption.isEmpty()
-            ? environment.getOrDefault(SOCKET_VARIABLE, DEFAULT_SOCKET)
-            : socketOption;
-    return new DaemonClient(Path.of(socketPath.isEmpty() ? DEFAULT_SOCKET : socketPath));
+  public DaemonClient daemon(Map<String, String> options) {
+    return new DaemonClient(ConnectionOptions.resolve(options, environment));
   }
 
   /** Prints a line to standard error immediately. */

@@ -49,7 +49,7 @@ public final class Reconnector {
       disconnectedSince = now;
       invocation.out().flush();
       invocation.printNotice(
-          "warning: lost connection to skepd at " + daemon.socket() + "; retrying");
+          "warning: lost connection to " + daemon.describeTarget() + "; retrying");
     } else if (now.isAfter(disconnectedSince.plus(TIMEOUT))) {
       return false;
     }

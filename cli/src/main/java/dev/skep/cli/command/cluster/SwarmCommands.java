@@ -116,7 +116,7 @@ public final class SwarmCommands extends CommandGroup {
               dataPathPort,
               encryptNetworks);
       SwarmInitRequest.Response result =
-          daemon().post("/swarm/init", request, SwarmInitRequest.Response.class);
+          nodeClient().post("/swarm/init", request, SwarmInitRequest.Response.class);
       println("Swarm initialized: current node (" + result.nodeId() + ") is now a manager.\n");
       println(joinInstructions(result.worker()));
       println(
@@ -180,7 +180,7 @@ public final class SwarmCommands extends CommandGroup {
               nodeOptions.dataPath,
               nodeOptions.availability);
       SwarmJoinRequest.Response result =
-          daemon().post("/swarm/join", request, SwarmJoinRequest.Response.class);
+          nodeClient().post("/swarm/join", request, SwarmJoinRequest.Response.class);
       println("This node joined a swarm as a " + result.role() + ".");
       return ok();
     }
@@ -230,7 +230,7 @@ public final class SwarmCommands extends CommandGroup {
 
     @Override
     public Integer call() {
-      daemon().post("/swarm/leave", new SwarmLeaveRequest(force));
+      nodeClient().post("/swarm/leave", new SwarmLeaveRequest(force));
       println("Node left the swarm.");
       return ok();
     }

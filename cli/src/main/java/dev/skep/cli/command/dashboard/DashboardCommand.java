@@ -15,9 +15,7 @@ import picocli.CommandLine.Option;
 /** Implements {@code skep dashboard}, which serves the web dashboard to a local browser. */
 @Command(
     name = "dashboard",
-    description =
-        "Serve the web dashboard until interrupted and print a one-time sign-in link (for remote"
-            + " access, use 'ssh -L PORT:127.0.0.1:PORT HOST')")
+    description = "Serve the web dashboard until interrupted and print a one-time sign-in link")
 public final class DashboardCommand extends ClientCommand {
   private static final int COOKIE_BYTES = 8;
 

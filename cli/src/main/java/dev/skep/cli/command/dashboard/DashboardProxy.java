@@ -1,5 +1,6 @@
 package dev.skep.cli.command.dashboard;
 
+import dev.skep.cli.client.DaemonAddress;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.RemoteManager;
 import dev.skep.cli.command.dashboard.BrowserRequestFilter.Decision;
@@ -98,6 +99,27 @@ final class DashboardProxy implements AutoCloseable {
     vertx.close().await();
   }
 
+  /** Adds the TLS settings that an address requires to the options, and returns the address. */
+  private static SocketAddress configure(HttpClientOptions options, DaemonAddress address) {
+    return switch (address) {
+      case DaemonAddress.LocalSocket socket ->
+          SocketAddress.domainSocketAddress(socket.path().toString());
+      case RemoteManager manager -> {
+        // The trust manager identifies managers by their certificate's role, not by hostname.
+        options
+            .setSsl(true)
+            .setEnabledSecureTransportProtocols(Set.of("TLSv1.3"))
+            .setConnectTimeout((int) RemoteManager.CONNECT_TIMEOUT.toMillis())
+            .setTcpKeepAlive(true)
+            .setVerifyHost(false)
+            .setTrustOptions(TrustOptions.wrap(manager.trust()));
+        manager.keys().ifPresent(keys -> options.setKeyCertOptions(KeyCertOptions.wrap(keys)));
+        HostAndPort authority = HostAndPort.parseAuthority(manager.address(), -1);
+        yield SocketAddress.inetSocketAddress(authority.port(), authority.host());
+      }
+    };
+  }
+
   /** A browser connection and its connection to the daemon. Runs on the event loop. */
   private final class Exchange {
     private final HttpConnection browser;
@@ -125,7 +147,7 @@ final class DashboardProxy implements AutoCloseable {
           request.pause();
           vertx
               .executeBlocking(daemon::selectManager, false)
-              .compose(remote -> forward(request, remote))
+              .compose(address -> forward(request, address))
               .onSuccess(response -> relay(request, response))
               .onFailure(e ->
                   respond(
@@ -153,28 +175,17 @@ final class DashboardProxy implements AutoCloseable {
           .onComplete(_ -> close());
     }
 
-    private Future<HttpClientResponse> forward(
-        HttpServerRequest request, Optional<RemoteManager> remote) {
+    private Future<HttpClientResponse> forward(HttpServerRequest request, DaemonAddress address) {
       if (!exchanges.containsKey(browser)) {
         return Future.failedFuture("the browser has disconnected");
       }
       HttpClientOptions options = new HttpClientOptions().setMaxHeaderSize(MAX_HEAD_BYTES);
-      SocketAddress server = SocketAddress.domainSocketAddress(daemon.socket().toString());
-      if (remote.isPresent()) {
-        // The trust manager identifies managers by their certificate's role, not by hostname.
-        options
-            .setSsl(true)
-            .setEnabledSecureTransportProtocols(Set.of("TLSv1.3"))
-            .setConnectTimeout((int) RemoteManager.CONNECT_TIMEOUT.toMillis())
-            .setTcpKeepAlive(true)
-            .setVerifyHost(false)
-            .setKeyCertOptions(KeyCertOptions.wrap(remote.get().keys()))
-            .setTrustOptions(TrustOptions.wrap(remote.get().trust()));
-        HostAndPort address = HostAndPort.parseAuthority(remote.get().address(), -1);
-        server = SocketAddress.inetSocketAddress(address.port(), address.host());
-      }
+      SocketAddress server = configure(options, address);
       MultiMap headers = MultiMap.caseInsensitiveMultiMap().addAll(request.headers());
       NOT_FORWARDED.forEach(headers::remove);
+      if (address instanceof RemoteManager manager) {
+        manager.authorization().ifPresent(value -> headers.set("Authorization", value));
+      }
       boolean isUpgrade = headers.contains("upgrade");
       boolean hasBody = headers.contains("content-length") || headers.contains("transfer-encoding");
       headers.set("Host", "skepd").set("Connection", isUpgrade ? "Upgrade" : "close");

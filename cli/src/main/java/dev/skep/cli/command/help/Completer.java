@@ -3,14 +3,20 @@ package dev.skep.cli.command.help;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ConnectionOptions;
+import dev.skep.cli.command.base.ContextStore;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.list.Listing;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +49,7 @@ public final class Completer {
   private final List<String> positionals = new ArrayList<>();
   private CommandSpec command;
   private boolean commandsOnly;
-  private String socket = "";
+  private final Map<String, String> connectionOptions = new HashMap<>();
   private String previous = "";
 
   /** The incomplete last word. */
@@ -76,13 +82,17 @@ public final class Completer {
   }
 
   private void consume(String word) {
-    boolean isSocket = previous.equals("--socket");
-    previous = word;
-    if (isSocket || pendingOption != null) {
-      socket = isSocket ? word : socket;
+    String before = previous;
+    String[] parts = word.split("=", 2);
+    previous = connectionOptionName(word);
+    if (ConnectionOptions.NAMES.contains(before)) {
+      connectionOptions.put(before, word);
       pendingOption = null;
-    } else if (word.startsWith("--socket=")) {
-      socket = word.substring(word.indexOf('=') + 1);
+    } else if (pendingOption != null) {
+      pendingOption = null;
+    } else if (parts.length > 1
+        && ConnectionOptions.NAMES.contains(connectionOptionName(parts[0]))) {
+      connectionOptions.put(connectionOptionName(parts[0]), parts[1]);
     } else if (word.startsWith("-")) {
       OptionSpec option = command.optionsMap().get(word);
       pendingOption = option != null && option.arity().min() > 0 ? option : null;
@@ -95,9 +105,18 @@ public final class Completer {
     }
   }
 
+  /** Translates {@code --host}, which selects the daemon only before the command name. */
+  private String connectionOptionName(String word) {
+    return word.equals("--host") && command.parent() == null ? ConnectionOptions.HOST : word;
+  }
+
   private Stream<String> candidates() {
-    if (previous.equals("--socket")) {
-      return Stream.of(FILES);
+    if (ConnectionOptions.NAMES.contains(previous)) {
+      return switch (previous) {
+        case ConnectionOptions.SOCKET -> Stream.of(FILES);
+        case ConnectionOptions.CONTEXT -> contexts();
+        default -> Stream.of();
+      };
     }
     if (pendingOption != null) {
       return values(pendingOption);
@@ -153,6 +172,7 @@ public final class Completer {
       case "TASK" -> current.contains(".") ? runningTasks() : names("service");
       case "FROM", "TO" ->
           Stream.concat(names("service").map(name -> name + ":"), Stream.of(FILES));
+      case "CONTEXT" -> contexts();
       case "SERVER" -> names(Listing.REGISTRIES);
       default -> FILE_LABELS.contains(label) ? Stream.of(FILES) : Stream.of();
     };
@@ -192,11 +212,25 @@ public final class Completer {
             .toList());
   }
 
+  private Stream<String> contexts() {
+    return safeNames(() -> new ContextStore(invocation.environment()).names());
+  }
+
   private Stream<String> query(Function<DaemonClient, List<String>> request) {
+    return safeNames(() -> {
+      DaemonClient daemon = invocation.daemon(connectionOptions).withShortTimeout();
+      try {
+        return request.apply(daemon);
+      } finally {
+        daemon.disconnect();
+      }
+    });
+  }
+
+  private static Stream<String> safeNames(Supplier<List<String>> names) {
     try {
-      return request.apply(invocation.daemon(socket).withShortTimeout()).stream()
-          .filter(name -> SAFE_NAME.matcher(name).matches());
-    } catch (DaemonException e) {
+      return names.get().stream().filter(name -> SAFE_NAME.matcher(name).matches());
+    } catch (CliException | DaemonException e) {
       // An error message would be printed into the middle of the user's command line.
       return Stream.of();
     }

@@ -120,8 +120,8 @@ final class LogFollower {
     if (!reconnector.awaitNextAttempt()) {
       throw new CliException(
           ExitCode.UNREACHABLE,
-          "skepd at %s is still unreachable; resume on another manager with --since %s"
-              .formatted(daemon.socket(), resumePoint()));
+          "%s is still unreachable; resume on another manager with --since %s"
+              .formatted(daemon.describeTarget(), resumePoint()));
     }
   }
 

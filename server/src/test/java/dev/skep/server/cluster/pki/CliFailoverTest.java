@@ -108,7 +108,7 @@ class CliFailoverTest {
     assertThat(get(link.getPort(), "/skep/v1/nodes", cookie)).contains(LOCAL_NODE.toString());
   }
 
-  private static String get(int port, String target, String cookie) throws IOException {
+  static String get(int port, String target, String cookie) throws IOException {
     try (Socket browser = new Socket(InetAddress.ofLiteral("127.0.0.1"), port)) {
       String request = "GET %s HTTP/1.1\r\nHost: localhost\r\nCookie: %s\r\n\r\n";
       browser

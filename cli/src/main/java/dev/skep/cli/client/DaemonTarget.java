@@ -1,0 +1,68 @@
+package dev.skep.cli.client;
+
+import dev.skep.api.value.AccessToken;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The daemons that a command can connect to, and the credentials for them.
+ *
+ * @param hosts one daemon, or several managers of one cluster in the order in which to try them
+ * @param token the access token; it is sent only to {@code https} hosts, because only they are
+ *     verified against its CA pin
+ * @param environment the environment variables for {@code ssh}
+ */
+public record DaemonTarget(
+    List<DaemonHost> hosts, Optional<AccessToken> token, Map<String, String> environment) {
+  public DaemonTarget {
+    hosts = List.copyOf(hosts);
+    environment = Map.copyOf(environment);
+  }
+
+  /** Returns the target for a daemon on this machine. */
+  public static DaemonTarget local(Path socket) {
+    return new DaemonTarget(List.of(new DaemonHost.Unix(socket)), Optional.empty(), Map.of());
+  }
+
+  /** Returns the socket if the only host is a daemon on this machine. */
+  Optional<Path> localSocket() {
+    return hosts.size() == 1 && hosts.getFirst() instanceof DaemonHost.Unix unix
+        ? Optional.of(unix.socket())
+        : Optional.empty();
+  }
+
+  /**
+   * Creates a connector for the hosts.
+   *
+   * @param timeout the timeout for each read
+   * @param interactive whether {@code ssh} can prompt the user
+   * @throws DaemonException if a host requires a token and there is none
+   */
+  Connector connector(Duration timeout, boolean interactive) {
+    List<Connector> connectors = new ArrayList<>();
+    for (DaemonHost host : hosts) {
+      // A pattern switch would add its bootstrap time to every command.
+      if (host instanceof DaemonHost.Unix unix) {
+        connectors.add(new UnixSocketConnector(unix.socket(), timeout));
+      } else if (host instanceof DaemonHost.Ssh ssh) {
+        connectors.add(new SshConnector(ssh, environment, timeout, interactive));
+      } else {
+        connectors.add(TlsConnector.withToken((DaemonHost.Https) host, token, timeout));
+      }
+    }
+    return connectors.size() == 1
+        ? connectors.getFirst()
+        : new ManagerListConnector(connectors, InstantSource.system());
+  }
+
+  /** Returns the hosts. The environment is omitted, because it can contain secrets. */
+  @Override
+  public String toString() {
+    return "DaemonTarget" + hosts;
+  }
+}

@@ -1,0 +1,107 @@
+package dev.skep.cli.client;
+
+import dev.skep.api.wire.rest.ErrorResponse;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * Connects to one of the managers that a user has listed, and stays with it until it fails a health
+ * check. The manager is selected before a request is sent, so no request is ever repeated.
+ * Thread-safe.
+ */
+final class ManagerListConnector implements Connector {
+  /** A small read that succeeds only on a manager that is in contact with the leader. */
+  private static final String HEALTH_CHECK_PATH = "/cluster?fresh=true";
+
+  /** Timeout for a health check. It is longer than a typical leader election. */
+  private static final Duration HEALTH_CHECK_TIMEOUT = Duration.ofSeconds(4);
+
+  /** Time for which a selection is used without another health check. */
+  private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofSeconds(1);
+
+  private final List<Connector> managers;
+  private final InstantSource clock;
+  private volatile Connector current;
+  private Instant nextCheck = Instant.MIN;
+
+  ManagerListConnector(List<Connector> managers, InstantSource clock) {
+    this.managers = List.copyOf(managers);
+    this.clock = clock;
+    this.current = managers.getFirst();
+  }
+
+  @Override
+  public DaemonChannel connect() {
+    Connector manager = select(false);
+    try {
+      return manager.connect();
+    } catch (DaemonException e) {
+      return select(true).connect();
+    }
+  }
+
+  private synchronized Connector select(boolean force) {
+    if (force || !clock.instant().isBefore(nextCheck)) {
+      current = findManager();
+      nextCheck = clock.instant().plus(HEALTH_CHECK_INTERVAL);
+    }
+    return current;
+  }
+
+  /**
+   * Returns the first healthy manager, starting with the current one. If there is none, it returns
+   * the first that responded, which can still serve stale reads and report its own errors.
+   */
+  private Connector findManager() {
+    List<Connector> responding = new ArrayList<>();
+    List<String> reasons = new ArrayList<>();
+    int start = managers.indexOf(current);
+    for (int i = 0; i < managers.size(); i++) {
+      Connector manager = managers.get((start + i) % managers.size());
+      try {
+        checkHealth(manager);
+        return manager;
+      } catch (DaemonException e) {
+        if (e.hasCode(ErrorResponse.UNAUTHENTICATED, ErrorResponse.RATE_LIMITED)) {
+          throw e; // Every manager would reject the token, and count it as a failed attempt.
+        } else if (e.hasCode(DaemonException.UNREACHABLE)) {
+          reasons.add(e.getMessage());
+        } else {
+          responding.add(manager);
+        }
+      }
+    }
+    if (responding.isEmpty()) {
+      throw DaemonException.unreachable(
+          reasons.stream().collect(Collectors.joining("\n  ", "no manager is reachable:\n  ", "")));
+    }
+    return responding.getFirst();
+  }
+
+  private static void checkHealth(Connector manager) {
+    try (DaemonChannel channel = manager.connect()) {
+      channel.setTimeout(HEALTH_CHECK_TIMEOUT);
+      HttpRequestSender.request(channel, "GET", DaemonClient.PREFIX + HEALTH_CHECK_PATH, null)
+          .requireSuccess();
+    } catch (IOException e) {
+      throw DaemonException.unreachable(
+          "connection to " + manager.describeTarget() + " failed: " + e.getMessage());
+    }
+  }
+
+  @Override
+  public void disconnect() {
+    managers.forEach(Connector::disconnect);
+  }
+
+  /** Describes the manager currently in use. */
+  @Override
+  public String describeTarget() {
+    return current.describeTarget();
+  }
+}

@@ -1,0 +1,94 @@
+package dev.skep.cli.client;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects to a daemon's socket through an {@link SshTunnel}. All connections share one tunnel, so
+ * a command logs in only once. A tunnel that has ended is replaced. Thread-safe.
+ */
+final class SshConnector implements Connector {
+  /** Timeout for the request that checks a new tunnel, which a daemon serves from memory. */
+  private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(10);
+
+  private final DaemonHost.Ssh host;
+  private final Map<String, String> environment;
+  private final Duration timeout;
+  private final boolean interactive;
+  private @Nullable Path socket;
+  private @Nullable SshTunnel tunnel;
+
+  /**
+   * Creates a connector, which starts {@code ssh} on the first connection.
+   *
+   * @param timeout the timeout for each read or write
+   * @param interactive whether {@code ssh} can prompt the user
+   */
+  SshConnector(
+      DaemonHost.Ssh host, Map<String, String> environment, Duration timeout, boolean interactive) {
+    this.host = host;
+    this.environment = environment;
+    this.timeout = timeout;
+    this.interactive = interactive;
+  }
+
+  @Override
+  public synchronized DaemonChannel connect() {
+    try {
+      Path local = localSocket();
+      if (tunnel == null || !tunnel.isOpen()) {
+        tunnel = openTunnel(local);
+      }
+      return UnixChannel.connect(local, timeout);
+    } catch (IOException e) {
+      disconnect();
+      throw DaemonException.unreachable(
+          "cannot connect to " + describeTarget() + ": " + e.getMessage());
+    }
+  }
+
+  /** Returns the tunnel's local end, in a directory that only this user can access. */
+  private Path localSocket() throws IOException {
+    if (socket == null) {
+      Path directory = Files.createTempDirectory("skep-ssh");
+      socket = directory.resolve("socket");
+      directory.toFile().deleteOnExit();
+      socket.toFile().deleteOnExit();
+    }
+    return socket;
+  }
+
+  /** Opens a tunnel and checks it, because ssh opens the remote socket only on first use. */
+  private SshTunnel openTunnel(Path local) throws IOException {
+    Files.deleteIfExists(local);
+    SshTunnel opened = SshTunnel.open(host, local, environment, interactive);
+    try (DaemonChannel channel =
+        UnixChannel.connect(local, interactive ? CHECK_TIMEOUT : timeout)) {
+      HttpRequestSender.request(channel, "GET", DaemonClient.PREFIX + "/info", null);
+      return opened;
+    } catch (IOException e) {
+      throw new IOException(
+          ("%s; check that skepd is running there, that the SSH user is in the group of %s, and"
+                  + " that sshd allows forwarding")
+              .formatted(opened.closeAndReadErrors(String.valueOf(e.getMessage())), host.socket()),
+          e);
+    }
+  }
+
+  @Override
+  public synchronized void disconnect() {
+    if (tunnel != null) {
+      tunnel.close();
+      tunnel = null;
+    }
+  }
+
+  @Override
+  public String describeTarget() {
+    return "skepd at " + host.url();
+  }
+}

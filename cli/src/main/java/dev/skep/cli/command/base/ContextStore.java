@@ -1,0 +1,210 @@
+package dev.skep.cli.command.base;
+
+import dev.skep.api.value.AccessToken;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.cli.client.DaemonHost;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The user's contexts. Each is a file {@code NAME.json} that only the user can access, and the file
+ * {@code current} names the selected one. All methods throw {@link CliException} on failure.
+ */
+public final class ContextStore {
+  /** The built-in context, which connects to the default socket. */
+  public static final String DEFAULT = "default";
+
+  private static final String NAME = "[a-zA-Z0-9][\\w.-]{0,62}";
+  private static final String SUFFIX = ".json";
+  private static final String CURRENT = "current";
+
+  private final Optional<Path> directory;
+
+  /**
+   * A named set of hosts.
+   *
+   * @param token the access token for {@code https} hosts, if one is stored
+   */
+  public record Context(String name, List<DaemonHost> hosts, Optional<AccessToken> token) {
+    public Context {
+      hosts = List.copyOf(hosts);
+    }
+
+    /** Returns the hosts in the format of {@code SKEP_HOST}. */
+    public String urls() {
+      return hosts.stream().map(DaemonHost::url).collect(Collectors.joining(","));
+    }
+  }
+
+  /** Opens the store in {@code $XDG_CONFIG_HOME}, or else in {@code $HOME/.config}. */
+  public ContextStore(Map<String, String> environment) {
+    String config = environment.getOrDefault("XDG_CONFIG_HOME", "");
+    String home = environment.getOrDefault("HOME", "");
+    if (config.startsWith("/")) {
+      directory = Optional.of(Path.of(config, "skep", "contexts"));
+    } else if (home.startsWith("/")) {
+      directory = Optional.of(Path.of(home, ".config", "skep", "contexts"));
+    } else {
+      directory = Optional.empty();
+    }
+  }
+
+  /** Returns the name of the context that was selected with {@link #use}. */
+  public String current() {
+    if (!exists(CURRENT)) {
+      return DEFAULT;
+    }
+    try {
+      return Files.readString(path(CURRENT)).strip();
+    } catch (IOException e) {
+      throw failure("read", path(CURRENT), e);
+    }
+  }
+
+  /** Returns the default context's name, followed by the others in alphabetical order. */
+  public List<String> names() {
+    if (!exists(".")) {
+      return List.of(DEFAULT);
+    }
+    try (Stream<Path> files = Files.list(directory())) {
+      Stream<String> stored =
+          files
+              .map(file -> String.valueOf(file.getFileName()))
+              .filter(file -> file.matches(NAME + "\\" + SUFFIX))
+              .map(file -> file.substring(0, file.length() - SUFFIX.length()));
+      return Stream.concat(Stream.of(DEFAULT), stored.sorted()).toList();
+    } catch (IOException e) {
+      throw failure("read", directory(), e);
+    }
+  }
+
+  /** Returns a context. Its file is rejected if other users can access it. */
+  public Context get(String name) {
+    if (name.equals(DEFAULT)) {
+      DaemonHost local = new DaemonHost.Unix(Path.of(DaemonHost.DEFAULT_SOCKET));
+      return new Context(DEFAULT, List.of(local), Optional.empty());
+    }
+    Path file = existingFile(name);
+    try {
+      Set<PosixFilePermission> ownerOnly = PosixFilePermissions.fromString("rwx------");
+      if (!ownerOnly.containsAll(Files.getPosixFilePermissions(file))) {
+        throw CliException.failed(
+            "other users can access the context '%s'; run 'chmod 600 %s'".formatted(name, file));
+      }
+      Tree json = JsonReader.read(Files.readString(file));
+      return new Context(
+          name,
+          DaemonHost.parseList(json.at("host").text()),
+          Optional.of(json.at("token").text()).filter(t -> !t.isEmpty()).map(AccessToken::parse));
+    } catch (IOException e) {
+      throw failure("read", file, e);
+    } catch (IllegalArgumentException e) {
+      // The parser's message could quote the token.
+      throw CliException.failed(
+          "%s is damaged; run 'skep context rm %s' and create it again".formatted(file, name));
+    }
+  }
+
+  /** Stores a new context. */
+  public void create(Context context) {
+    String file = fileName(context.name());
+    if (context.name().equals(DEFAULT) || exists(file)) {
+      throw CliException.failed(
+          "context '" + context.name() + "' already exists; remove it or choose another name");
+    }
+    String token = context.token().map(AccessToken::text).orElse("");
+    write(
+        file,
+        JsonWriter.compact(RecordMapper.toTree(Map.of("host", context.urls(), "token", token))));
+  }
+
+  /** Selects the context for later commands. */
+  public void use(String name) {
+    write(CURRENT, get(name).name());
+  }
+
+  /** Removes a context and its token. If it is the current one, the default context is selected. */
+  public void remove(String name) {
+    if (name.equals(DEFAULT)) {
+      throw CliException.failed("the default context cannot be removed");
+    }
+    Path file = existingFile(name);
+    if (current().equals(name)) {
+      use(DEFAULT);
+    }
+    try {
+      Files.delete(file);
+    } catch (IOException e) {
+      throw failure("remove", file, e);
+    }
+  }
+
+  /** Replaces a file atomically. Temporary files are created with mode 600. */
+  private void write(String file, String content) {
+    try {
+      Files.createDirectories(
+          directory(),
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Path temporary = Files.createTempFile(directory(), ".", ".tmp");
+      try {
+        Files.writeString(temporary, content + "\n");
+        Files.move(temporary, path(file), StandardCopyOption.ATOMIC_MOVE);
+      } finally {
+        Files.deleteIfExists(temporary);
+      }
+    } catch (IOException e) {
+      throw failure("write", path(file), e);
+    }
+  }
+
+  private Path existingFile(String name) {
+    if (!exists(fileName(name))) {
+      throw CliException.failed(
+          "context '" + name + "' not found; run 'skep context ls' to list the contexts");
+    }
+    return path(fileName(name));
+  }
+
+  private static String fileName(String name) {
+    if (!name.matches(NAME)) {
+      // The value is omitted, because it could be a token in the wrong position.
+      throw CliException.usage(
+          "invalid context name: use 1 to 63 letters, digits, '.', '_' and '-', and start with a"
+              + " letter or digit");
+    }
+    return name + SUFFIX;
+  }
+
+  private boolean exists(String file) {
+    return directory.isPresent() && Files.exists(path(file));
+  }
+
+  private Path path(String file) {
+    return directory().resolve(file);
+  }
+
+  private Path directory() {
+    return directory.orElseThrow(
+        () -> CliException.failed("cannot store contexts: set HOME or XDG_CONFIG_HOME"));
+  }
+
+  private static CliException failure(String action, Path file, IOException cause) {
+    String reason =
+        cause instanceof AccessDeniedException ? "permission denied" : cause.getMessage();
+    return CliException.failed("cannot " + action + " " + file + ": " + reason);
+  }
+}
