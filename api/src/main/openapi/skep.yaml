@@ -27,7 +27,7 @@ info:
     - 429: The client has too many failed authentications or open connections.
     - 500: An internal error occurred.
     - 501: The feature is not supported yet.
-    - 503: This node is not a manager, has no quorum, or is still loading the cluster state.
+    - 503: This node is not a manager, is locked, has no quorum, or is still loading the cluster state.
     - 504: The request timed out, or its outcome is unknown.
 
     Fields may be added but are never removed, so clients must ignore unknown fields. The content of secrets is never
@@ -186,6 +186,66 @@ paths:
           content:
             application/json:
               schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
+  /swarm/unlock:
+    post:
+      tags: [swarm]
+      operationId: unlockSwarm
+      summary: Unlock this manager
+      description: Waits up to 10 seconds for the manager to load the cluster state. Wrong keys are rate-limited.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/UnlockKeyViewRequest" }
+      responses:
+        "200":
+          description: The manager is unlocked.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
+  /swarm/unlock-key:
+    get:
+      tags: [swarm]
+      operationId: getUnlockKey
+      summary: Get the unlock key
+      description: Available on managers only.
+      responses:
+        "200":
+          description: The unlock key.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/UnlockKeyView" }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      tags: [swarm]
+      operationId: setUnlockKey
+      summary: Turn autolock on or rotate the unlock key
+      description: The client generates the key, so that a lost response cannot lock it out.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/UnlockKeyViewRequest" }
+      responses:
+        "200":
+          description: The new unlock key.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/UnlockKeyView" }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [swarm]
+      operationId: deleteUnlockKey
+      summary: Turn autolock off
+      description: The managers decrypt their key files.
+      responses:
+        "200":
+          description: Autolock is off.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/UnlockKeyView" }
         default: { $ref: "#/components/responses/Error" }
   /swarm/join-token:
     get:
@@ -1710,6 +1770,8 @@ components:
             - too-large
             - not-manager
             - loading
+            - locked
+            - rate-limited
             - membership
             - no-quorum
             - node-unreachable
@@ -1772,8 +1834,8 @@ components:
         state:
           type: string
           description: >-
-            The node's membership state: `inactive`, `pending`, `loading`, `active`, or `error`; a manager is `loading`
-            until it has loaded the cluster state.
+            The node's membership state: `inactive`, `pending`, `locked`, `loading`, `active`, or `error`; a manager is
+            `loading` until it has loaded the cluster state.
         nodeId:
           type: string
           description: This node's ID, or empty if it is not in a cluster.
@@ -2147,6 +2209,9 @@ components:
         encryptNetworks:
           type: boolean
           description: Whether to encrypt all networks, regardless of their options.
+        autolock:
+          type: boolean
+          description: Whether a manager needs the unlock key after a restart.
     SwarmInitRequestResponse:
       description: The response to an init request, containing this node's ID and the worker join token.
       type: object
@@ -2196,6 +2261,29 @@ components:
         encryptNetworks:
           type: boolean
           description: Whether to encrypt all networks, regardless of their options.
+    UnlockKeyView:
+      description: The cluster's unlock key.
+      type: object
+      required: [key, unreachableManagers]
+      properties:
+        key:
+          type: string
+          description: The key, or empty if autolock is off.
+        unreachableManagers:
+          type: array
+          items:
+            type: string
+          description: >-
+            The hostnames of the managers that the leader cannot reach. They keep their previous key, or no key, until
+            they reconnect.
+    UnlockKeyViewRequest:
+      description: A request that contains an unlock key.
+      type: object
+      required: [key]
+      properties:
+        key:
+          type: string
+          description: "`SWMKEY-1-`, followed by 32 cryptographically random bytes in base64 without padding."
     SwarmLeaveRequest:
       description: A request to leave the cluster.
       type: object
@@ -3791,7 +3879,7 @@ components:
     ClusterView:
       description: The cluster's settings.
       type: object
-      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptNetworks, certificateExpiry, version, createdAt, updatedAt]
+      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptNetworks, autolock, certificateExpiry, version, createdAt, updatedAt]
       properties:
         id:
           type: string
@@ -3831,6 +3919,9 @@ components:
         encryptNetworks:
           type: boolean
           description: Whether all networks are encrypted, regardless of their options.
+        autolock:
+          type: boolean
+          description: Whether a manager needs the unlock key after a restart.
         certificateExpiry:
           type: string
           description: The validity period of node certificates, for example `2160h`.

@@ -15,12 +15,14 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.SealedValue;
 import dev.skep.controllers.slots.SingletonFence;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Admission rules for initializing the cluster and for adding, updating and removing nodes. */
 public final class NodeAdmission {
@@ -33,6 +35,21 @@ public final class NodeAdmission {
       Cluster.Spec spec,
       Cluster.Trust trust,
       NewNode firstNode) {
+    return initialize(state, request, spec, trust, firstNode, null);
+  }
+
+  /**
+   * Initializes an empty cluster state, with autolock on if an unlock key is given.
+   *
+   * @param unlockKey the encrypted unlock key, or null
+   */
+  public static AdmittedRequest initialize(
+      ClusterState state,
+      Request request,
+      Cluster.Spec spec,
+      Cluster.Trust trust,
+      NewNode firstNode,
+      @Nullable SealedValue unlockKey) {
     if (state.cluster().isPresent()) {
       throw Rejection.failedPrecondition("the cluster is already initialized");
     }
@@ -41,7 +58,8 @@ public final class NodeAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "init");
     Cluster cluster =
         new Cluster(
-            Metadata.of(clusterId(request.transaction()), Cluster.NAME, Map.of()), spec, trust);
+                Metadata.of(clusterId(request.transaction()), Cluster.NAME, Map.of()), spec, trust)
+            .withUnlockKey(unlockKey);
     Node node = nodeOf(firstNode);
     tx.create(cluster);
     tx.create(node);

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastAllocation the most recent network allocation, or null if there has been none;
  *     updating it does not change the version
  * @param logins the registry credentials that apply to all services, one entry per registry
+ * @param unlockKey the encrypted key that unlocks the managers, or null if autolock is off
  */
 @Withers
 public record Cluster(
@@ -27,7 +28,8 @@ public record Cluster(
     Spec spec,
     Trust trust,
     @Nullable NetworkAllocation lastAllocation,
-    List<RegistryLogin> logins)
+    List<RegistryLogin> logins,
+    @Nullable SealedValue unlockKey)
     implements Resource, ClusterBuilder.With {
   /** The name of the cluster resource. */
   public static final String NAME = "default";
@@ -36,9 +38,9 @@ public record Cluster(
     logins = Immutable.list(logins);
   }
 
-  /** Creates a cluster that has no network allocations or registry credentials. */
+  /** Creates a cluster that has no network allocations, registry credentials or unlock key. */
   public Cluster(Metadata meta, Spec spec, Trust trust) {
-    this(meta, spec, trust, null, List.of());
+    this(meta, spec, trust, null, List.of(), null);
   }
 
   /**

@@ -48,13 +48,18 @@ public final class AtomicFile {
     Files.move(temporary(file), file, StandardCopyOption.ATOMIC_MOVE);
   }
 
+  /** Deletes the temporary file that a crash during {@link #write} can leave next to a file. */
+  public static void deleteTemporary(Path file) throws IOException {
+    Files.deleteIfExists(temporary(file));
+  }
+
   private static Path temporary(Path file) {
     return file.resolveSibling(file.getFileName() + ".next");
   }
 
   private static void writeTemporary(Path file, byte[] content, boolean sync) throws IOException {
     // A file left by a crash could have other permissions.
-    Files.deleteIfExists(temporary(file));
+    deleteTemporary(file);
     try (FileChannel channel =
         FileChannel.open(
             temporary(file),

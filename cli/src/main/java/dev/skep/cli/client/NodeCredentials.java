@@ -42,6 +42,7 @@ record NodeCredentials(
   /** Matches a PEM block (RFC 7468). */
   private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z ]+)-----([^-]+)-----END ");
 
+  private static final String ENCRYPTED = "SKEP ENCRYPTED DATA";
   private static final String MANAGER = ",OU=swarm-manager,";
 
   NodeCredentials {
@@ -66,6 +67,9 @@ record NodeCredentials(
     Path directory = socket.toAbsolutePath().resolveSibling(LINK);
     List<MatchResult> blocks =
         BLOCK.matcher(Files.readString(directory.resolve("node.pem"))).results().toList();
+    if (blocks.stream().anyMatch(block -> block.group(1).equals(ENCRYPTED))) {
+      throw new IOException("this node's key is encrypted because autolock is on");
+    }
     try {
       List<X509Certificate> chain = new ArrayList<>();
       for (MatchResult block : blocks) {

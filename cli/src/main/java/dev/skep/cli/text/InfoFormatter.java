@@ -22,7 +22,7 @@ public final class InfoFormatter {
     out.add("Swarm: " + info.state());
     out.addIf(!info.nodeId().isEmpty(), " NodeID: " + info.nodeId());
     out.addIf(!info.error().isEmpty(), " Error: " + info.error());
-    if (!info.state().equals("inactive")) {
+    if (!info.state().equals("inactive") && !info.state().equals("locked")) {
       out.add(" Is Manager: " + info.controlAvailable());
       cluster(info, out);
       settings(info, out);
@@ -89,8 +89,7 @@ public final class InfoFormatter {
     out.add("  Heartbeat Period: " + humanize(settings.heartbeatPeriod()));
     out.add(" CA Configuration:");
     out.add("  Expiry Duration: " + humanize(settings.certificateExpiry()));
-    // skep does not support autolock, so managers never need an unlock key.
-    out.add(" Autolock Managers: false");
+    out.add(" Autolock Managers: " + settings.autolock());
   }
 
   private static String humanize(String duration) {

@@ -323,6 +323,18 @@ class RootCommandTest {
   }
 
   @Test
+  void newUnlockKeyIsShownWhenTheOutcomeIsUnknown() {
+    daemon.json("GET /swarm/unlock-key", 200, "{\"key\":\"old\"}");
+    daemon.json("POST /swarm/unlock-key", 504, "{\"code\":\"outcome-unknown\",\"message\":\"m\"}");
+
+    assertThat(skep("swarm", "unlock-key", "--rotate", "-q")).isNotZero();
+
+    String sent = daemon.requests().getLast().replaceFirst(".*\"(SWMKEY-1-.{43})\".*", "$1");
+    assertThat(err()).contains("may already use this unlock key:\n\n    " + sent + "\n");
+    assertThat(out()).isEmpty();
+  }
+
+  @Test
   void swarmCommandsPrintDockerMessages() {
     String token = "{\"role\":\"worker\",\"token\":\"SWMTKN-1-a-b\",\"address\":\"10.0.0.1:2377\"}";
     daemon.json("POST /swarm/init", 200, "{\"nodeId\":\"n1\",\"worker\":" + token + "}");

@@ -19,6 +19,9 @@ final class DockerErrors {
       case INVALID, INVALID_MANIFEST -> DockerException.invalid(rpc("InvalidArgument", message));
       case FAILED_PRECONDITION, FORCE_REQUIRED ->
           DockerException.invalid(rpc("FailedPrecondition", message));
+      case WRONG_UNLOCK_KEY -> new DockerException(401, message);
+      case NOT_LOCKED -> new DockerException(409, message);
+      case RATE_LIMITED -> new DockerException(429, message);
       case DENIED -> new DockerException(403, message);
       case NOT_FOUND -> DockerException.notFound(message);
       // The Docker Engine checks for duplicate network names itself, so there is no gRPC prefix.
@@ -31,7 +34,7 @@ final class DockerErrors {
       case COMPACTED -> new DockerException(500, rpc("OutOfRange", message));
       case BAD_TOKEN, CANNOT_SERVE, INTERNAL -> new DockerException(500, message);
       case UNSUPPORTED -> DockerException.unsupported(message);
-      case MEMBERSHIP, NOT_MANAGER, LOADING, LEAVE_REJECTED, TIMEOUT, NODE_UNREACHABLE ->
+      case MEMBERSHIP, NOT_MANAGER, LOADING, LOCKED, LEAVE_REJECTED, TIMEOUT, NODE_UNREACHABLE ->
           new DockerException(503, message);
     };
   }

@@ -222,7 +222,7 @@ final class NetworkHandlers {
     } catch (RuntimeException e) {
       OperationException cause = OperationException.of(e);
       throw switch (cause.reason()) {
-        case NOT_MANAGER, LOADING -> new DockerException(403, cause.dockerMessage());
+        case NOT_MANAGER, LOADING, LOCKED -> new DockerException(403, cause.dockerMessage());
         default -> cause;
       };
     }

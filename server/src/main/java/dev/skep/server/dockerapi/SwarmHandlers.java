@@ -43,10 +43,6 @@ final class SwarmHandlers {
           "Raft.HeartbeatTick",
           FORCE_ROTATE);
 
-  private static DockerException autolockUnsupported() {
-    return DockerException.unsupported("autolock is not supported yet; omit the autolock option");
-  }
-
   private static DockerException rotationUnsupported() {
     return DockerException.unsupported(
         "changing the cluster's root CA is not supported yet; omit the CA options");
@@ -68,16 +64,8 @@ final class SwarmHandlers {
                     .leave(request.isSet("force"))
                     .thenApply(_ -> DockerResponse.ok())),
         DockerRoute.post("/swarm/update", SwarmHandlers::update),
-        DockerRoute.get(
-            "/swarm/unlockkey",
-            request -> {
-              request.reader();
-              // The unlock key is always empty because managers are never locked.
-              return CompletableFuture.completedStage(
-                  DockerResponse.ok(new JsonObjectBuilder().put("UnlockKey", Tree.of("")).build()));
-            }),
-        DockerRoute.post(
-            "/swarm/unlock", _ -> CompletableFuture.failedStage(autolockUnsupported())));
+        DockerRoute.get("/swarm/unlockkey", AutolockHandlers::key),
+        DockerRoute.post("/swarm/unlock", AutolockHandlers::unlock));
   }
 
   private static CompletionStage<DockerResponse> inspect(DockerRequest request) {
@@ -138,7 +126,9 @@ final class SwarmHandlers {
             body.text("DataPathAddr"),
             body.text("ForceNewCluster").equals("true"),
             availability(body),
-            spec);
+            spec,
+            body.text("AutoLockManagers").equals("true")
+                || AutolockHandlers.setting(settings).equals("true"));
     return request
         .ops()
         .swarm()
@@ -177,10 +167,6 @@ final class SwarmHandlers {
         || !caConfig.text("SigningCAKey").isEmpty()
         || caConfig.at("ExternalCAs").isPresent()) {
       throw rotationUnsupported();
-    }
-    if (body.mappingOrEmpty("EncryptionConfig").text("AutoLockManagers").equals("true")
-        || body.text("AutoLockManagers").equals("true")) {
-      throw autolockUnsupported();
     }
   }
 
@@ -272,10 +258,17 @@ final class SwarmHandlers {
       throw DockerException.invalid("swarm spec must be named \"default\"");
     }
     rejectUnsupported(body);
-    return request
-        .ops()
-        .swarm()
-        .update(version, body.at("Labels").stringMap(), spec -> updatedSettings(body, spec))
+    return AutolockHandlers.applyAfter(
+            request,
+            body,
+            () ->
+                request
+                    .ops()
+                    .swarm()
+                    .update(
+                        version,
+                        body.at("Labels").stringMap(),
+                        spec -> updatedSettings(body, spec)))
         .thenCompose(_ -> rotateTokenIfRequested(request, "rotateWorkerToken", Node.Role.WORKER))
         .thenCompose(_ -> rotateTokenIfRequested(request, "rotateManagerToken", Node.Role.MANAGER))
         .thenApply(_ -> DockerResponse.ok());

@@ -43,6 +43,10 @@ public final class OperationException extends RuntimeException {
     MEMBERSHIP,
     NOT_MANAGER,
     LOADING,
+    LOCKED,
+    NOT_LOCKED,
+    WRONG_UNLOCK_KEY,
+    RATE_LIMITED,
     BAD_ADDRESS,
     BAD_TOKEN,
     TOKEN_REJECTED,
@@ -163,6 +167,10 @@ public final class OperationException extends RuntimeException {
       case ALREADY_MEMBER, NOT_MEMBER -> Reason.MEMBERSHIP;
       case NOT_MANAGER -> Reason.NOT_MANAGER;
       case LOADING -> Reason.LOADING;
+      case LOCKED -> Reason.LOCKED;
+      case NOT_LOCKED -> Reason.NOT_LOCKED;
+      case WRONG_UNLOCK_KEY -> Reason.WRONG_UNLOCK_KEY;
+      case RATE_LIMITED -> Reason.RATE_LIMITED;
       case BAD_ADDRESS -> Reason.BAD_ADDRESS;
       case BAD_TOKEN, WRONG_CLUSTER -> Reason.BAD_TOKEN;
       case TOKEN_REJECTED -> Reason.TOKEN_REJECTED;

@@ -7,7 +7,7 @@ package dev.skep.server.ops;
 public enum Permission {
   /** Read this node's status, usage and metrics. Every API request requires this permission. */
   NODE_READ,
-  /** Change this node's membership by creating, joining or leaving a cluster. */
+  /** Change this node's membership by creating, joining or leaving a cluster, or unlock it. */
   NODE_WRITE,
   /** Send requests to a node's Docker Engine, which is equivalent to root on the host. */
   NODE_ENGINE,
@@ -17,7 +17,7 @@ public enum Permission {
   STACK_WRITE,
   /** Change any part of the cluster's desired state. */
   CLUSTER_WRITE,
-  /** Read or rotate the join tokens. */
+  /** Read or rotate the join tokens and the unlock key. */
   CLUSTER_CREDENTIALS,
   /** Run commands, copy files and open ports in the containers of the principal's stacks. */
   CLUSTER_EXEC

@@ -64,7 +64,17 @@ public final class SwarmOperations {
 
   /** Creates a cluster with this node as its first manager, and returns this node's ID. */
   public CompletionStage<Id> init(InitRequest request) {
-    return authorizer.node(Permission.NODE_WRITE).init(request);
+    CompletionStage<Id> node = authorizer.node(Permission.NODE_WRITE).init(request);
+    // A forced cluster starts with the settings of the old one, which may not have autolock.
+    return request.autolock()
+        ? node.thenCompose(id -> autolock().enable().thenApply(_ -> id))
+        : node;
+  }
+
+  /** Returns the operations on the unlock key. Access is checked before any key is parsed. */
+  public AutolockOperations autolock() {
+    authorizer.node(Permission.CLUSTER_CREDENTIALS);
+    return new AutolockOperations(authorizer);
   }
 
   /** Joins a cluster, and returns the role that the token grants. */

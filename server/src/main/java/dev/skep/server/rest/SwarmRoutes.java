@@ -1,17 +1,21 @@
 package dev.skep.server.rest;
 
+import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
 
 import dev.skep.api.model.Cluster;
+import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.SwarmInitRequest;
 import dev.skep.api.wire.rest.SwarmJoinRequest;
 import dev.skep.api.wire.rest.SwarmLeaveRequest;
 import dev.skep.api.wire.rest.SwarmUpdateRequest;
+import dev.skep.api.wire.rest.UnlockKeyView;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.ops.AutolockOperations;
 import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.rest.ApiRoute.Command;
 import java.util.List;
@@ -40,6 +44,14 @@ final class SwarmRoutes {
         new Command(POST, "/swarm/update", SwarmRoutes::update),
         new Command(POST, "/swarm/leave", SwarmRoutes::leave),
         new Command(
+            POST,
+            "/swarm/unlock",
+            context -> autolock(context).unlock(unlockKey(context)).thenApply(_ -> Map.of())),
+        new Command(GET, "/swarm/unlock-key", context -> autolock(context).key()),
+        new Command(
+            POST, "/swarm/unlock-key", context -> autolock(context).setKey(unlockKey(context))),
+        new Command(DELETE, "/swarm/unlock-key", context -> autolock(context).disable()),
+        new Command(
             GET,
             "/swarm/join-token",
             context -> token(context, context.queryParam("role").orElse("worker"), false)),
@@ -59,7 +71,8 @@ final class SwarmRoutes {
             body.dataPathAddress(),
             body.forceNewCluster(),
             EnumParser.parseAvailability(body.availability()),
-            spec(body));
+            spec(body),
+            body.autolock());
     return context
         .ops()
         .swarm()
@@ -113,6 +126,19 @@ final class SwarmRoutes {
   private static CompletionStage<?> leave(RequestContext context) {
     boolean force = context.body(SwarmLeaveRequest.class).force();
     return context.ops().swarm().leave(force).thenApply(ignored -> Map.of());
+  }
+
+  private static AutolockOperations autolock(RequestContext context) {
+    return context.ops().swarm().autolock();
+  }
+
+  private static UnlockKey unlockKey(RequestContext context) {
+    String key = context.body(UnlockKeyView.Request.class).key();
+    try {
+      return UnlockKey.parse(key);
+    } catch (IllegalArgumentException e) {
+      throw ApiException.invalid(e.getMessage() + ": expected SWMKEY-1- followed by 43 characters");
+    }
   }
 
   private static CompletionStage<JoinToken> token(

@@ -124,7 +124,7 @@ class ResponseFormatTest {
   }
 
   @Test
-  void unlockKeyIsEmptyBecauseAutolockIsUnsupported() {
+  void unlockKeyIsEmptyWhileAutolockIsOff() {
     assertThat(json(docker.get("/swarm/unlockkey").body())).isEqualTo("{\"UnlockKey\":\"\"}");
   }
 

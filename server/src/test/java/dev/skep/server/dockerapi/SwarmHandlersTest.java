@@ -40,6 +40,36 @@ class SwarmHandlersTest {
     return docker.post("/swarm/update?version=" + version, spec).status();
   }
 
+  private String unlockKey() {
+    return docker.get("/swarm/unlockkey").body().at("UnlockKey").text();
+  }
+
+  @Test
+  void unlockKeyChangesOnlyOnRequest() {
+    String on = "{\"EncryptionConfig\":{\"AutoLockManagers\":true}}";
+    init("{\"AutoLockManagers\":true}");
+    String first = unlockKey();
+    assertThat(first).startsWith("SWMKEY-1-");
+    assertThat(JsonWriter.compact(docker.get("/swarm").body()))
+        .contains("\"AutoLockManagers\":true")
+        .doesNotContain(first);
+
+    assertThat(update(on)).isEqualTo(200);
+    assertThat(update("{}")).isEqualTo(200);
+    assertThat(docker.post("/swarm/update?version=0&rotateManagerUnlockKey=true", on).message())
+        .endsWith("update out of sequence");
+    assertThat(unlockKey()).isEqualTo(first);
+
+    String version = docker.get("/swarm").body().at("Version").at("Index").text();
+    docker.post("/swarm/update?rotateManagerUnlockKey=true&version=" + version, on);
+    assertThat(unlockKey()).startsWith("SWMKEY-1-").isNotEqualTo(first);
+
+    assertThat(update(on.replace("true", "false"))).isEqualTo(200);
+    assertThat(unlockKey()).isEmpty();
+    assertThat(update(on)).isEqualTo(200);
+    assertThat(unlockKey()).startsWith("SWMKEY-1-").isNotEqualTo(first);
+  }
+
   @Test
   void returnsAllAddressPools() {
     init("{\"DefaultAddrPool\":[\"10.8.0.0/16\",\"172.30.0.0/16\"]}");

@@ -17,6 +17,7 @@ import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
@@ -450,6 +451,16 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
               "Removing the last manager erases all current state of the swarm."));
     }
     unavailableReason = LifecycleException.notInCluster();
+    return CompletableFuture.completedStage(null);
+  }
+
+  @Override
+  public CompletionStage<Void> unlock(UnlockKey key) {
+    return CompletableFuture.failedStage(LifecycleException.notLocked());
+  }
+
+  @Override
+  public CompletionStage<Void> updateKeyFiles() {
     return CompletableFuture.completedStage(null);
   }
 

@@ -36,7 +36,7 @@ public final class ClusterResponse {
         .put("Spec.Dispatcher.HeartbeatPeriod", nanos(cluster.heartbeatPeriod()))
         .put("Spec.CAConfig.NodeCertExpiry", nanos(cluster.certificateExpiry()))
         .put("Spec.TaskDefaults", new JsonObjectBuilder().build())
-        .put("Spec.EncryptionConfig.AutoLockManagers", Tree.of(false))
+        .put("Spec.EncryptionConfig.AutoLockManagers", Tree.of(cluster.autolock()))
         .put("RootRotationInProgress", Tree.of(false))
         .put("DefaultAddrPool", Tree.ofStrings(cluster.addressPools()))
         .put("SubnetSize", Tree.of(cluster.subnetSize()))

@@ -18,6 +18,7 @@ import java.util.Map;
  * @param subnetSize the prefix length of allocated subnets
  * @param dataPathPort the UDP port for container traffic between nodes
  * @param encryptNetworks whether all networks are encrypted, regardless of their options
+ * @param autolock whether a manager needs the unlock key after a restart
  * @param certificateExpiry the validity period of node certificates, for example {@code 2160h}
  * @param version the revision at which the settings were last written
  * @param createdAt the time at which the cluster was created
@@ -34,6 +35,7 @@ public record ClusterView(
     int subnetSize,
     int dataPathPort,
     boolean encryptNetworks,
+    boolean autolock,
     String certificateExpiry,
     long version,
     Instant createdAt,

@@ -17,6 +17,7 @@ import java.util.List;
  * @param subnetSize the prefix length of allocated subnets
  * @param dataPathPort the UDP port for container traffic between nodes
  * @param encryptNetworks whether to encrypt all networks, regardless of their options
+ * @param autolock whether a manager needs the unlock key after a restart
  */
 public record SwarmInitRequest(
     String advertiseAddress,
@@ -27,7 +28,8 @@ public record SwarmInitRequest(
     List<String> addressPools,
     int subnetSize,
     int dataPathPort,
-    boolean encryptNetworks) {
+    boolean encryptNetworks,
+    boolean autolock) {
   public SwarmInitRequest {
     advertiseAddress = Immutable.string(advertiseAddress);
     listenAddress = Immutable.string(listenAddress);

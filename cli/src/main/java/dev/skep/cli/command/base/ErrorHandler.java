@@ -57,6 +57,7 @@ public final class ErrorHandler {
     return daemonError.hasCode(
             DaemonException.UNREACHABLE,
             ErrorResponse.LOADING,
+            ErrorResponse.LOCKED,
             ErrorResponse.NO_QUORUM,
             ErrorResponse.OUTCOME_UNKNOWN)
         ? ExitCode.UNREACHABLE

@@ -2,6 +2,7 @@ package dev.skep.cli.command.base;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.Executor;
@@ -37,22 +38,7 @@ public final class InteractiveTerminal {
    */
   public static Terminal enterRawMode(Consumer<Size> onResize) throws IOException {
     TerminalProvider provider = new FfmTerminalProvider();
-    SystemStream output =
-        provider.isSystemStream(SystemStream.Output) ? SystemStream.Output : SystemStream.Error;
-    // JLine's signal handling is off, because it would replace the JVM's handler for SIGINT, which
-    // runs the shutdown hooks.
-    Terminal terminal =
-        provider.sysTerminal(
-            "skep",
-            "ansi",
-            false,
-            UTF_8,
-            UTF_8,
-            UTF_8,
-            false,
-            SignalHandler.SIG_DFL,
-            false,
-            output);
+    Terminal terminal = open(provider);
     terminal.enterRawMode();
     // JLine's raw mode suits a line editor. Commands also need unprocessed output and blocking
     // reads.
@@ -78,5 +64,21 @@ public final class InteractiveTerminal {
     reportSize.run();
     provider.registerSignal("WINCH", reportSize);
     return terminal;
+  }
+
+  /** Hides typed input, such as a key, until the result is closed or the process terminates. */
+  public static Closeable disableEcho() throws IOException {
+    Terminal terminal = open(new FfmTerminalProvider());
+    terminal.echo(false);
+    return terminal;
+  }
+
+  private static Terminal open(TerminalProvider provider) throws IOException {
+    SystemStream output =
+        provider.isSystemStream(SystemStream.Output) ? SystemStream.Output : SystemStream.Error;
+    // JLine's signal handling is off, because it would replace the JVM's handler for SIGINT, which
+    // runs the shutdown hooks.
+    return provider.sysTerminal(
+        "skep", "ansi", false, UTF_8, UTF_8, UTF_8, false, SignalHandler.SIG_DFL, false, output);
   }
 }

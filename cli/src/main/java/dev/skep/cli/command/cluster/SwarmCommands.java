@@ -28,6 +28,8 @@ public final class SwarmCommands extends CommandGroup {
     commands.put("join", Join::new);
     commands.put("join-token", Token::new);
     commands.put("leave", Leave::new);
+    commands.put("unlock", AutolockCommands.Unlock::new);
+    commands.put("unlock-key", AutolockCommands.Key::new);
     commands.put("update", Update::new);
   }
 
@@ -102,6 +104,11 @@ public final class SwarmCommands extends CommandGroup {
         description = "Encrypt the traffic between nodes on all networks")
     private boolean encryptNetworks;
 
+    @Option(
+        names = "--autolock",
+        description = "Encrypt the managers' keys, so that a restarted manager needs an unlock key")
+    private boolean autolock;
+
     @Override
     public Integer call() {
       SwarmInitRequest request =
@@ -114,7 +121,8 @@ public final class SwarmCommands extends CommandGroup {
               pools,
               subnetSize,
               dataPathPort,
-              encryptNetworks);
+              encryptNetworks,
+              autolock);
       SwarmInitRequest.Response result =
           nodeClient().post("/swarm/init", request, SwarmInitRequest.Response.class);
       println("Swarm initialized: current node (" + result.nodeId() + ") is now a manager.\n");
@@ -122,6 +130,9 @@ public final class SwarmCommands extends CommandGroup {
       println(
           "To add a manager to this swarm, run 'skep swarm join-token manager' and follow the"
               + " instructions.\n");
+      if (autolock) {
+        println(AutolockCommands.instructions(AutolockCommands.currentKey(daemon())));
+      }
       print(
           nonDefaultPortsNote(
               result.worker().address(), daemon().get("/cluster", ClusterView.class)));
@@ -244,13 +255,23 @@ public final class SwarmCommands extends CommandGroup {
             "Encrypt the traffic between nodes on all networks, including existing ones. To turn it off, use --encrypt-networks=false")
     private @Nullable Boolean encryptNetworks;
 
+    @Option(
+        names = "--autolock",
+        description =
+            "Encrypt the managers' keys, so that a restarted manager needs an unlock key. To turn it off, use --autolock=false")
+    private @Nullable Boolean autolock;
+
     @Override
     public Integer call() {
-      if (encryptNetworks == null) {
+      if (encryptNetworks == null && autolock == null) {
         throw CliException.usage("specify a setting to change, such as --encrypt-networks");
       }
-      daemon().post("/swarm/update", new SwarmUpdateRequest(encryptNetworks));
-      println("Swarm updated.");
+      if (encryptNetworks != null) {
+        daemon().post("/swarm/update", new SwarmUpdateRequest(encryptNetworks));
+      }
+      String instructions =
+          autolock == null ? "" : AutolockCommands.update(daemon(), invocation(), autolock);
+      print("Swarm updated.\n" + instructions);
       return ok();
     }
   }

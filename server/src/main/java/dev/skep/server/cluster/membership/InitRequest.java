@@ -17,6 +17,7 @@ import dev.skep.api.model.Node;
  *     a permanent loss of quorum
  * @param availability this node's availability
  * @param spec the cluster's settings
+ * @param autolock whether a manager needs the unlock key after a restart
  */
 @Withers
 public record InitRequest(
@@ -25,10 +26,12 @@ public record InitRequest(
     String dataPathAddress,
     boolean forceNewCluster,
     Node.Availability availability,
-    Cluster.Spec spec)
+    Cluster.Spec spec,
+    boolean autolock)
     implements InitRequestBuilder.With {
   /** Returns a request with default values. */
   public static InitRequest defaults() {
-    return new InitRequest("", "", "", false, Node.Availability.ACTIVE, Cluster.Spec.defaults());
+    return new InitRequest(
+        "", "", "", false, Node.Availability.ACTIVE, Cluster.Spec.defaults(), false);
   }
 }

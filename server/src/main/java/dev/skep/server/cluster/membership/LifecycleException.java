@@ -63,6 +63,14 @@ public final class LifecycleException extends RuntimeException {
     NOT_MANAGER,
     /** The manager has not loaded the cluster state yet (503). */
     LOADING,
+    /** The manager is locked and needs the unlock key (503). */
+    LOCKED,
+    /** The manager cannot be unlocked because it is not locked (409). */
+    NOT_LOCKED,
+    /** The unlock key is wrong (401). */
+    WRONG_UNLOCK_KEY,
+    /** There were too many failed attempts (429). */
+    RATE_LIMITED,
     /** The request contains an invalid or unusable address (400). */
     BAD_ADDRESS,
     /** The join token is malformed (500 in the Docker API, 400 in the native API). */
@@ -124,6 +132,19 @@ public final class LifecycleException extends RuntimeException {
         Reason.LOADING,
         "This manager has just started and is still loading the cluster state. Try again in a"
             + " moment.");
+  }
+
+  /** Returns Docker Swarm's error for a request that a locked manager cannot serve. */
+  public static LifecycleException locked() {
+    return withCommands(
+        Reason.LOCKED,
+        "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"%1$s swarm"
+            + " unlock\" to unlock it.");
+  }
+
+  /** Returns Docker Swarm's error for an unlock request on a manager that is not locked. */
+  public static LifecycleException notLocked() {
+    return new LifecycleException(Reason.NOT_LOCKED, "swarm is not locked");
   }
 
   /** Returns Docker Swarm's error for a leave request on a node that is not part of a cluster. */

@@ -1,6 +1,8 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.util.AtomicFile;
+import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.Credentials;
@@ -18,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Manages the cluster membership files in the data directory. They are stored in a single directory
  * that is created and removed by an atomic rename, so a crash never leaves an incomplete set of
  * files.
+ *
+ * <p>With autolock, a manager's keys are encrypted. Only the instance that saved or {@linkplain
+ * #unlock unlocked} them can read them.
  */
 public final class MemberFiles {
   private static final String MEMBER_DIRECTORY = "member";
@@ -25,12 +30,11 @@ public final class MemberFiles {
   private static final String REMOVED_DIRECTORY_PREFIX = "member.removed";
   private static final String JOIN_ATTEMPT_FILE = "joining.json";
   private static final String RECORD_FILE = "node.json";
-  private static final String CREDENTIALS_FILE = "node.pem";
-  private static final String CLUSTER_KEY_FILE = "cluster.key";
   private static final String BOOTSTRAP_FILE = "bootstrap.json";
 
   private final Path root;
   private final Path member;
+  private final KeyFiles keyFiles;
 
   /**
    * Creates an accessor for the membership files.
@@ -40,6 +44,7 @@ public final class MemberFiles {
   public MemberFiles(Path root) {
     this.root = root;
     this.member = root.resolve(MEMBER_DIRECTORY);
+    this.keyFiles = new KeyFiles(member);
   }
 
   /**
@@ -66,7 +71,9 @@ public final class MemberFiles {
         AtomicFile.deleteTree(path);
       }
     }
+    AtomicFile.deleteTemporary(root.resolve(JOIN_ATTEMPT_FILE));
     if (isMember()) {
+      keyFiles.cleanUp();
       deleteJoinAttempt();
     }
   }
@@ -78,24 +85,21 @@ public final class MemberFiles {
   /**
    * Atomically creates the membership files.
    *
-   * @param key the cluster key, or null for a worker
+   * @param keys the keys of a manager, or null for a worker
    * @param bootstrapRecord the bootstrap record of a new cluster, or null when joining an existing
    *     cluster
    */
   public void create(
       MemberRecord record,
       Credentials credentials,
-      @Nullable ClusterKey key,
+      @Nullable ManagerKeys keys,
       @Nullable BootstrapRecord bootstrapRecord)
       throws IOException {
     Path staging = root.resolve(STAGING_DIRECTORY);
     AtomicFile.deleteTree(staging);
     AtomicFile.directory(staging);
     writeJson(staging.resolve(RECORD_FILE), record);
-    credentials.save(staging.resolve(CREDENTIALS_FILE));
-    if (key != null) {
-      key.save(staging.resolve(CLUSTER_KEY_FILE));
-    }
+    keyFiles.create(staging, credentials, keys);
     if (bootstrapRecord != null) {
       writeJson(staging.resolve(BOOTSTRAP_FILE), bootstrapRecord);
     }
@@ -111,6 +115,7 @@ public final class MemberFiles {
     if (isMember()) {
       Path removed = root.resolve(REMOVED_DIRECTORY_PREFIX + "." + System.nanoTime());
       AtomicFile.rename(member, removed);
+      keyFiles.lock();
       AtomicFile.deleteTree(removed);
     }
     deleteJoinAttempt();
@@ -125,19 +130,35 @@ public final class MemberFiles {
   }
 
   public Credentials credentials() throws IOException {
-    return Credentials.load(member.resolve(CREDENTIALS_FILE));
+    return keyFiles.credentials();
   }
 
   public void save(Credentials credentials) throws IOException {
-    credentials.save(member.resolve(CREDENTIALS_FILE));
+    keyFiles.save(credentials);
   }
 
   public ClusterKey clusterKey() throws IOException {
-    return ClusterKey.load(member.resolve(CLUSTER_KEY_FILE));
+    return keyFiles.clusterKey();
   }
 
-  public void save(ClusterKey key) throws IOException {
-    key.save(member.resolve(CLUSTER_KEY_FILE));
+  /** Saves the cluster key, and encrypts this node's keys if and only if there is an unlock key. */
+  public void save(ManagerKeys keys) throws IOException {
+    keyFiles.save(keys);
+  }
+
+  /** Returns the identity of this node if it is a manager whose keys have not been unlocked. */
+  public Optional<NodeIdentity> lockedManager() throws IOException {
+    return keyFiles.lockedManager();
+  }
+
+  /**
+   * Makes the keys of a locked manager readable through this instance. No file is changed.
+   *
+   * @return false if the unlock key is wrong
+   * @throws IOException if a file is corrupt; the message names the file
+   */
+  public boolean unlock(UnlockKey key) throws IOException {
+    return keyFiles.unlock(key);
   }
 
   /**
@@ -150,7 +171,7 @@ public final class MemberFiles {
 
   /** Deletes the manager-only files after this node has been demoted to a worker. */
   public void deleteManagerFiles() throws IOException {
-    Files.deleteIfExists(member.resolve(CLUSTER_KEY_FILE));
+    keyFiles.deleteClusterKey();
     Files.deleteIfExists(member.resolve(BOOTSTRAP_FILE));
     AtomicFile.deleteTree(store());
   }

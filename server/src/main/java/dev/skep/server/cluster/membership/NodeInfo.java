@@ -67,6 +67,26 @@ public record NodeInfo(
         List.of());
   }
 
+  /** Returns the status of a locked manager. As in Docker Swarm, it includes only the address. */
+  public static NodeInfo locked(String address, LocalHost host) {
+    LifecycleException error = LifecycleException.locked();
+    return new NodeInfo(
+        State.LOCKED,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        address,
+        false,
+        false,
+        String.valueOf(error.getMessage()),
+        error.dockerMessage(),
+        List.of(),
+        host.description(),
+        host.engineError(),
+        "",
+        List.of());
+  }
+
   /** The node's membership state, which corresponds to {@code LocalNodeState} in Docker Swarm. */
   public enum State {
     /** The node is not part of a cluster. */
@@ -78,6 +98,8 @@ public record NodeInfo(
      * equivalent state.
      */
     LOADING,
+    /** The node is a manager that needs the unlock key before it can start. */
+    LOCKED,
     /** The node is an active cluster member. */
     ACTIVE,
     /**

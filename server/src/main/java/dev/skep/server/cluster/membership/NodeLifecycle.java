@@ -3,6 +3,7 @@ package dev.skep.server.cluster.membership;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.cluster.store.ClusterAccess;
@@ -41,6 +42,18 @@ public interface NodeLifecycle {
    * @param force whether to leave even if this breaks quorum or removes the last manager
    */
   CompletionStage<Void> leave(boolean force);
+
+  /**
+   * Unlocks a locked manager and starts it. The stage completes when the manager is up to date, or
+   * after 10 seconds, because the other managers may still be locked. Wrong keys are rate-limited.
+   */
+  CompletionStage<Void> unlock(UnlockKey key);
+
+  /**
+   * Completes when this manager's key files match the autolock setting in its cluster state.
+   * Managers also update their files in the background. Available only on managers.
+   */
+  CompletionStage<Void> updateKeyFiles();
 
   /**
    * Returns the join token for a role. Available only on managers.

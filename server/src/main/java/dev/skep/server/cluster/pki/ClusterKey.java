@@ -2,10 +2,9 @@ package dev.skep.server.cluster.pki;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
-import dev.skep.api.util.AtomicFile;
-import java.io.IOException;
+import dev.skep.api.value.UnlockKey;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Base64;
 import java.util.random.RandomGenerator;
@@ -44,6 +43,17 @@ public record ClusterKey(Id id, Bytes secret) {
     return new ClusterKey(Id.random(random), Bytes.of(secret));
   }
 
+  /**
+   * Returns an unlock key in the form that {@link EnvelopeCipher} uses. Its ID is derived from the
+   * secret, which distinguishes a wrong unlock key from corrupt data.
+   */
+  public static ClusterKey of(UnlockKey unlockKey) {
+    ClusterKey unnamed = new ClusterKey(new Id(0, 0), unlockKey.secret());
+    ByteBuffer id =
+        ByteBuffer.wrap(unnamed.deriveKey("Generic", "skep: unlock key ID").getEncoded());
+    return new ClusterKey(new Id(id.getLong(), id.getLong()), unlockKey.secret());
+  }
+
   /** Derives a separate key for the given purpose. */
   SecretKey deriveKey(String algorithm, String purpose) {
     try {
@@ -55,30 +65,6 @@ public record ClusterKey(Id id, Bytes secret) {
                   .thenExpand(purpose.getBytes(StandardCharsets.UTF_8), KEY_BYTES));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("HKDF-SHA256 is not available in this Java runtime", e);
-    }
-  }
-
-  /** Writes the key to a file that only the user running skepd can read. */
-  public void save(Path file) throws IOException {
-    AtomicFile.write(file, text().getBytes(StandardCharsets.US_ASCII));
-  }
-
-  /**
-   * Loads a key from a file.
-   *
-   * @throws IOException if the file cannot be read or does not contain a valid key; the message
-   *     includes the file name
-   */
-  public static ClusterKey load(Path file) throws IOException {
-    String text = AtomicFile.read(file);
-    try {
-      return parse(text.strip());
-    } catch (IllegalArgumentException e) {
-      throw new IOException(
-          file
-              + " does not contain a valid cluster key ("
-              + e.getMessage()
-              + "); restore it from another manager");
     }
   }
 

@@ -1,10 +1,6 @@
 package dev.skep.server.cluster.pki;
 
 import dev.skep.api.pki.NodeIdentity;
-import dev.skep.api.util.AtomicFile;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -42,27 +38,25 @@ public record Credentials(
     return new Credentials(key, certificate, root, NodeIdentity.of(certificate));
   }
 
-  /** Atomically writes the credentials to a file that only the user running skepd can read. */
-  public void save(Path file) throws IOException {
-    String text = Pem.of(key) + Pem.of(certificate) + Pem.of(root);
-    AtomicFile.write(file, text.getBytes(StandardCharsets.US_ASCII));
+  /** Returns the private key and the certificates in PEM format. */
+  public String text() {
+    return Pem.of(key) + Pem.of(certificate) + Pem.of(root);
   }
 
   /**
-   * Loads credentials written by {@link #save}.
+   * Parses the output of {@link #text}.
    *
-   * @throws IOException if the file is missing or corrupt; the message includes the file name
+   * @throws IllegalArgumentException if the text is invalid; the message does not include the key
    */
-  public static Credentials load(Path file) throws IOException {
-    String text = AtomicFile.read(file);
+  public static Credentials parse(String text) {
+    List<X509Certificate> chain = Pem.certificates(text);
+    if (chain.size() != 2) {
+      throw new IllegalArgumentException("expected 2 certificates, found " + chain.size());
+    }
     try {
-      List<X509Certificate> chain = Pem.certificates(text);
-      if (chain.size() != 2) {
-        throw new IOException(file + " has " + chain.size() + " certificates instead of 2");
-      }
       return of(Pem.privateKey(text), chain.getFirst(), chain.getLast());
-    } catch (IllegalArgumentException | CertificateException e) {
-      throw new IOException(file + " cannot be read: " + e.getMessage(), e);
+    } catch (CertificateException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
     }
   }
 

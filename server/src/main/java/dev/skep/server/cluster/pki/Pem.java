@@ -1,16 +1,20 @@
 package dev.skep.server.cluster.pki;
 
+import dev.skep.api.value.SealedValue;
+import dev.skep.api.wire.codec.ApiCodec;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemReader;
 import org.bouncycastle.util.io.pem.PemWriter;
@@ -19,6 +23,7 @@ import org.bouncycastle.util.io.pem.PemWriter;
 public final class Pem {
   private static final String CERTIFICATE = "CERTIFICATE";
   private static final String KEY = "PRIVATE KEY";
+  private static final String SEALED = "SKEP ENCRYPTED DATA";
 
   private Pem() {}
 
@@ -37,6 +42,22 @@ public final class Pem {
    */
   public static String of(PrivateKey key) {
     return encodeBlock(KEY, key.getEncoded());
+  }
+
+  /** Encodes an encrypted value as PEM. */
+  public static String of(SealedValue value) {
+    return encodeBlock(SEALED, ApiCodec.encode(value).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Parses the encrypted value in a PEM string, or returns empty if there is none.
+   *
+   * @throws IllegalArgumentException if the value is malformed
+   */
+  public static Optional<SealedValue> sealedValue(String text) {
+    return decodeBlocks(SEALED, text).stream()
+        .findFirst()
+        .map(json -> ApiCodec.decode(new String(json, StandardCharsets.UTF_8), SealedValue.class));
   }
 
   /**

@@ -13,7 +13,8 @@
  *       is in the join token.
  *   <li>Only TLS 1.3 is used.
  *   <li>Secrets in the store are always encrypted with the cluster key. That key exists only in the
- *       managers' data directories, in files that only the user running skepd can read.
+ *       managers' data directories, in files that only the user running skepd can read. With
+ *       autolock, it is encrypted with the unlock key.
  *   <li>No string representation in this package contains a secret.
  * </ul>
  */

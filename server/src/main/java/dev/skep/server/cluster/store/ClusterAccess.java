@@ -106,6 +106,16 @@ public final class ClusterAccess {
     return cipher.digest(content);
   }
 
+  /** Encrypts a string with the cluster key, so that it can be stored in the cluster state. */
+  public SealedValue encrypt(String text) {
+    return cipher.encrypt(text);
+  }
+
+  /** Decrypts a string from the cluster state. */
+  public String decryptString(SealedValue value) {
+    return cipher.decryptString(value);
+  }
+
   /**
    * Returns the decrypted content of a staged version.
    *

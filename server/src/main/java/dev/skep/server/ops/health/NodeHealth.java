@@ -5,6 +5,7 @@ import static dev.skep.api.wire.rest.HealthView.healthy;
 import static dev.skep.api.wire.rest.HealthView.progressing;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.Task;
@@ -70,6 +71,9 @@ final class NodeHealth {
         && Objects.equals(manager.reachable(), false)
         && !state.leader().equals(Optional.of(node.id()))) {
       String message = "the leader cannot replicate the Raft log to " + manager.raftAddress();
+      if (state.cluster().map(Cluster::unlockKey).isPresent()) {
+        message += "; if it has restarted, run 'skep swarm unlock' on it";
+      }
       return Optional.of(degraded("ManagerUnreachable", message, since));
     } else if (status.heldUntil() != null) {
       return Optional.of(degraded("Flapping", status.message(), since));

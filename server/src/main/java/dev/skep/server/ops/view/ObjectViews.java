@@ -202,6 +202,7 @@ Notification.Spec spec = redaction.of(notification.spec());
         spec.subnetSize(),
         spec.dataPathPort(),
         spec.encryptNetworks(),
+        cluster.unlockKey() != null,
         formatDuration(spec.certificateExpiry()),
         cluster.meta().version(),
         cluster.meta().createdAt(),

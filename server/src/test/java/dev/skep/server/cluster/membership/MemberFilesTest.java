@@ -15,10 +15,12 @@ import dev.skep.server.cluster.pki.TestCertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +42,7 @@ class MemberFilesTest {
   private final Credentials credentials =
       new TestCertificateAuthority(new Id(3, 4)).credentials(NODE, Role.MANAGER);
   private final ClusterKey key = ClusterKey.generate(new SecureRandom());
+  private final ManagerKeys keys = new ManagerKeys(key, Optional.empty());
 
   MemberFilesTest(@TempDir Path data) {
     this.data = data;
@@ -53,7 +56,7 @@ class MemberFilesTest {
 
   @Test
   void linkPointsToMemberDirectoryAndCanBeRecreated() throws IOException {
-    files.create(RECORD, credentials, key, null);
+    files.create(RECORD, credentials, keys, null);
     Path link = data.resolve("identity");
     files.createLink(link);
     files.createLink(link);
@@ -64,7 +67,7 @@ class MemberFilesTest {
 
   @Test
   void readsBackWrittenFiles() throws IOException {
-    files.create(RECORD, credentials, key, null);
+    files.create(RECORD, credentials, keys, null);
 
     MemberFiles reopened = new MemberFiles(data);
     reopened.cleanUp();
@@ -73,6 +76,16 @@ class MemberFilesTest {
     assertThat(reopened.credentials()).isEqualTo(credentials);
     assertThat(reopened.clusterKey()).isEqualTo(key);
     assertThat(reopened.bootstrapRecord()).isEmpty();
+  }
+
+  @Test
+  void keyFilesAreReadableOnlyByOwner() throws IOException {
+    files.create(RECORD, credentials, keys, null);
+
+    for (String name : List.of("member/node.pem", "member/cluster.key")) {
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(data.resolve(name))))
+          .isEqualTo("rw-------");
+    }
   }
 
   @Test
@@ -89,7 +102,7 @@ class MemberFilesTest {
 
   @Test
   void removeDeletesAllFiles() throws IOException {
-    files.create(RECORD, credentials, key, null);
+    files.create(RECORD, credentials, keys, null);
 
     files.remove();
 
@@ -110,7 +123,7 @@ class MemberFilesTest {
 
   @Test
   void deletingManagerFilesRemovesStoreAndClusterKey() throws IOException {
-    files.create(RECORD, credentials, key, null);
+    files.create(RECORD, credentials, keys, null);
     Files.createDirectories(files.store());
 
     files.deleteManagerFiles();
@@ -147,7 +160,7 @@ class MemberFilesTest {
                   content[content.length / 2] ^= (byte) 0x80;
                   Files.write(file, content);
                 });
-    files.create(RECORD, credentials, key, null);
+    files.create(RECORD, credentials, keys, null);
     for (String name : loaders.keySet()) {
       Path file = data.resolve("member").resolve(name);
       byte[] good = Files.readAllBytes(file);

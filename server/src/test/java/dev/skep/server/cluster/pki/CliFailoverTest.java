@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node.Role;
+import dev.skep.api.value.SealedValue;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.server.dashboard.DashboardCommandRunner;
 import dev.skep.store.atomix.transport.CipherSuites;
@@ -22,6 +23,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
@@ -60,7 +62,8 @@ class CliFailoverTest {
   }
 
   private void saveCredentials(Role role) throws IOException {
-    authority.credentials(LOCAL_NODE, role).save(runDirectory.resolve("identity/node.pem"));
+    Files.writeString(
+        runDirectory.resolve("identity/node.pem"), authority.credentials(LOCAL_NODE, role).text());
   }
 
   /**
@@ -173,6 +176,15 @@ class CliFailoverTest {
     assertThatThrownBy(() -> cluster.get("/nodes"))
         .hasMessageContaining(
             "this node is a worker; run the command on a manager, such as 127.0.0.1");
+  }
+
+  @Test
+  void explainsThatAutolockPreventsFailover() throws IOException {
+    SecureRandom random = new SecureRandom();
+    SealedValue encrypted = new EnvelopeCipher(ClusterKey.generate(random), random).encrypt("key");
+    Files.writeString(runDirectory.resolve("identity/node.pem"), Pem.of(encrypted));
+    assertThatThrownBy(() -> cluster.get("/nodes"))
+        .hasMessageEndingWith("this node's key is encrypted because autolock is on");
   }
 
   @Test

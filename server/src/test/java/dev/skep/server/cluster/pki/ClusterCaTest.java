@@ -6,10 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
@@ -19,7 +15,6 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class ClusterCaTest {
   private static final Instant NOW = Instant.parse("2026-06-01T12:00:00Z");
@@ -96,25 +91,11 @@ class ClusterCaTest {
   }
 
   @Test
-  void credentialsFileIsReadableOnlyByOwner(@TempDir Path directory) throws Exception {
-    Path file = directory.resolve("node.pem");
+  void credentialsRoundTripThroughText() throws Exception {
     Credentials credentials = credentials();
 
-    credentials.save(file);
-
-    assertThat(Credentials.load(file)).isEqualTo(credentials);
-    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
-        .isEqualTo("rw-------");
+    assertThat(Credentials.parse(credentials.text())).isEqualTo(credentials);
     assertThat(credentials.toString()).doesNotContain("PRIVATE");
-  }
-
-  @Test
-  void errorForCorruptCredentialsIncludesPath(@TempDir Path directory) throws IOException {
-    Path file = Files.writeString(directory.resolve("node.pem"), "");
-
-    assertThatThrownBy(() -> Credentials.load(file))
-        .isInstanceOf(IOException.class)
-        .hasMessageContaining(file.toString());
   }
 
   @Test

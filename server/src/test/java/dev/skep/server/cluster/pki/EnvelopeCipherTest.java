@@ -5,15 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.value.SealedValue;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class EnvelopeCipherTest {
   private static final String SECRET = "correct horse battery staple";
@@ -78,27 +73,10 @@ class EnvelopeCipherTest {
   }
 
   @Test
-  void keyFileIsReadableOnlyByOwner(@TempDir Path directory) throws IOException {
-    Path file = directory.resolve("cluster.key");
-
-    key.save(file);
-
-    assertThat(ClusterKey.load(file)).isEqualTo(key);
-    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
-        .isEqualTo("rw-------");
-    assertThat(directory).isDirectoryNotContaining("glob:**.next");
-  }
-
-  @Test
-  void errorForCorruptKeyFileIncludesPathButNotContent(@TempDir Path directory) throws IOException {
-    Path file = Files.writeString(directory.resolve("cluster.key"), "nonsense");
-
-    assertThatThrownBy(() -> ClusterKey.load(file)).hasMessageContaining(file.toString());
+  void errorForCorruptKeyOmitsContent() {
     for (String corrupt :
         List.of("hunter2", "hunter2 x", key.id() + " hunter2!", "hunter2-".repeat(3) + "x y")) {
-      Files.writeString(file, corrupt);
-      assertThatThrownBy(() -> ClusterKey.load(file))
-          .hasMessageContaining(file.toString())
+      assertThatThrownBy(() -> ClusterKey.parse(corrupt))
           .hasNoCause()
           .hasMessageNotContaining("hunter2");
     }

@@ -21,6 +21,7 @@ final class OutputMasks {
           new Mask("\r?(\\x1b\\[\\d*[ABK]\r?)+", "\n"),
           new Mask("\r", ""),
           new Mask("-----BEGIN CERTIFICATE-----[^\"]*?-----END CERTIFICATE-----(\\\\n|\n)?", "PEM"),
+          new Mask("SWMKEY-1-[A-Za-z0-9+/]{43}", "UNLOCK_KEY"),
           new Mask("SWMTKN-1-[0-9a-z]+-[0-9a-z]+", "TOKEN"),
           new Mask("\\b[0-9a-f]{64}\\b", "ID"),
           new Mask("(?m)^[a-z0-9]{12}(?=$| )", "ID"),

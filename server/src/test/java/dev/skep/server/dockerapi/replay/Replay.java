@@ -31,6 +31,7 @@ final class Replay {
   /** The directory that held the stack files when the captures were recorded. */
   private static final String CAPTURED_FILES_DIRECTORY = "/srv/stacks";
 
+  private static final Pattern UNLOCK_KEY = Pattern.compile("SWMKEY-1-\\S+");
   private static final int HOSTS = 3;
   private static final String WORKER_SECRET_PREFIX = "a1dv";
   private static final String WRONG_SECRET = "a".repeat(25);
@@ -39,6 +40,7 @@ final class Replay {
   private final int hostOffset;
   private final Path files;
   private final Map<String, String> names = new HashMap<>();
+  private String unlockKey = "";
 
   /**
    * Creates a replay that uses the test bed's hosts from the given offset.
@@ -79,6 +81,15 @@ final class Replay {
     return bed.host(hostOffset + number);
   }
 
+  void restartDaemon(int host) throws IOException {
+    bed.restartDaemon(host(host));
+  }
+
+  /** Returns the unlock key that a command printed last. */
+  String unlockKey() {
+    return unlockKey;
+  }
+
   private RecordingProxy tap(int number) {
     return bed.tap(hostOffset + number);
   }
@@ -94,7 +105,10 @@ final class Replay {
       return new CaptureComparator.Outcome(
           0, "", "", exchanges.subList(exchanges.size() - 1, exchanges.size()));
     }
-    ExecResult result = docker(capture.host(), capture.command(), capture.stdin());
+    // The captures have the same placeholder for the right key and for a wrong one.
+    boolean unlocks = capture.exitCode() == 0 && UNLOCK_KEY.matcher(capture.stdin()).find();
+    ExecResult result =
+        docker(capture.host(), capture.command(), unlocks ? unlockKey : capture.stdin());
     String printed = result.stdout().replace(files.toString(), CAPTURED_FILES_DIRECTORY);
     return new CaptureComparator.Outcome(
         result.exitCode(), printed, result.stderr(), tap.drainExchanges());
@@ -107,11 +121,15 @@ final class Replay {
     for (String argument : arguments) {
       line.add(translate(argument));
     }
-    return Command.of(line)
-        .withInput(stdin)
-        .withEnvironment(
-            Map.of("DOCKER_HOST", "unix://" + tap(host).path(), "DOCKER_CONFIG", files.toString()))
-        .run(COMMAND_TIMEOUT);
+    ExecResult result =
+        Command.of(line)
+            .withInput(stdin)
+            .withEnvironment(
+                Map.of(
+                    "DOCKER_HOST", "unix://" + tap(host).path(), "DOCKER_CONFIG", files.toString()))
+            .run(COMMAND_TIMEOUT);
+    UNLOCK_KEY.matcher(result.stdout()).results().forEach(key -> unlockKey = key.group());
+    return result;
   }
 
   private String translate(String argument) throws IOException {

@@ -77,6 +77,7 @@ final class ReplayRunner {
       return;
     }
     if (!includeSlow
+        && !setup.alwaysCompared().contains(capture.name())
         && (capture.seconds() > SLOW_THRESHOLD_SECONDS
             || setup.dependsOnSlow().contains(capture.name())
             || (capture.exitCode() < 0 && !capture.isRawRequest()))) {
@@ -153,7 +154,11 @@ final class ReplayRunner {
   private void prepare(List<ReplaySetup.Step> steps) throws IOException, InterruptedException {
     for (ReplaySetup.Step step : steps) {
       if (step.kind() == '-') {
-        replay.host(step.host()).killHard();
+        if (step.command().equals("restart")) {
+          replay.restartDaemon(step.host());
+        } else {
+          replay.host(step.host()).killHard();
+        }
         continue;
       }
       String command = step.command().replace("FILES", replay.files().toString());

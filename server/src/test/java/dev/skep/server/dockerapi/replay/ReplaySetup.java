@@ -17,13 +17,16 @@ import java.util.Set;
  * The setup steps that run between captures, so that each capture starts from the state in which it
  * was recorded. In {@code setup.txt}, steps are listed under the name of the capture that they
  * precede. Steps under the heading "instead of NAME" replace a capture that is skipped because it
- * is slow. The captures in {@code dependsOnSlow} depend on the result of a slow capture.
+ * is slow. The captures in {@code dependsOnSlow} depend on the result of a slow capture. The
+ * captures in {@code alwaysCompared} are slow, but later captures need their effect.
  */
 record ReplaySetup(
     Map<String, List<Step>> stepsBefore,
     Map<String, List<Step>> replacementSteps,
-    Set<String> dependsOnSlow) {
+    Set<String> dependsOnSlow,
+    Set<String> alwaysCompared) {
   private static final String DEPENDS_ON_SLOW_PREFIX = "only after long ones ";
+  private static final String ALWAYS_COMPARED_PREFIX = "compare although slow ";
 
   /**
    * A single setup step from {@code setup.txt}.
@@ -43,12 +46,15 @@ record ReplaySetup(
     Map<String, List<Step>> stepsBefore = new HashMap<>();
     Map<String, List<Step>> replacementSteps = new HashMap<>();
     Set<String> dependsOnSlow = new HashSet<>();
+    Set<String> alwaysCompared = new HashSet<>();
     List<Step> steps = new ArrayList<>();
     for (String line : readResource("setup.txt").lines().toList()) {
       if (line.startsWith("  ")) {
         steps.add(Step.read(line.strip()));
       } else if (line.startsWith(DEPENDS_ON_SLOW_PREFIX)) {
         dependsOnSlow.addAll(List.of(line.substring(DEPENDS_ON_SLOW_PREFIX.length()).split(" ")));
+      } else if (line.startsWith(ALWAYS_COMPARED_PREFIX)) {
+        alwaysCompared.addAll(List.of(line.substring(ALWAYS_COMPARED_PREFIX.length()).split(" ")));
       } else if (!line.isBlank() && !line.startsWith("#")) {
         steps = new ArrayList<>();
         boolean replaces = line.startsWith("instead of ");
@@ -56,7 +62,7 @@ record ReplaySetup(
             .put(line.replace("instead of ", "").strip(), steps);
       }
     }
-    return new ReplaySetup(stepsBefore, replacementSteps, dependsOnSlow);
+    return new ReplaySetup(stepsBefore, replacementSteps, dependsOnSlow, alwaysCompared);
   }
 
   /** Reads a resource file of {@code KEY: text} lines into a map. */

@@ -121,6 +121,12 @@ final class ReplayTestBed implements AutoCloseable {
     await(host);
   }
 
+  /** Kills the daemon on a host and starts it again. Containers keep running. */
+  void restartDaemon(Host host) throws IOException {
+    host.process("skepd").orElseThrow().kill();
+    startDaemon(host);
+  }
+
   private void launch(Host host) throws IOException {
     Files.deleteIfExists(socket(host));
     List<String> command = new ArrayList<>(skepd);

@@ -83,6 +83,11 @@ class TranscriptIT {
     runTranscript("004");
   }
 
+  @Test
+  void containersKeepRunningWhileTheManagerIsLocked() throws Exception {
+    runTranscript("autolock");
+  }
+
   private static void runTranscript(String name) throws IOException, InterruptedException {
     Path files = Files.createDirectories(directory.resolve("play-" + name));
     for (String stack : List.of("wordpress", "voting")) {

@@ -27,6 +27,7 @@ import java.util.regex.Pattern;
  * 1* 80 3           the port is load-balanced across this number of containers
  * 1# ip link        runs a shell command on the host
  * 2- off            powers the host off; "on" powers it on again
+ * 2- restart        kills and restarts only the daemon
  * 2- cut            disconnects the host from the network; "plug" reconnects it
  * </pre>
  *
@@ -98,7 +99,10 @@ final class TranscriptRunner {
         case '$' ->
             compare(
                 entry,
-                replay.docker(entry.step.host(), ReplayRunner.parseArguments(command), "y\n"));
+                replay.docker(
+                    entry.step.host(),
+                    ReplayRunner.parseArguments(command),
+                    command.equals("swarm unlock") ? replay.unlockKey() : "y\n"));
         case '#' -> compare(entry, host.exec("sh", "-c", command));
         case '-' -> injectFault(host, command);
         case '?' -> checkPort(host, command.split(" ", 2));
@@ -120,6 +124,7 @@ final class TranscriptRunner {
         host.boot();
         bed.startDaemon(host);
       }
+      case "restart" -> bed.restartDaemon(host);
       case "cut" -> host.cutLink();
       case "plug" -> host.healLink();
       default -> throw new IllegalArgumentException("unknown fault action: " + action);

@@ -6,11 +6,13 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
+import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.BootstrapRecord;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.ManagerKeys;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.MemberRecord;
 import dev.skep.server.cluster.membership.NodeEnvironment;
@@ -57,12 +59,14 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
 
     SecureRandom random = environment.random();
     Instant now = environment.clock().instant();
-    ClusterKey key = ClusterKey.generate(random);
+    ManagerKeys keys =
+        new ManagerKeys(
+            ClusterKey.generate(random),
+            request.autolock() ? Optional.of(UnlockKey.generate(random)) : Optional.empty());
     ClusterCa ca = ClusterCa.create(now, random);
     KeyPair pair = EcKeys.generate();
     Id node = SigningRequest.nodeId(pair.getPublic());
-    BootstrapRecord bootstrapRecord =
-        bootstrapRecord(request, record, node, ca, new EnvelopeCipher(key, random));
+    BootstrapRecord bootstrapRecord = bootstrapRecord(request, record, node, ca, keys);
     NodeIdentity identity = new NodeIdentity(node, bootstrapRecord.cluster(), Node.Role.MANAGER);
     X509Certificate certificate =
         ca.issueCertificate(
@@ -75,7 +79,7 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
     files.create(
         record.withManagers(List.of(new ManagerAddress(node, record.apiAddress()))),
         new Credentials(pair.getPrivate(), certificate, ca.root(), identity),
-        key,
+        keys,
         bootstrapRecord);
     return node;
   }
@@ -92,8 +96,9 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
   }
 
   private BootstrapRecord bootstrapRecord(
-      InitRequest request, MemberRecord record, Id node, ClusterCa ca, EnvelopeCipher cipher) {
+      InitRequest request, MemberRecord record, Id node, ClusterCa ca, ManagerKeys keys) {
     SecureRandom random = environment.random();
+    EnvelopeCipher cipher = new EnvelopeCipher(keys.clusterKey(), random);
     Cluster.Trust trust =
         new Cluster.Trust(
             Pem.of(ca.root()),
@@ -116,6 +121,7 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
         Id.random(random),
         SwarmCoexistence.forLocalHost().avoidConflicts(request.spec(), hosts),
         trust,
-        firstNode);
+        firstNode,
+        keys.unlockKey().map(key -> cipher.encrypt(key.text())).orElse(null));
   }
 }

@@ -11,7 +11,6 @@ import dev.skep.server.cluster.membership.MemberRecord;
 import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.cluster.membership.NodeEnvironment;
-import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SwarmJoinToken;
@@ -22,7 +21,6 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -178,12 +176,10 @@ public final class ClusterJoiner {
           Credentials.of(
               Pem.privateKey(attempt.keyPem()), Pem.certificate(response.certificate()), root);
       NodeIdentity identity = credentials.identity();
-      @Nullable ClusterKey key =
-          identity.isManager() ? ClusterKey.parse(response.clusterKey()) : null;
       files.create(
           memberRecord.withManagers(response.managers()).withPeers(response.peers()),
           credentials,
-          key,
+          identity.isManager() ? response.managerKeys() : null,
           null);
       LOG.atInfo()
           .addKeyValue("node", identity.node())

@@ -2,10 +2,14 @@ package dev.skep.server.cluster.membership.enrollment;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.ManagerKeys;
 import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
+import dev.skep.server.cluster.pki.ClusterKey;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,6 +101,7 @@ public final class EnrollmentProtocol {
    * @param certificate the node's certificate in PEM format
    * @param root the root CA certificate in PEM format
    * @param clusterKey the encoded cluster key; empty for workers
+   * @param unlockKey the unlock key; empty for workers, and if autolock is off
    * @param managers the managers' session addresses
    * @param peers the managers' Raft addresses; empty for workers
    */
@@ -107,6 +112,7 @@ public final class EnrollmentProtocol {
       String certificate,
       String root,
       String clusterKey,
+      String unlockKey,
       List<ManagerAddress> managers,
       List<RaftPeer> peers) {
     public Response {
@@ -116,7 +122,7 @@ public final class EnrollmentProtocol {
 
     /** Creates a response that redirects the node to the leader. */
     static Response redirectTo(String leader) {
-      return new Response(leader, false, new Id(0, 0), "", "", "", List.of(), List.of());
+      return new Response(leader, false, new Id(0, 0), "", "", "", "", List.of(), List.of());
     }
 
     /**
@@ -124,10 +130,21 @@ public final class EnrollmentProtocol {
      * the leader's Raft address, start listening for the probe, and repeat the request.
      */
     static Response requireProbe(Id node, RaftPeer leader) {
-      return new Response("", true, node, "", "", "", List.of(), List.of(leader));
+      return new Response("", true, node, "", "", "", "", List.of(), List.of(leader));
     }
 
-    /** Returns a description that omits the cluster key. */
+    /**
+     * Returns the keys that a manager receives.
+     *
+     * @throws IllegalArgumentException if a key is malformed
+     */
+    public ManagerKeys managerKeys() {
+      return new ManagerKeys(
+          ClusterKey.parse(clusterKey),
+          Optional.ofNullable(unlockKey).filter(key -> !key.isEmpty()).map(UnlockKey::parse));
+    }
+
+    /** Returns a description that omits the keys. */
     @Override
     public String toString() {
       return "Response[" + (leader.isEmpty() ? node : leader) + "]";

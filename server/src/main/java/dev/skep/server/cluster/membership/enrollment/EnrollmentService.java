@@ -11,10 +11,12 @@ import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Leadership;
+import dev.skep.api.value.UnlockKey;
 import dev.skep.server.cluster.dispatcher.InitialMessages;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
+import dev.skep.server.cluster.membership.ManagerKeys;
 import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
 import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.ClusterKey;
@@ -218,6 +220,9 @@ public final class EnrollmentService {
         Pem.of(certificate),
         Pem.of(root),
         isManager ? clusterKey.text() : "",
+        isManager
+            ? ManagerKeys.of(clusterKey, cluster).unlockKey().map(UnlockKey::text).orElse("")
+            : "",
         InitialMessages.managers(state),
         isManager ? peers(state) : List.of());
   }

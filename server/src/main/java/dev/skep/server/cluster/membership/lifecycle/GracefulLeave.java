@@ -6,6 +6,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.cluster.membership.manager.RunningManager;
 import java.time.Duration;
 import java.util.List;
@@ -49,7 +50,12 @@ final class GracefulLeave {
       throw LeaveRules.withoutQuorum();
     }
     member.disconnect();
-    if (!member.agent().drain(DRAIN_TIMEOUT)) {
+    drain(member.agent());
+  }
+
+  /** Stops an agent's tasks and removes its networks. */
+  static void drain(NodeAgent agent) {
+    if (!agent.drain(DRAIN_TIMEOUT)) {
       LOG.warn(
           "some tasks did not stop within {} s and were left running", DRAIN_TIMEOUT.toSeconds());
     }

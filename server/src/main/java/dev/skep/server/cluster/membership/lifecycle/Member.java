@@ -21,7 +21,6 @@ import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
 import dev.skep.server.cluster.membership.enrollment.ManagerAddressCheck;
 import dev.skep.server.cluster.membership.manager.ManagerRole;
 import dev.skep.server.cluster.membership.manager.RunningManager;
-import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EcKeys;
@@ -364,8 +363,10 @@ public final class Member implements AutoCloseable {
               pair.getPrivate(), Pem.certificate(response.certificate()), credentials.root());
       if (renewed.identity().isManager()) {
         // Save the cluster key first, because a manager certificate without it would be useless
-        // after a crash.
-        files.save(ClusterKey.parse(response.clusterKey()));
+        // after a crash. A running manager may already have a newer unlock key than the response.
+        if (role.manager().isEmpty()) {
+          files.save(response.managerKeys());
+        }
         record.update(current -> current.withPeers(response.peers()));
       }
       files.save(renewed);

@@ -3,7 +3,9 @@ package dev.skep.server.cluster.membership.lifecycle;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.util.Futures;
+import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.cluster.membership.Await;
@@ -38,8 +40,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements the node lifecycle. A node has three states: not in a cluster, joining, or a cluster
- * member. Only one transition runs at a time.
+ * Implements the node lifecycle. A node has four states: not in a cluster, joining, a cluster
+ * member, or a locked manager. Only one transition runs at a time.
  *
  * <p>The state is derived entirely from files, so after a crash the node resumes from the last
  * persisted step.
@@ -47,6 +49,9 @@ import org.slf4j.LoggerFactory;
 public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   /** Timeout for init and join, as in Docker Swarm. */
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(20);
+
+  /** Maximum time that an unlock request waits for the manager to be up to date. */
+  private static final Duration UNLOCK_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeDaemon.class);
 
@@ -56,6 +61,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-lifecycle-", 0).factory());
   private final ReentrantLock transition = new ReentrantLock();
   private volatile @Nullable Member member;
+  private volatile @Nullable LockedManager locked;
   private volatile @Nullable ClusterJoiner pendingJoin;
   private volatile @Nullable Thread joinThread;
   private volatile String error = "";
@@ -74,7 +80,10 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
    */
   public void resume() throws IOException {
     files.cleanUp();
-    if (files.isMember()) {
+    Optional<NodeIdentity> lockedManager = files.lockedManager();
+    if (lockedManager.isPresent()) {
+      locked = new LockedManager(environment, files, lockedManager.get().node());
+    } else if (files.isMember()) {
       startMember();
     } else {
       Optional<JoinAttempt> attempt = files.joinAttempt();
@@ -104,6 +113,10 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
 
   @Override
   public NodeInfo info() {
+    @Nullable LockedManager lockedManager = locked;
+    if (lockedManager != null) {
+      return lockedManager.info();
+    }
     @Nullable Member currentMember = member;
     if (currentMember == null) {
       @Nullable ClusterJoiner joiner = pendingJoin;
@@ -145,6 +158,9 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
       @Nullable Member currentMember = member;
       if (request.forceNewCluster() && currentMember != null) {
         return forceNewCluster(currentMember);
+      }
+      if (request.forceNewCluster()) {
+        requireUnlocked();
       }
       requireNotMember();
       Id node = new ClusterBootstrap(environment, files).bootstrap(request);
@@ -270,10 +286,14 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
     return transition(
             () -> {
               @Nullable Member currentMember = member;
-              if (currentMember == null) {
+              @Nullable LockedManager lockedManager = locked;
+              if (lockedManager != null) {
+                lockedManager.prepareToLeave(force);
+              } else if (currentMember != null) {
+                new GracefulLeave(currentMember).prepare(force);
+              } else {
                 throw LifecycleException.notMember();
               }
-              new GracefulLeave(currentMember).prepare(force);
               removeMembership();
               return true;
             })
@@ -282,13 +302,57 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
 
   /** Stops the member and deletes its files. */
   private void removeMembership() throws IOException {
-    @Nullable Member currentMember = member;
-    if (currentMember != null) {
-      currentMember.close();
-    }
+    closeComponents();
     member = null;
+    locked = null;
     files.remove();
     LOG.info("this node is no longer part of a cluster");
+  }
+
+  private void closeComponents() {
+    Optional.ofNullable(locked).ifPresent(LockedManager::close);
+    Optional.ofNullable(member).ifPresent(Member::close);
+  }
+
+  @Override
+  public CompletionStage<Void> unlock(UnlockKey key) {
+    return transition(
+            () -> {
+              @Nullable LockedManager lockedManager = locked;
+              if (lockedManager == null) {
+                throw currentMember().identity().isManager()
+                    ? LifecycleException.notLocked()
+                    : LifecycleException.notManager();
+              }
+              lockedManager.unlockFiles(key);
+              lockedManager.close();
+              Member started = startMember();
+              locked = null;
+              return started;
+            })
+        .thenCompose(started ->
+            started
+                .ready()
+                .toCompletableFuture()
+                .copy()
+                .completeOnTimeout(null, UNLOCK_TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+  }
+
+  @Override
+  public CompletionStage<Void> updateKeyFiles() {
+    return CompletableFuture.runAsync(
+        () -> {
+          try {
+            manager().keyFiles().update();
+          } catch (IOException e) {
+            throw new LifecycleException(
+                Reason.CANNOT_SERVE,
+                "the autolock setting was changed, but this manager cannot update its key files"
+                    + " and will retry: "
+                    + e.getMessage());
+          }
+        },
+        executor);
   }
 
   @Override
@@ -328,7 +392,14 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
     return currentMember().tunnels();
   }
 
+  private void requireUnlocked() {
+    if (locked != null) {
+      throw LifecycleException.locked();
+    }
+  }
+
   private Member currentMember() {
+    requireUnlocked();
     @Nullable Member currentMember = member;
     if (currentMember == null) {
       throw LifecycleException.notInCluster();
@@ -350,7 +421,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   }
 
   private void requireNotMember() {
-    if (member != null) {
+    if (locked != null || member != null) {
       throw LifecycleException.alreadyMember();
     }
     if (pendingJoin != null) {
@@ -388,10 +459,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
     if (running != null) {
       running.interrupt();
     }
-    @Nullable Member currentMember = member;
-    if (currentMember != null) {
-      currentMember.close();
-    }
+    closeComponents();
     executor.shutdownNow();
   }
 }

@@ -170,6 +170,9 @@ public final class ManagerRole implements AutoCloseable {
                 environment.random()));
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
     VolumeMover mover = register(new VolumeMover(access, environment.volumes()));
+    ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
+    KeyFileUpdater keyFiles =
+        register(new KeyFileUpdater(store::state, startup::isReady, files, key, executor));
     register(
         new ChangeFeed(
             store,
@@ -177,10 +180,12 @@ public final class ManagerRole implements AutoCloseable {
               peers.committed(committed);
               reconciler.committed(committed);
               mover.committed(committed);
+              keyFiles.committed(committed);
             },
             () -> {
               peers.savePeers();
               mover.reconcile();
+              keyFiles.request();
             }));
     register(store.leadership().listen(_ -> mover.reconcile()));
     Notifier notifier =
@@ -192,7 +197,6 @@ public final class ManagerRole implements AutoCloseable {
                 clock));
     EnrollmentService enrollment =
         new EnrollmentService(access, key, cipher, store::addMember, clock, environment.random());
-    ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
     ClusterServer server =
         register(
             new ClusterServer(
@@ -207,7 +211,7 @@ public final class ManagerRole implements AutoCloseable {
                 environment.rejections()));
     server.listen(HostPort.parse(record.get().listenAddress(), 0));
     driver.start();
-    manager = Optional.of(new RunningManager(store, access, cipher, startup));
+    manager = Optional.of(new RunningManager(store, access, cipher, startup, keyFiles));
     error = "";
     LOG.atInfo()
         .addKeyValue("listen", record.get().listenAddress())
@@ -215,6 +219,7 @@ public final class ManagerRole implements AutoCloseable {
         .log("manager started");
     reconciler.start();
     notifier.start();
+    startup.loaded().thenRun(keyFiles::request);
     startup.start(record.get().peers()).whenComplete(this::onStartupCompleted);
   }
 

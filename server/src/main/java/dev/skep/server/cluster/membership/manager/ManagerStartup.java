@@ -94,7 +94,8 @@ final class ManagerStartup {
                       request,
                       bootstrapRecord.spec(),
                       bootstrapRecord.trust(),
-                      bootstrapRecord.firstNode())
+                      bootstrapRecord.firstNode(),
+                      bootstrapRecord.unlockKey())
                   .transaction()));
     }
     try {
@@ -125,6 +126,11 @@ final class ManagerStartup {
   /** Returns whether the store has loaded the cluster state. */
   Readiness readiness() {
     return readiness;
+  }
+
+  /** Returns a stage that completes when the cluster state has been loaded. */
+  CompletionStage<Void> loaded() {
+    return loaded;
   }
 
   boolean isReady() {

@@ -13,9 +13,14 @@ import dev.skep.store.atomix.ManagerAlarms;
  * @param access provides read and write access to the cluster state
  * @param cipher encrypts and decrypts the secrets in the cluster state
  * @param startup the manager's startup progress
+ * @param keyFiles applies the autolock setting to this manager's key files
  */
 public record RunningManager(
-    AtomixStore atomix, ClusterAccess access, EnvelopeCipher cipher, ManagerStartup startup) {
+    AtomixStore atomix,
+    ClusterAccess access,
+    EnvelopeCipher cipher,
+    ManagerStartup startup,
+    KeyFileUpdater keyFiles) {
   /** Returns the store, which provides the cluster state and the current leader. */
   public Store store() {
     return atomix;

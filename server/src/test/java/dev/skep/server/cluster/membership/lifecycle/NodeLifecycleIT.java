@@ -22,6 +22,7 @@ import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
+import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeInfo.State;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
 import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
@@ -220,7 +221,7 @@ class NodeLifecycleIT {
   }
 
   private Credentials credentials(String name) throws IOException {
-    return Credentials.load(files.resolve(name).resolve("member/node.pem"));
+    return new MemberFiles(files.resolve(name)).credentials();
   }
 
   private String get(TestNode manager, Credentials caller) throws Exception {
@@ -448,10 +449,7 @@ class NodeLifecycleIT {
         .until(() -> second.daemon.cluster().store().leadership().view().leader().isEmpty());
 
     InitRequest forced = InitRequest.defaults();
-    Id survivor =
-        TestNode.await(
-            second.daemon.init(
-                new InitRequest("", "", "", true, forced.availability(), forced.spec())));
+    Id survivor = TestNode.await(second.daemon.init(forced.withForceNewCluster(true)));
 
     assertThat(survivor).isEqualTo(second.id());
     eventually().until(() -> second.info().leader());

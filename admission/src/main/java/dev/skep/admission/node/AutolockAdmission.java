@@ -1,0 +1,39 @@
+package dev.skep.admission.node;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.SealedValue;
+
+/** Admission rules for autolock, which is on while the cluster has an unlock key. */
+public final class AutolockAdmission {
+  private AutolockAdmission() {}
+
+  /**
+   * Turns autolock on, or replaces the unlock key if it is already on.
+   *
+   * @param key the encrypted unlock key
+   */
+  public static AdmittedRequest setKey(ClusterState state, Request request, SealedValue key) {
+    Cluster cluster = state.cluster().orElseThrow();
+    TransactionBuilder tx = new TransactionBuilder(request, "autolock");
+    tx.update(cluster, cluster.withUnlockKey(key));
+    return (cluster.unlockKey() == null
+            ? tx.event(cluster, "AutolockEnabled", "autolock turned on")
+            : tx.event(cluster, "UnlockKeyRotated", "unlock key rotated"))
+        .build();
+  }
+
+  /** Turns autolock off. Has no effect if it is already off. */
+  public static AdmittedRequest disable(ClusterState state, Request request) {
+    Cluster cluster = state.cluster().orElseThrow();
+    TransactionBuilder tx = new TransactionBuilder(request, "autolock");
+    if (cluster.unlockKey() != null) {
+      tx.update(cluster, cluster.withUnlockKey(null));
+      tx.event(cluster, "AutolockDisabled", "autolock turned off");
+    }
+    return tx.build();
+  }
+}
