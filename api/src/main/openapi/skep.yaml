@@ -170,6 +170,65 @@ paths:
             application/json:
               schema: { type: object }
         default: { $ref: "#/components/responses/Error" }
+  /swarm/ca:
+    get:
+      tags: [swarm]
+      operationId: getCa
+      summary: Get the root CA and the progress of its rotation
+      description: Available on managers only.
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The root CA.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/CaView" }
+        default: { $ref: "#/components/responses/Error" }
+  /swarm/ca/rotate:
+    post:
+      tags: [swarm]
+      operationId: rotateCa
+      summary: Start a rotation of the root CA
+      description: Available on managers only. The rotation continues in the background.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/CaViewRotateRequest" }
+      responses:
+        "200":
+          description: The rotation has started.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/CaView" }
+        default: { $ref: "#/components/responses/Error" }
+  /swarm/ca/finish:
+    post:
+      tags: [swarm]
+      operationId: finishCaRotation
+      summary: Finish the rotation without the nodes that are down
+      description: Available on managers only. The excluded nodes must join the cluster again.
+      responses:
+        "200":
+          description: The rotation has finished.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/CaView" }
+        default: { $ref: "#/components/responses/Error" }
+  /swarm/ca/recover:
+    post:
+      tags: [swarm]
+      operationId: recoverCertificates
+      summary: Accept expired node certificates for a limited time
+      description: Applies only to the node that serves the request, and does not require a quorum.
+      responses:
+        "200":
+          description: The node accepts expired certificates.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/CaViewRecovery" }
+        default: { $ref: "#/components/responses/Error" }
   /swarm/leave:
     post:
       tags: [swarm]
@@ -1771,7 +1830,6 @@ components:
             - not-manager
             - loading
             - locked
-            - rate-limited
             - membership
             - no-quorum
             - node-unreachable
@@ -2284,6 +2342,76 @@ components:
         key:
           type: string
           description: "`SWMKEY-1-`, followed by 32 cryptographically random bytes in base64 without padding."
+    CaView:
+      description: The cluster's root CA and the progress of its rotation.
+      type: object
+      required: [certificate, rotationInProgress, desiredCertificate, nodes, lagging, trustingReplacedRoot, excluded]
+      properties:
+        certificate:
+          type: string
+          description: The PEM-encoded root certificate that the cluster trusts.
+        rotationInProgress:
+          type: boolean
+          description: Whether certificates from the previous root are still accepted.
+        desiredCertificate:
+          type: string
+          description: The PEM-encoded root certificate that signs new node certificates.
+        nodes:
+          type: integer
+          format: int32
+          description: The number of nodes, without those that an earlier rotation excluded.
+        lagging:
+          type: array
+          items:
+            $ref: "#/components/schemas/CaViewMember"
+          description: The nodes that have no certificate from the desired root yet.
+        trustingReplacedRoot:
+          type: array
+          items:
+            $ref: "#/components/schemas/CaViewMember"
+          description: The nodes that have a new certificate but still trust a replaced root.
+        excluded:
+          type: array
+          items:
+            $ref: "#/components/schemas/CaViewMember"
+          description: The nodes that must join again, because a rotation was finished without them.
+    CaViewMember:
+      description: A node that has not completed a rotation.
+      type: object
+      required: [id, hostname, down]
+      properties:
+        id:
+          type: string
+          description: The node ID.
+        hostname:
+          type: string
+          description: The node's hostname.
+        down:
+          type: boolean
+          description: Whether the node is down, so that it makes no progress.
+    CaViewRotateRequest:
+      description: A request to rotate the root CA.
+      type: object
+      properties:
+        certificate:
+          type: string
+          description: The PEM-encoded new root certificate. By default, one is generated.
+        key:
+          type: string
+          description: The PEM-encoded ECDSA private key of that certificate.
+        certificateExpirySeconds:
+          type: integer
+          format: int64
+          description: The new validity period of node certificates, or 0 to keep it.
+    CaViewRecovery:
+      description: The response to a request to recover from expired certificates.
+      type: object
+      required: [minutes]
+      properties:
+        minutes:
+          type: integer
+          format: int64
+          description: How long the node accepts expired certificates.
     SwarmLeaveRequest:
       description: A request to leave the cluster.
       type: object
@@ -3453,14 +3581,17 @@ components:
     NodeViewDetail:
       description: A node with the additional details returned by inspect.
       type: object
-      required: [node, trustRoot]
+      required: [node, trustRoot, issuer]
       properties:
         node:
           $ref: "#/components/schemas/NodeView"
           description: The node summary.
         trustRoot:
           type: string
-          description: The PEM-encoded root certificate that signed the node's certificate.
+          description: The PEM-encoded root certificate that the node trusts, or empty if the cluster no longer has it.
+        issuer:
+          type: string
+          description: The PEM-encoded certificate of the root that signed the node's certificate, or empty if the cluster no longer has it.
     NodeViewPatch:
       description: A partial update of a node.
       type: object
@@ -3879,7 +4010,7 @@ components:
     ClusterView:
       description: The cluster's settings.
       type: object
-      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptNetworks, autolock, certificateExpiry, version, createdAt, updatedAt]
+      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptNetworks, autolock, certificateExpiry, rootRotationInProgress, version, createdAt, updatedAt]
       properties:
         id:
           type: string
@@ -3925,6 +4056,9 @@ components:
         certificateExpiry:
           type: string
           description: The validity period of node certificates, for example `2160h`.
+        rootRotationInProgress:
+          type: boolean
+          description: Whether the root CA is being rotated.
         version:
           type: integer
           format: int64

@@ -101,7 +101,7 @@ final class SyntheticCluster {
             List.of(),
             VolumeInventory.EMPTY,
             null,
-            false);
+            false, null);
     return new Node(
         Metadata.of(nodeId(number), name, labels),
         Node.Role.WORKER,

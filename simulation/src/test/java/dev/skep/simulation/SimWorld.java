@@ -112,7 +112,7 @@ final class SimWorld {
         List.of(),
         VolumeInventory.EMPTY,
         null,
-        true);
+        true, null);
   }
 
   private void initialize() {

@@ -35,7 +35,7 @@ public final class ClusterAdmission {
     return tx.event(desired, "ClusterUpdated", "settings updated").build();
   }
 
-  private static void check(Cluster.Spec spec) {
+  static void check(Cluster.Spec spec) {
     if (spec.certificateExpiry().compareTo(MIN_CERTIFICATE_EXPIRY) < 0) {
       throw Rejection.invalid("minimum certificate expiry time is: 1h0m0s");
     }

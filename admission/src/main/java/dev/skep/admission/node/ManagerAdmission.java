@@ -208,12 +208,7 @@ public final class ManagerAdmission {
                 Rejection.failedPrecondition("the cluster is still being initialized; try again"));
     Cluster.Trust old = cluster.trust();
     boolean manager = role == Node.Role.MANAGER;
-    Cluster.Trust changed =
-        new Cluster.Trust(
-            old.caCertificate(),
-            old.caKey(),
-            manager ? old.workerSecret() : secret,
-            manager ? secret : old.managerSecret());
+    Cluster.Trust changed = manager ? old.withManagerSecret(secret) : old.withWorkerSecret(secret);
     TransactionBuilder tx = new TransactionBuilder(request, "join-token");
     tx.update(cluster, cluster.withTrust(changed));
     return tx.event(

@@ -50,7 +50,7 @@ final class EngineInfo {
         List.of(),
         null,
         null,
-        true);
+        true, null);
   }
 
   /** Rejects a container that uses a feature that the engine would silently ignore. */

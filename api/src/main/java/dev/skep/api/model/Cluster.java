@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import java.time.Instant;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Immutable;
@@ -186,14 +187,57 @@ public record Cluster(
   /**
    * The cluster's certificate authority and join secrets.
    *
-   * @param caCertificate the PEM-encoded root certificate that signs node certificates
+   * @param caCertificate the PEM-encoded root certificate that nodes trust; it changes when a
+   *     rotation ends
    * @param caKey the encrypted private key of the root certificate
    * @param workerSecret the encrypted secret that forms the last part of the worker join token
    * @param managerSecret the encrypted secret that forms the last part of the manager join token
+   * @param crossCertificates the PEM-encoded roots, newest first, each signed by the next one. They
+   *     let a client that trusts an earlier root verify a manager. Empty before the first rotation.
+   * @param rotation the root rotation that is in progress, or null if there is none
    */
+  @Withers
   public record Trust(
       String caCertificate,
       SealedValue caKey,
       SealedValue workerSecret,
-      SealedValue managerSecret) {}
+      SealedValue managerSecret,
+      List<String> crossCertificates,
+      @Nullable Rotation rotation)
+      implements ClusterTrustBuilder.With {
+    public Trust {
+      crossCertificates = Immutable.list(crossCertificates);
+    }
+
+    /** Creates the certificate authority of a new cluster. */
+    public Trust(
+        String caCertificate,
+        SealedValue caKey,
+        SealedValue workerSecret,
+        SealedValue managerSecret) {
+      this(caCertificate, caKey, workerSecret, managerSecret, List.of(), null);
+    }
+
+    /** Returns the PEM-encoded root certificate that signs new node certificates. */
+    public String signingCertificate() {
+      return rotation == null ? caCertificate : rotation.caCertificate();
+    }
+
+    /** Returns the encrypted private key of the {@linkplain #signingCertificate signing root}. */
+    public SealedValue signingKey() {
+      return rotation == null ? caKey : rotation.caKey();
+    }
+  }
+
+  /**
+   * A root rotation. When it ends, its values replace those with the same names in {@link Trust}.
+   *
+   * @param startedAt the time at which the rotation was requested
+   */
+  public record Rotation(
+      String caCertificate,
+      SealedValue caKey,
+      SealedValue workerSecret,
+      SealedValue managerSecret,
+      Instant startedAt) {}
 }

@@ -227,6 +227,8 @@ public record Node(
    *     cluster networks in a kernel
    * @param pullsBeforeUpdates whether the agent pulls images on request, so that updates can wait
    *     for it; false if its runtime has no images
+   * @param tls the roots in the certificate chain of the node's latest session, as verified by the
+   *     leader, or null if the node has never connected
    */
   @Withers
   public record Description(
@@ -245,7 +247,8 @@ public record Node(
       List<Port> conflictingPorts,
       @Nullable VolumeInventory volumes,
       @Nullable NodeNetworkStatus network,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean pullsBeforeUpdates)
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean pullsBeforeUpdates,
+      @Nullable Tls tls)
       implements NodeDescriptionBuilder.With {
     public Description {
       genericResources = Immutable.map(genericResources);
@@ -259,7 +262,7 @@ public record Node(
     public static Description unknown(String hostname) {
       return new Description(
           hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null,
-          null, false);
+          null, false, null);
     }
 
     /**
@@ -280,6 +283,14 @@ public record Node(
       return volumes != null && volumes.local().contains(name);
     }
   }
+
+  /**
+   * The roots that a node uses, each identified by its {@linkplain dev.skep.api.pki.CaPin pin}.
+   *
+   * @param issuer the root that signed the node's certificate
+   * @param trustRoot the root with which the node verifies its peers
+   */
+  public record Tls(String issuer, String trustRoot) {}
 
   /** A port on a host. */
   public record Port(Protocol protocol, int number) {

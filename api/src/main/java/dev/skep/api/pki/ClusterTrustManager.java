@@ -1,5 +1,7 @@
 package dev.skep.api.pki;
 
+import java.util.function.BooleanSupplier;
+import java.util.List;
 import dev.skep.api.Id;
 import java.net.Socket;
 import java.security.cert.CertificateException;
@@ -31,7 +33,7 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
   /** Selects the trusted root certificate for a peer's certificate chain. */
   public interface RootSelector {
     /**
-     * Returns the root that must have signed the first certificate of the chain.
+     * Returns the root to which the chain must lead.
      *
      * @throws CertificateException if no root is trusted for this chain
      */
@@ -40,9 +42,18 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
 
   /** Returns a trust manager for a node. The root is selected on every handshake. */
   public static ClusterTrustManager of(RootSelector root) {
+    return of(root, () -> false);
+  }
+
+  /**
+   * Returns a trust manager for a node that can temporarily accept expired certificates.
+   *
+   * @param acceptExpired returns whether expired certificates are currently accepted
+   */
+  public static ClusterTrustManager of(RootSelector root, BooleanSupplier acceptExpired) {
     return new ClusterTrustManager(
-        chain -> verify(chain[0], root.select(chain)),
-        chain -> verifyManager(chain[0], root.select(chain)));
+        chain -> verify(chain, root.select(chain), acceptExpired.getAsBoolean()),
+        chain -> verifyManager(chain, root.select(chain), acceptExpired.getAsBoolean()));
   }
 
   /**
@@ -52,7 +63,7 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
     return new ClusterTrustManager(
         ClusterTrustManager::rejectClient,
         chain -> {
-          if (!verifyManager(chain[0], root).cluster().equals(cluster)) {
+          if (!verifyManager(chain, root, false).cluster().equals(cluster)) {
             throw new CertificateException("the peer is not a manager of this cluster");
           }
         });
@@ -94,25 +105,28 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
     throw new CertificateException("client certificates are not accepted");
   }
 
-  private static NodeIdentity verify(X509Certificate leaf, X509Certificate root)
+  private static NodeIdentity verify(
+      X509Certificate[] chain, X509Certificate root, boolean acceptExpired)
       throws CertificateException {
-    checkValidity(root);
-    checkValidity(leaf);
-    try {
-      leaf.verify(root.getPublicKey());
-    } catch (java.security.GeneralSecurityException e) {
-      throw new CertificateException("the certificate was not signed by this cluster's CA", e);
+    checkValidity(root, acceptExpired);
+    List<X509Certificate> path =
+        CertificateChains.pathTo(root, List.of(chain))
+            .orElseThrow(() ->
+                new CertificateException("the certificate was not signed by this cluster's CA"));
+    for (X509Certificate certificate : path) {
+      checkValidity(certificate, acceptExpired);
     }
-    if (!leaf.getIssuerX500Principal().equals(root.getSubjectX500Principal())) {
-      throw new CertificateException("the certificate issuer does not match this cluster's CA");
-    }
-    return NodeIdentity.of(leaf);
+    return NodeIdentity.of(chain[0]);
   }
 
-  private static void checkValidity(X509Certificate certificate) throws CertificateException {
+  private static void checkValidity(X509Certificate certificate, boolean acceptExpired)
+      throws CertificateException {
     try {
       certificate.checkValidity();
     } catch (CertificateExpiredException | CertificateNotYetValidException e) {
+      if (acceptExpired && e instanceof CertificateExpiredException) {
+        return;
+      }
       throw new CertificateException(
           "the certificate "
               + certificate.getSubjectX500Principal()
@@ -139,9 +153,9 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
     return Optional.empty();
   }
 
-  private static NodeIdentity verifyManager(X509Certificate leaf, X509Certificate root)
+  private static NodeIdentity verifyManager(X509Certificate[] chain, X509Certificate root, boolean acceptExpired)
       throws CertificateException {
-    NodeIdentity identity = verify(leaf, root);
+    NodeIdentity identity = verify(chain, root, acceptExpired);
     if (!identity.isManager()) {
       throw new CertificateException("node " + identity.node() + " is not a manager");
     }

@@ -30,12 +30,11 @@ import javax.net.ssl.TrustManager;
  * link to them next to its socket.
  *
  * @param key the node's private key
- * @param certificate the node's certificate
- * @param root the CA certificate that signed all node certificates
+ * @param chain the node's certificate chain, which ends with the trusted root
  * @param managers the last known list of all managers
  */
 record NodeCredentials(
-    PrivateKey key, X509Certificate certificate, X509Certificate root, List<Manager> managers) {
+    PrivateKey key, List<X509Certificate> chain, List<Manager> managers) {
   /** Name of the symbolic link, next to the socket, that points to the credentials directory. */
   private static final String LINK = "identity";
 
@@ -46,7 +45,12 @@ record NodeCredentials(
   private static final String MANAGER = ",OU=swarm-manager,";
 
   NodeCredentials {
+    chain = List.copyOf(chain);
     managers = List.copyOf(managers);
+  }
+
+  private X509Certificate certificate() {
+    return chain.getFirst();
   }
 
   /**
@@ -77,11 +81,13 @@ record NodeCredentials(
           chain.add(parseCertificate(decodeBlock(block)));
         }
       }
+      if (chain.size() < 2) {
+        throw new GeneralSecurityException("the chain is incomplete");
+      }
       return new NodeCredentials(
           KeyFactory.getInstance("EC")
               .generatePrivate(new PKCS8EncodedKeySpec(decodeBlock(blocks.getFirst()))),
-          chain.getFirst(),
-          chain.getLast(),
+          List.copyOf(chain),
           JsonReader.read(Files.readString(directory.resolve("node.json")))
               .at("managers")
               .items()
@@ -109,7 +115,7 @@ record NodeCredentials(
    * other managers.
    */
   boolean isManager() {
-    return certificate.getSubjectX500Principal().getName().contains(MANAGER);
+    return certificate().getSubjectX500Principal().getName().contains(MANAGER);
   }
 
   /** Returns all managers except this node, each with the TLS settings for connecting to it. */
@@ -117,12 +123,14 @@ record NodeCredentials(
     KeyStore keys = KeyStore.getInstance("PKCS12");
     char[] password = new char[0];
     keys.load(null, password);
-    keys.setKeyEntry("node", key, password, new Certificate[] {certificate, root});
+    // Omit the trusted root, because a key store requires each certificate to sign the previous one.
+    keys.setKeyEntry(
+        "node", key, password, chain.subList(0, chain.size() - 1).toArray(Certificate[]::new));
     KeyManagerFactory keyManagerFactory = KeyManagerFactory.getInstance("PKIX");
     keyManagerFactory.init(keys, password);
     TrustManager trust =
-        ClusterTrustManager.forManagersOf(NodeIdentity.of(certificate).cluster(), root);
-    String self = certificate.getSubjectX500Principal().getName();
+        ClusterTrustManager.forManagersOf(NodeIdentity.of(certificate()).cluster(), chain.getLast());
+    String self = certificate().getSubjectX500Principal().getName();
     return managers.stream()
         .filter(manager -> !self.startsWith("CN=" + manager.node() + ","))
         .map(manager ->
@@ -134,6 +142,6 @@ record NodeCredentials(
   /** Returns the certificate subject. The private key is never included. */
   @Override
   public String toString() {
-    return "NodeCredentials[" + certificate.getSubjectX500Principal() + "]";
+    return "NodeCredentials[" + certificate().getSubjectX500Principal() + "]";
   }
 }

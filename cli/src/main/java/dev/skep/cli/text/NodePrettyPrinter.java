@@ -58,13 +58,13 @@ public final class NodePrettyPrinter {
     addPlugins(host, out);
     out.add("Engine Version:\t\t" + NodeTable.engine(host));
     out.addLabels("Engine Labels:", host.engineLabels());
-    addTlsInfo(detail.trustRoot(), out);
+    addTlsInfo(detail.trustRoot(), detail.issuer(), out);
     return out.text();
   }
 
-  private static void addTlsInfo(String root, LineBuilder out) {
+  private static void addTlsInfo(String root, String issuer, LineBuilder out) {
     if (!root.isEmpty()) {
-      Mapping tlsInfo = TlsInfo.of(root);
+      Mapping tlsInfo = TlsInfo.of(root, issuer);
       out.add("TLS Info:");
       out.add(" TrustRoot:");
       out.add(root);

@@ -47,6 +47,8 @@ class SwarmNodeTest {
             + node.formatted(manager)
             + ",\"trustRoot\":"
             + JsonWriter.compact(Tree.of(ROOT))
+            + ",\"issuer\":"
+            + JsonWriter.compact(Tree.of(ROOT))
             + "}");
   }
 

@@ -41,7 +41,7 @@ class ConstraintTest {
                 List.of(),
                 VolumeInventory.EMPTY,
                 null,
-                false));
+                false, null));
   }
 
   @ParameterizedTest(name = "{0}: {1}")

@@ -287,7 +287,7 @@ class NodeFilterTest {
             List.of(),
             VolumeInventory.EMPTY,
             null,
-            false));
+            false, null));
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")

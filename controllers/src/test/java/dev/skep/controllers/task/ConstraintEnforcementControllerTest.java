@@ -227,7 +227,7 @@ class ConstraintEnforcementControllerTest {
         List.of(),
         VolumeInventory.EMPTY,
         null,
-        false);
+        false, null);
   }
 
   @Test

@@ -136,7 +136,7 @@ record HostRuntime(
         List.of(),
         VolumeInventory.EMPTY,
         null,
-        false);
+        false, null);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.server.dockerapi;
 
+import dev.skep.api.wire.rest.CaView;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -42,11 +43,6 @@ final class SwarmHandlers {
           "Raft.ElectionTick",
           "Raft.HeartbeatTick",
           FORCE_ROTATE);
-
-  private static DockerException rotationUnsupported() {
-    return DockerException.unsupported(
-        "changing the cluster's root CA is not supported yet; omit the CA options");
-  }
 
   private SwarmHandlers() {}
 
@@ -97,7 +93,8 @@ final class SwarmHandlers {
 
   /** Returns the TLSInfo object, which describes the CA that signs node certificates. */
   static Tree tlsInfo(ClusterState state) {
-    return TlsInfo.of(cluster(state).trust().caCertificate());
+    Cluster.Trust trust = cluster(state).trust();
+    return TlsInfo.of(trust.caCertificate(), trust.signingCertificate());
   }
 
   private static Cluster cluster(ClusterState state) {
@@ -110,6 +107,10 @@ final class SwarmHandlers {
     Mapping body = request.body("swarm.InitRequest");
     Mapping settings = body.mappingOrEmpty("Spec");
     rejectUnsupported(settings);
+    if (hasCustomRoot(settings)) {
+      throw DockerException.unsupported(
+          "a new cluster generates its own root CA; replace it afterward with 'swarm ca --rotate'");
+    }
     rejectUnsupported(body);
     Cluster.Spec defaults = Cluster.Spec.defaults();
     List<String> pools = body.at("DefaultAddrPool").strings();
@@ -162,11 +163,8 @@ final class SwarmHandlers {
    * Rejects unsupported options, because ignoring them would suggest that they had been applied.
    */
   private static void rejectUnsupported(Mapping body) {
-    Mapping caConfig = body.mappingOrEmpty("CAConfig");
-    if (!caConfig.text("SigningCACert").isEmpty()
-        || !caConfig.text("SigningCAKey").isEmpty()
-        || caConfig.at("ExternalCAs").isPresent()) {
-      throw rotationUnsupported();
+    if (!body.at("CAConfig").at("ExternalCAs").items().isEmpty()) {
+      throw DockerException.unsupported("external CAs are not supported; omit --external-ca");
     }
   }
 
@@ -214,14 +212,29 @@ final class SwarmHandlers {
     return settings;
   }
 
-  /** Applies an update. A changed rotation counter is a request for a new root CA. */
-  private static Cluster.Spec updatedSettings(Mapping body, Cluster.Spec current) {
-    Cluster.Spec updated = settings(body, current);
-    if (!Objects.equals(
-        updated.swarmSettings().get(FORCE_ROTATE), current.swarmSettings().get(FORCE_ROTATE))) {
-      throw rotationUnsupported();
-    }
-    return updated;
+  private static boolean hasCustomRoot(Mapping spec) {
+    Mapping ca = spec.mappingOrEmpty("CAConfig");
+    return !ca.text("SigningCACert").isEmpty() || !ca.text("SigningCAKey").isEmpty();
+  }
+
+  /**
+   * Starts a root rotation if an update contains a root or changes the rotation counter.
+   *
+   * @param before the settings that the update replaced
+   */
+  private static CompletionStage<?> rotateRootIfRequested(
+      DockerRequest request, Mapping body, Cluster.Spec before) {
+    Map<String, Long> stored = before.swarmSettings();
+    boolean counterChanged =
+        !Objects.equals(storedSettings(body, stored).get(FORCE_ROTATE), stored.get(FORCE_ROTATE));
+    Mapping ca = body.mappingOrEmpty("CAConfig");
+    return counterChanged || hasCustomRoot(body)
+        ? request
+            .ops()
+            .ca()
+            .rotate(
+                new CaView.RotateRequest(ca.text("SigningCACert"), ca.text("SigningCAKey"), 0))
+        : CompletableFuture.completedStage("");
   }
 
   private static int number(Mapping body, String key, int defaultValue) {
@@ -258,17 +271,12 @@ final class SwarmHandlers {
       throw DockerException.invalid("swarm spec must be named \"default\"");
     }
     rejectUnsupported(body);
-    return AutolockHandlers.applyAfter(
-            request,
-            body,
-            () ->
-                request
-                    .ops()
-                    .swarm()
-                    .update(
-                        version,
-                        body.at("Labels").stringMap(),
-                        spec -> updatedSettings(body, spec)))
+    Map<String, String> labels = body.at("Labels").stringMap();
+    return request
+        .latestState()
+        .thenCompose(before ->
+            AutolockHandlers.applyAfter(request, body, () -> request.ops().swarm().update(version, labels, spec -> settings(body, spec)))
+                .thenCompose(_ -> rotateRootIfRequested(request, body, before.settings())))
         .thenCompose(_ -> rotateTokenIfRequested(request, "rotateWorkerToken", Node.Role.WORKER))
         .thenCompose(_ -> rotateTokenIfRequested(request, "rotateManagerToken", Node.Role.MANAGER))
         .thenApply(_ -> DockerResponse.ok());

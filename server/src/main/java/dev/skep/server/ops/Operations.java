@@ -18,6 +18,7 @@ import java.time.InstantSource;
 public record Operations(
     ReadOperations reads,
     SwarmOperations swarm,
+    CaOperations ca,
     NodeOperations nodes,
     ServiceOperations services,
     StackOperations stacks,
@@ -55,6 +56,7 @@ public record Operations(
       return new Operations(
           new ReadOperations(authorizer, logs, objects),
           new SwarmOperations(authorizer),
+          new CaOperations(authorizer),
           new NodeOperations(authorizer),
           new ServiceOperations(authorizer, images),
           new StackOperations(authorizer, images),

@@ -1,6 +1,9 @@
 package dev.skep.server.rest;
 
 import static io.vertx.core.http.HttpMethod.DELETE;
+import dev.skep.server.rest.ApiRoute.Read;
+import dev.skep.server.ops.view.CaViews;
+import dev.skep.api.wire.rest.CaView;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
 
@@ -42,6 +45,16 @@ final class SwarmRoutes {
         new Command(POST, "/swarm/init", SwarmRoutes::init),
         new Command(POST, "/swarm/join", SwarmRoutes::join),
         new Command(POST, "/swarm/update", SwarmRoutes::update),
+        new Read("/swarm/ca", (state, _) -> CaViews.of(state)),
+        new Command(
+            POST,
+            "/swarm/ca/rotate",
+            context -> context.ops().ca().rotate(context.body(CaView.RotateRequest.class))),
+        new Command(POST, "/swarm/ca/finish", context -> context.ops().ca().finish()),
+        new Command(
+            POST,
+            "/swarm/ca/recover",
+            context -> CompletableFuture.completedStage(context.ops().ca().recover())),
         new Command(POST, "/swarm/leave", SwarmRoutes::leave),
         new Command(
             POST,

@@ -165,6 +165,11 @@ final class SimulatedFleet implements AutoCloseable {
 
   private static final class FailingMembershipListener implements SessionClient.MembershipListener {
     @Override
+    public void onRootReplaced() {
+      throw new IllegalStateException("the root CA was replaced");
+    }
+
+    @Override
     public void renewCertificate() throws IOException {
       throw new IOException("unexpected certificate renewal during a benchmark run");
     }

@@ -356,14 +356,26 @@ class DockerApiTest {
   }
 
   @Test
-  void rejectsRootCertificateRotation() {
-    String update = "/swarm/update?version=" + version("/swarm");
-    Response response =
-        docker.post(update, "{\"Name\":\"default\",\"CAConfig\":{\"ForceRotate\":1}}");
-    assertThat(response.status()).isEqualTo(501);
-    assertThat(
-            docker.post(update, "{\"Orchestration\":{\"TaskHistoryRetentionLimit\":3}}").status())
+  void changedRotationCounterStartsRootRotation() {
+    String external = "{\"CAConfig\":{\"ExternalCAs\":[{\"URL\":\"https://ca\"}]}}";
+    assertThat(docker.post("/swarm/update?version=" + version("/swarm"), external).status())
+        .isEqualTo(501);
+    Tree before = docker.get("/swarm").body().at("TLSInfo");
+
+    String rotate = "{\"Name\":\"default\",\"CAConfig\":{\"ForceRotate\":1}}";
+    assertThat(docker.post("/swarm/update?version=" + version("/swarm"), rotate).status())
         .isEqualTo(200);
+
+    Tree swarm = docker.get("/swarm").body();
+    Tree during = swarm.at("TLSInfo");
+    assertThat(swarm.at("RootRotationInProgress").isTrue()).isTrue();
+    assertThat(during.at("TrustRoot").text()).isEqualTo(before.at("TrustRoot").text());
+    assertThat(during.at("CertIssuerPublicKey").text())
+        .isNotEqualTo(before.at("CertIssuerPublicKey").text());
+    docker.post("/swarm/update?version=" + version("/swarm"), rotate);
+    assertThat(docker.get("/swarm").body().at("TLSInfo").at("CertIssuerPublicKey").text())
+        .as("the issuer after an update with the same counter")
+        .isEqualTo(during.at("CertIssuerPublicKey").text());
   }
 
   @Test

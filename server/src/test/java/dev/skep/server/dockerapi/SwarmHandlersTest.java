@@ -89,7 +89,6 @@ class SwarmHandlersTest {
         .contains(
             "{\"SnapshotInterval\":5000,\"KeepOldSnapshots\":2,", "\"ForceRotate\":6000000000000");
 
-    assertThat(update(spec.replace("6000000000000", "6000000000001"))).isEqualTo(501);
     String changed = spec.replace("\"KeepOldSnapshots\":2", "\"KeepOldSnapshots\":0");
     assertThat(update(changed)).isEqualTo(200);
     assertThat(JsonWriter.compact(docker.get("/info").body().at("Swarm").at("Cluster").at("Spec")))

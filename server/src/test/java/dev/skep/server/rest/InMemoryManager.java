@@ -1,5 +1,7 @@
 package dev.skep.server.rest;
 
+import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.agent.usage.UsageMeter;
@@ -69,6 +71,8 @@ import org.jspecify.annotations.Nullable;
  * single thread.
  */
 public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
+  private static final ClusterCa CA = ClusterCa.create(Instant.now(), new SecureRandom());
+
   /** An image whose containers fail immediately. */
   static final String BROKEN_IMAGE = "broken:1";
 
@@ -215,7 +219,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         List.of(),
         VolumeInventory.EMPTY,
         null,
-        false);
+        false, null);
   }
 
   @Override
@@ -230,7 +234,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
               "advertise address must be a non-zero IP address or network interface"));
     }
     SealedValue key = envelope.encrypt("key");
-    Cluster.Trust trust = new Cluster.Trust("PEM", key, key, key);
+    Cluster.Trust trust = new Cluster.Trust(Pem.of(CA.root()), envelope.encrypt(Pem.of(CA.key())), key, key);
     NewNode first = node(SELF, selfHostname, Node.Role.MANAGER, request.availability());
     return access
         .submit(
@@ -494,6 +498,11 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         List.of(
             new NodeStatusView.Certificate(
                 selfHostname, "node", now, now.plus(Duration.ofDays(90)))));
+  }
+
+  @Override
+  public void acceptExpiredCertificates(Duration duration) {
+    // This manager has no TLS connections.
   }
 
   @Override

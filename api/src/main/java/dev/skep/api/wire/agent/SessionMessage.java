@@ -372,7 +372,10 @@ public sealed interface SessionMessage {
    * @param token the token of the request
    * @param reason a human-readable explanation
    */
-  record TunnelRejected(String token, String reason) implements SessionMessage {}
+  record TunnelRejected(String token, String reason) implements SessionMessage {
+    /** The reason if the node is about to reconnect, so that the request can be repeated. */
+    public static final String RENEWING = "it is renewing its certificate; try again";
+  }
 
   /**
    * Sent by the leader to instruct a node to connect to a manager, present the token, and relay the

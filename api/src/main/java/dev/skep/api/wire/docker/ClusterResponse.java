@@ -37,7 +37,7 @@ public final class ClusterResponse {
         .put("Spec.CAConfig.NodeCertExpiry", nanos(cluster.certificateExpiry()))
         .put("Spec.TaskDefaults", new JsonObjectBuilder().build())
         .put("Spec.EncryptionConfig.AutoLockManagers", Tree.of(cluster.autolock()))
-        .put("RootRotationInProgress", Tree.of(false))
+        .put("RootRotationInProgress", Tree.of(cluster.rootRotationInProgress()))
         .put("DefaultAddrPool", Tree.ofStrings(cluster.addressPools()))
         .put("SubnetSize", Tree.of(cluster.subnetSize()))
         .put("DataPathPort", Tree.of(cluster.dataPathPort()));

@@ -27,7 +27,7 @@ public final class NodeResponse {
         .put("Spec.Labels", Tree.ofSortedStringMap(node.labels()))
         .put("Spec.Role", Tree.of(node.role()))
         .put("Spec.Availability", Tree.of(node.availability()))
-        .put("Description", description(node.host(), detail.trustRoot()))
+        .put("Description", description(detail))
         .put("Status.State", Tree.of(node.state()))
         .putIfNotEmpty("Status.Message", Tree.of(node.messageWithConditions()))
         .put("Status.Addr", Tree.of(node.address()))
@@ -37,7 +37,9 @@ public final class NodeResponse {
         .build();
   }
 
-  private static Mapping description(HostView host, String trustRoot) {
+  private static Mapping description(NodeView.Detail detail) {
+    HostView host = detail.node().host();
+    String trustRoot = detail.trustRoot();
     JsonObjectBuilder json =
         new JsonObjectBuilder()
             .put("Hostname", Tree.of(host.hostname()))
@@ -51,7 +53,7 @@ public final class NodeResponse {
             .putIfNotEmpty(
                 "Engine.Plugins",
                 Tree.of(host.plugins().stream().map(NodeResponse::plugin).toList()));
-    return (trustRoot.isEmpty() ? json : json.put("TLSInfo", TlsInfo.of(trustRoot))).build();
+    return (trustRoot.isEmpty() ? json : json.put("TLSInfo", TlsInfo.of(trustRoot, detail.issuer()))).build();
   }
 
   private static Tree generic(Map<String, Long> amounts) {

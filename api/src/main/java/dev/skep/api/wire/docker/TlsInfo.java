@@ -1,5 +1,6 @@
 package dev.skep.api.wire.docker;
 
+import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
@@ -17,23 +18,17 @@ public final class TlsInfo {
   private TlsInfo() {}
 
   /**
-   * Describes a root certificate.
+   * Describes the trusted root and the issuer of certificates, which differ during a rotation.
    *
-   * @param root the PEM-encoded certificate; if it cannot be parsed, the result contains only the
-   *     PEM string
+   * @param root the PEM-encoded trusted root certificate
+   * @param issuer the PEM-encoded certificate of the issuer, which is omitted if it is invalid
    */
-  public static Mapping of(String root) {
+  public static Mapping of(String root, String issuer) {
     JsonObjectBuilder info = new JsonObjectBuilder().put("TrustRoot", Tree.of(root));
-    byte[] pem = root.getBytes(StandardCharsets.US_ASCII);
-    try {
-      if (CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(pem))
-          instanceof X509Certificate certificate) {
-        info.put("CertIssuerSubject", base64(certificate.getSubjectX500Principal().getEncoded()))
-            .put("CertIssuerPublicKey", base64(certificate.getPublicKey().getEncoded()));
-      }
-    } catch (CertificateException e) {
-      // Return only the PEM string, which lets the user diagnose the problem.
-    }
+    CertificateChains.parse(issuer)
+        .ifPresent(certificate ->
+            info.put("CertIssuerSubject", base64(certificate.getSubjectX500Principal().getEncoded()))
+                .put("CertIssuerPublicKey", base64(certificate.getPublicKey().getEncoded())));
     return info.build();
   }
 

@@ -20,6 +20,7 @@ import java.util.Map;
  * @param encryptNetworks whether all networks are encrypted, regardless of their options
  * @param autolock whether a manager needs the unlock key after a restart
  * @param certificateExpiry the validity period of node certificates, for example {@code 2160h}
+ * @param rootRotationInProgress whether the root CA is being rotated
  * @param version the revision at which the settings were last written
  * @param createdAt the time at which the cluster was created
  * @param updatedAt the commit time of the last update
@@ -37,6 +38,7 @@ public record ClusterView(
     boolean encryptNetworks,
     boolean autolock,
     String certificateExpiry,
+    boolean rootRotationInProgress,
     long version,
     Instant createdAt,
     Instant updatedAt) {

@@ -77,9 +77,6 @@ public record ErrorResponse(String code, String message, List<ManifestProblem> p
   /** Error code returned when this manager is locked and needs the unlock key. */
   public static final String LOCKED = "locked";
 
-  /** Error code returned after too many failed attempts. The client should retry later. */
-  public static final String RATE_LIMITED = "rate-limited";
-
   /** Error code returned when the cluster has no leader or too few managers are reachable. */
   public static final String NO_QUORUM = "no-quorum";
 

@@ -24,6 +24,7 @@ public final class SwarmCommands extends CommandGroup {
   private static final String DEFAULT_PORT = "2377";
 
   public SwarmCommands() {
+    commands.put("ca", CaCommand::new);
     commands.put("init", Init::new);
     commands.put("join", Join::new);
     commands.put("join-token", Token::new);

@@ -251,9 +251,16 @@ public final class Dispatcher implements AutoCloseable {
     if (InitialMessages.changesManagers(before, after)) {
       sessions.broadcast(new SessionMessage.Managers(InitialMessages.managers(state)));
     }
+    if (!before.map(Dispatcher::tlsOf).equals(after.map(Dispatcher::tlsOf))) {
+      before.ifPresent(node -> renewals.onRootsChanged(node.id()));
+    }
     if (after.isEmpty()) {
       before.ifPresent(node -> remove(node.id()));
     }
+  }
+
+  private static Node.@Nullable Tls tlsOf(Node node) {
+    return node.description().tls();
   }
 
   private void remove(Id node) {
@@ -303,7 +310,7 @@ public final class Dispatcher implements AutoCloseable {
       if (isLeader) {
         announceReconnectWindow(state);
         sendTask.request();
-        sessions.all().forEach(connection -> renewals.requestIfNeeded(connection, state));
+        renewals.check(sessions.all(), state);
         observeTask.request();
       }
     } catch (RuntimeException e) {
@@ -382,7 +389,7 @@ public final class Dispatcher implements AutoCloseable {
 
   private void open(SessionConnection connection, Hello hello, ClusterState state) {
     sessions.open(connection).ifPresent(previous -> previous.close(SessionCloseCode.REPLACED));
-    observed.onSessionOpened(hello, connection.channel().remoteAddress(), state.settings().lease());
+    observed.onSessionOpened(hello, connection.channel(), state.settings().lease());
     connection.open(
         new NodeSession(
             connection.channel(),
@@ -453,7 +460,7 @@ public final class Dispatcher implements AutoCloseable {
 
   /** Relays a manager's tunnel request to the target node. Can be called from any thread. */
   void onTunnelRequest(SessionConnection manager, TunnelRequest request) {
-    TunnelRelay.relay(store.state(), sessions, manager, request);
+    TunnelRelay.relay(store.state(), sessions, renewals, manager, request);
   }
 
   void onClosed(SessionConnection connection) {

@@ -53,13 +53,14 @@ final class ObservedNodes {
     this.termStart = clock.instant();
   }
 
-  void onSessionOpened(Hello hello, String address, Duration lease) {
+  void onSessionOpened(Hello hello, SessionChannel channel, Duration lease) {
     Instant now = clock.instant();
     if (lastHeartbeats.put(hello.node(), now) == null) {
       lastArrival = now;
     }
+    Node.Description description = hello.description().withTls(channel.roots().orElse(null));
     NodeObservation opened =
-        new NodeObservation(now.plus(lease), true, address, hello.description(), 0);
+        new NodeObservation(now.plus(lease), true, channel.remoteAddress(), description, 0);
     nodes.compute(
         hello.node(),
         (id, before) ->
@@ -76,10 +77,10 @@ final class ObservedNodes {
     return error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH));
   }
 
-  /** Replaces a node's description, except for the parts that the node reports separately. */
+  /** Replaces a node's description, except for the parts that are recorded separately. */
   void recordDescription(Id node, Node.Description description) {
     updateDescription(
-        node, old -> description.withVolumes(old.volumes()).withNetwork(old.network()));
+        node, old -> description.withVolumes(old.volumes()).withNetwork(old.network()).withTls(old.tls()));
   }
 
   /**

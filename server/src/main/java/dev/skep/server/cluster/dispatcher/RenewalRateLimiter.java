@@ -1,5 +1,9 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.pki.ClusterRoots;
+import dev.skep.api.model.Cluster;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Optional;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
@@ -17,7 +21,46 @@ import org.jspecify.annotations.Nullable;
 final class RenewalRateLimiter {
   private static final Duration MIN_REQUEST_INTERVAL = Duration.ofSeconds(5);
 
-  private final Map<Id, Long> lastRequestNanos = new HashMap<>();
+  /**
+   * Maximum number of renewals for a root rotation in each check. It spreads the TLS handshakes of
+   * a large cluster over time.
+   */
+  static final int MAX_ROTATION_REQUESTS = 20;
+
+  private final Map<Id, Long> lastRequestNanos = new ConcurrentHashMap<>();
+
+  /** Closes the sessions whose certificates must be renewed or are no longer accepted. */
+  void check(Iterable<SessionConnection> sessions, ClusterState state) {
+    Optional<ClusterRoots> roots = state.cluster().map(Cluster::trust).map(ClusterRoots::new);
+    int rotationRequests = 0;
+    for (SessionConnection connection : sessions) {
+      ClusterRoots.Status status =
+          roots
+              .flatMap(cluster -> connection.channel().roots().map(cluster::statusOf))
+              .orElse(ClusterRoots.Status.CURRENT);
+      if (status == ClusterRoots.Status.EXCLUDED) {
+        connection.close(SessionCloseCode.RENEW);
+      } else if (status != ClusterRoots.Status.CURRENT
+          && rotationRequests < MAX_ROTATION_REQUESTS
+          && tryAcquire(connection.node())) {
+        rotationRequests++;
+        connection.close(SessionCloseCode.RENEW);
+      } else {
+        requestForRole(connection, state);
+      }
+    }
+  }
+
+  /** Returns whether a node was asked to renew its certificate in the last few seconds. */
+  boolean isRenewing(Id node) {
+    @Nullable Long lastRequest = lastRequestNanos.get(node);
+    return lastRequest != null && System.nanoTime() - lastRequest < MIN_REQUEST_INTERVAL.toNanos();
+  }
+
+  /** Allows another request immediately, because the node's previous renewal succeeded. */
+  void onRootsChanged(Id node) {
+    lastRequestNanos.remove(node);
+  }
 
   /**
    * Requests a renewal if the role in the node's certificate differs from its role in the cluster
@@ -25,7 +68,7 @@ final class RenewalRateLimiter {
    * second case covers a node that was demoted and quickly promoted again, whose session may still
    * use a manager certificate.
    */
-  void requestIfNeeded(SessionConnection connection, ClusterState state) {
+  private void requestForRole(SessionConnection connection, ClusterState state) {
     NodeIdentity peer = connection.channel().peer();
     state
         .node(peer.node())
@@ -37,12 +80,10 @@ final class RenewalRateLimiter {
   }
 
   private boolean tryAcquire(Id node) {
-    long now = System.nanoTime();
-    @Nullable Long lastRequest = lastRequestNanos.get(node);
-    if (lastRequest != null && now - lastRequest < MIN_REQUEST_INTERVAL.toNanos()) {
+    if (isRenewing(node)) {
       return false;
     }
-    lastRequestNanos.put(node, now);
+    lastRequestNanos.put(node, System.nanoTime());
     return true;
   }
 

@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.model.Node;
+import java.util.Optional;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage;
 
@@ -7,6 +9,9 @@ import dev.skep.api.wire.agent.SessionMessage;
 public interface SessionChannel {
   /** Returns the node's identity from its certificate. */
   NodeIdentity peer();
+
+  /** Returns the roots in the node's certificate chain, or empty if TLS is not used. */
+  Optional<Node.Tls> roots();
 
   /** Returns the node's source address, without the port. */
   String remoteAddress();

@@ -13,7 +13,7 @@ public enum SessionCloseCode {
   /** This manager is not the leader and has already sent a redirect. */
   REDIRECTED(4000),
   /**
-   * The node's role differs from the one in its certificate. The node must renew the certificate
+   * The node's role or the cluster's root differs from the one in its certificate. The node must renew the certificate
    * and reconnect.
    */
   RENEW(4001),
@@ -49,7 +49,7 @@ public enum SessionCloseCode {
     return switch (this) {
       case STOPPING -> "the manager is shutting down";
       case REDIRECTED -> "the manager is not the leader";
-      case RENEW -> "this node's role changed, so its certificate must be renewed";
+      case RENEW -> "this node's role or the root CA changed, so its certificate must be renewed";
       case REMOVED -> "this node was removed from the cluster";
       case REPLACED -> "this node opened another session";
       case SLOW -> "this node responded too slowly";

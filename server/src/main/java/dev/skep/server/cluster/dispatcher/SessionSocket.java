@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.model.Node;
+import java.util.Optional;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.codec.SessionCodec;
@@ -8,7 +10,7 @@ import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.ServerWebSocket;
 
 /** A WebSocket connection from a node to this manager. */
-public record SessionSocket(NodeIdentity peer, ServerWebSocket socket) implements SessionChannel {
+public record SessionSocket(NodeIdentity peer, Optional<Node.Tls> roots, ServerWebSocket socket) implements SessionChannel {
   /** The URL path at which managers serve sessions. */
   public static final String PATH = "/skep/v1/session";
 
@@ -37,9 +39,9 @@ public record SessionSocket(NodeIdentity peer, ServerWebSocket socket) implement
   }
 
   /** Hands a node's connection to the dispatcher. Called on the connection's event loop. */
-  public static void serve(NodeIdentity peer, ServerWebSocket socket, Dispatcher dispatcher) {
+  public static void serve(NodeIdentity peer, Optional<Node.Tls> roots, ServerWebSocket socket, Dispatcher dispatcher) {
     socket.setWriteQueueMaxSize(MAX_QUEUED_BYTES);
-    SessionConnection connection = dispatcher.onConnected(new SessionSocket(peer, socket));
+    SessionConnection connection = dispatcher.onConnected(new SessionSocket(peer, roots, socket));
     MessageReader reader = new MessageReader("node " + peer.node());
     socket.binaryMessageHandler(bytes -> {
       try {

@@ -24,6 +24,7 @@ final class TunnelRelay {
   static void relay(
       ClusterState state,
       SessionRegistry sessions,
+      RenewalRateLimiter renewals,
       SessionConnection requester,
       TunnelRequest request) {
     Optional<ManagerAddress> manager =
@@ -34,6 +35,8 @@ final class TunnelRelay {
     Optional<SessionChannel> node = sessions.find(request.node()).map(SessionConnection::channel);
     if (manager.isEmpty()) {
       reject(requester, request, "only managers can request a tunnel");
+    } else if (node.isEmpty() && renewals.isRenewing(request.node())) {
+      reject(requester, request, TunnelRejected.RENEWING);
     } else if (node.isEmpty()) {
       reject(requester, request, "it is not connected to a manager; see skep node ls");
     } else if (node.get().isFull()) {

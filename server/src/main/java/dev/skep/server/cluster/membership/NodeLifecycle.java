@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership;
 
+import java.time.Duration;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -61,6 +62,15 @@ public interface NodeLifecycle {
    * @param rotate whether to generate a new token first, which invalidates the old one
    */
   CompletionStage<String> joinToken(Node.Role role, boolean rotate);
+
+  /**
+   * Makes this node accept expired certificates for a limited time, from managers and from members
+   * that request a renewal. This does not require a quorum. May block briefly.
+   *
+   * @throws LifecycleException {@link LifecycleException#notInCluster} if the node is not part of a
+   *     cluster
+   */
+  void acceptExpiredCertificates(Duration duration);
 
   /**
    * Returns the meter for the resource usage of this node and its tasks.

@@ -1,5 +1,12 @@
 package dev.skep.server.cluster.pki;
 
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.ASN1OctetString;
+import java.util.stream.Stream;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.pki.CaPin;
 import dev.skep.api.pki.NodeIdentity;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -67,21 +74,83 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
     KeyPair pair = EcKeys.generate();
     X500Principal name = new X500Principal("CN=swarm-ca");
     Date notAfter = Date.from(now.atOffset(ZoneOffset.UTC).plus(ROOT_VALIDITY).toInstant());
+    X509v3CertificateBuilder builder =
+        new JcaX509v3CertificateBuilder(
+            name,
+            randomSerial(random),
+            Date.from(now.minus(BACKDATE)),
+            notAfter,
+            name,
+            pair.getPublic());
+    byte[] keyId = keyId(pair.getPublic());
+    return new ClusterCa(signCa(builder, keyId, keyId, pair.getPrivate()), pair.getPrivate());
+  }
+
+  /** Decrypts the CA that signs new node certificates, which is the new root during a rotation. */
+  public static ClusterCa signing(Cluster.Trust trust, EnvelopeCipher cipher) {
+    return new ClusterCa(
+        Pem.certificate(trust.signingCertificate()),
+        Pem.privateKey(cipher.decryptString(trust.signingKey())));
+  }
+
+  /** Returns the certificates that follow a newly issued node certificate in its chain. */
+  public static List<X509Certificate> issuerChain(Cluster.Trust trust) {
+    return Stream.concat(trust.crossCertificates().stream(), Stream.of(trust.caCertificate()))
+        .distinct()
+        .map(Pem::certificate)
+        .toList();
+  }
+
+  /**
+   * Signs another root's name and key, so that peers that trust this root accept its certificates.
+   *
+   * @param random the generator for the serial number
+   */
+  public X509Certificate crossSign(X509Certificate other, RandomGenerator random) {
+    X509v3CertificateBuilder builder =
+        new JcaX509v3CertificateBuilder(
+            root.getSubjectX500Principal(),
+            randomSerial(random),
+            other.getNotBefore(),
+            other.getNotAfter(),
+            other.getSubjectX500Principal(),
+            other.getPublicKey());
+    return signCa(builder, keyId(other), keyId(root), key);
+  }
+
+  /**
+   * Signs a CA certificate. It has no path length limit, because each rotation extends the path.
+   * All generated roots have the same name, so clients need the key identifiers to find an issuer.
+   */
+  private static X509Certificate signCa(
+      X509v3CertificateBuilder builder, byte[] keyId, byte[] issuerKeyId, PrivateKey issuerKey) {
     try {
-      X509v3CertificateBuilder builder =
-          new JcaX509v3CertificateBuilder(
-                  name,
-                  randomSerial(random),
-                  Date.from(now.minus(BACKDATE)),
-                  notAfter,
-                  name,
-                  pair.getPublic())
-              .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
-              .addExtension(
-                  Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-      return new ClusterCa(sign(builder, pair.getPrivate()), pair.getPrivate());
+      builder
+          .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+          .addExtension(
+              Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign))
+          .addExtension(Extension.subjectKeyIdentifier, false, new SubjectKeyIdentifier(keyId))
+          .addExtension(
+              Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(issuerKeyId));
+      return sign(builder, issuerKey);
     } catch (IOException e) {
       throw new IllegalStateException("cannot encode the certificate extensions", e);
+    }
+  }
+
+  private static byte[] keyId(X509Certificate ca) {
+    byte[] extension = ca.getExtensionValue(Extension.subjectKeyIdentifier.getId());
+    return extension == null
+        ? keyId(ca.getPublicKey())
+        : SubjectKeyIdentifier.getInstance(ASN1OctetString.getInstance(extension).getOctets())
+            .getKeyIdentifier();
+  }
+
+  private static byte[] keyId(PublicKey key) {
+    try {
+      return new JcaX509ExtensionUtils().createSubjectKeyIdentifier(key).getKeyIdentifier();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("SHA-1 is not available in this Java runtime", e);
     }
   }
 
@@ -122,6 +191,8 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
                   Extension.extendedKeyUsage,
                   false,
                   usages(identity))
+              .addExtension(
+                  Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(keyId(root)))
               .addExtension(Extension.subjectAlternativeName, false, names(identity, addresses));
       return sign(builder, this.key);
     } catch (IOException e) {
@@ -169,11 +240,11 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
   }
 
   /**
-   * Returns a description that contains the digest of the root certificate and omits the private
+   * Returns a description that contains the pin of the root and omits the private
    * key.
    */
   @Override
   public String toString() {
-    return "ClusterCa[" + SwarmJoinToken.digestOf(root) + "]";
+    return "ClusterCa[" + CaPin.of(root) + "]";
   }
 }

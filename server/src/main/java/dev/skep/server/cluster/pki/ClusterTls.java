@@ -1,5 +1,13 @@
 package dev.skep.server.cluster.pki;
 
+import java.util.stream.Stream;
+import java.util.List;
+import java.time.Duration;
+import java.security.PublicKey;
+import dev.skep.api.pki.RootReplacedException;
+import dev.skep.api.pki.CertificateChains;
+import dev.skep.api.pki.CaPin;
+import dev.skep.api.model.Node;
 import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.store.atomix.transport.CipherSuites;
@@ -29,6 +37,8 @@ public final class ClusterTls {
   private static final String PROTOCOL = "TLSv1.3";
 
   private final Supplier<Credentials> credentials;
+  private volatile Supplier<Optional<String>> committedRoot = Optional::empty;
+  private volatile long acceptExpiredUntilNanos = System.nanoTime();
 
   /**
    * @param credentials supplies the current credentials; called on every handshake
@@ -40,6 +50,57 @@ public final class ClusterTls {
   /** Returns the node's current credentials. */
   public Credentials credentials() {
     return credentials.get();
+  }
+
+  /**
+   * Makes a manager stop trusting a replaced root as soon as its cluster state shows the end of the
+   * rotation. Its credentials follow with the next renewal.
+   *
+   * @param root supplies the PEM-encoded trusted root from the cluster state, which may be stale
+   */
+  public void followCommittedRoot(Supplier<Optional<String>> root) {
+    committedRoot = root;
+  }
+
+  private X509Certificate trustedRoot() {
+    Credentials own = credentials.get();
+    PublicKey issuer = own.issuer().getPublicKey();
+    if (issuer.equals(own.root().getPublicKey())) {
+      return own.root();
+    }
+    // Accept only the issuer of this node's certificate, because a stale state has an older root.
+    return committedRoot
+        .get()
+        .flatMap(CertificateChains::parse)
+        .filter(root -> root.getPublicKey().equals(issuer))
+        .orElse(own.root());
+  }
+
+  /** Accepts expired certificates in handshakes and in {@link #renewingPeer} for a limited time. */
+  public void acceptExpiredFor(Duration duration) {
+    acceptExpiredUntilNanos = System.nanoTime() + duration.toNanos();
+  }
+
+  /** Returns how much longer expired certificates are accepted, or empty if they are rejected. */
+  public Optional<Duration> remainingAcceptance() {
+    return Optional.of(Duration.ofNanos(acceptExpiredUntilNanos - System.nanoTime()))
+        .filter(Duration::isPositive);
+  }
+
+  private boolean acceptsExpired() {
+    return remainingAcceptance().isPresent();
+  }
+
+  /**
+   * Returns the roots that a peer uses, or empty if its chain does not lead to the trusted root. An
+   * open connection or a resumed TLS session can outlive the root that authenticated it.
+   */
+  public Optional<Node.Tls> rootsOf(List<X509Certificate> chain) {
+    X509Certificate root = trustedRoot();
+    return CertificateChains.pathTo(root, chain)
+        .map(path ->
+            new Node.Tls(
+                CaPin.of(path.size() > 1 ? path.get(1) : root), CaPin.of(chain.getLast())));
   }
 
   /**
@@ -80,18 +141,38 @@ public final class ClusterTls {
     return enableTls(
         options,
         ClusterTrustManager.of(chain -> {
-          X509Certificate root = chain[chain.length - 1];
-          if (chain.length < 2 || !token.matchesRoot(root)) {
-            // This message matches Docker Swarm.
-            throw new CertificateException(
-                "remote CA does not match fingerprint. Expected: " + token.rootDigest());
+          for (int i = 1; i < chain.length; i++) {
+            if (token.matchesRoot(chain[i])) {
+              return chain[i];
+            }
           }
-          return root;
+          // This message matches Docker Swarm.
+          throw new CertificateException(
+              "remote CA does not match fingerprint. Expected: " + token.rootDigest());
         }));
   }
 
   private ClusterTrustManager trustManager() {
-    return ClusterTrustManager.of(_ -> credentials.get().root());
+    return ClusterTrustManager.of(this::selectRoot, this::acceptsExpired);
+  }
+
+  /**
+   * Returns the trusted root. A peer that has replaced the root of this node's certificate would
+   * just close the connection, so this method detects that case in order to report the reason.
+   */
+  private X509Certificate selectRoot(X509Certificate[] chain) throws RootReplacedException {
+    X509Certificate root = trustedRoot();
+    X509Certificate peerRoot = chain[chain.length - 1];
+    boolean isNewer =
+        !peerRoot.equals(root)
+            && CertificateChains.pathTo(root, List.of(chain)).orElse(List.of()).stream()
+                .skip(1)
+                .anyMatch(ca -> ca.getPublicKey().equals(peerRoot.getPublicKey()))
+            && CertificateChains.isSignedBy(peerRoot, peerRoot);
+    if (isNewer && CertificateChains.pathTo(peerRoot, credentials.get().chain()).isEmpty()) {
+      throw new RootReplacedException();
+    }
+    return root;
   }
 
   private <O extends TCPSSLOptions> O configureMember(O options) {
@@ -115,17 +196,41 @@ public final class ClusterTls {
    *     options, or null if TLS is not used
    */
   public static Optional<NodeIdentity> peerIdentity(@Nullable SSLSession session) {
-    if (session == null) {
+    return identity(peerChain(session), true);
+  }
+
+  /**
+   * Returns the identity of a peer that requests a renewal. Unlike {@link #peerIdentity}, this
+   * method accepts an expired certificate during the time given to {@link #acceptExpiredFor}.
+   */
+  public Optional<NodeIdentity> renewingPeer(@Nullable SSLSession session) {
+    return identity(peerChain(session), !acceptsExpired());
+  }
+
+  private static Optional<NodeIdentity> identity(
+      List<X509Certificate> chain, boolean checkValidity) {
+    if (chain.isEmpty()) {
       return Optional.empty();
     }
     try {
-      Certificate[] chain = session.getPeerCertificates();
-      X509Certificate leaf = (X509Certificate) chain[0];
-      // Check the validity here because a resumed session bypasses the trust manager.
-      leaf.checkValidity();
-      return Optional.of(NodeIdentity.of(leaf));
-    } catch (SSLPeerUnverifiedException | CertificateException e) {
+      if (checkValidity) {
+        // Check the validity here because a resumed session bypasses the trust manager.
+        chain.getFirst().checkValidity();
+      }
+      return Optional.of(NodeIdentity.of(chain.getFirst()));
+    } catch (CertificateException e) {
       return Optional.empty();
+    }
+  }
+
+  /** Returns the certificates that the peer presented, if any. */
+  public static List<X509Certificate> peerChain(@Nullable SSLSession session) {
+    try {
+      return session == null
+          ? List.of()
+          : Stream.of(session.getPeerCertificates()).map(X509Certificate.class::cast).toList();
+    } catch (SSLPeerUnverifiedException e) {
+      return List.of();
     }
   }
 }

@@ -14,46 +14,70 @@ import org.jspecify.annotations.Nullable;
  * effect without a restart.
  */
 final class NodeKeyManager extends X509ExtendedKeyManager {
-  private static final String ALIAS = "node";
-
   private final Supplier<Credentials> credentials;
+  private volatile Credentials previous;
+  private volatile Credentials current;
 
   NodeKeyManager(Supplier<Credentials> credentials) {
     this.credentials = credentials;
+    this.previous = credentials.get();
+    this.current = previous;
+  }
+
+  /**
+   * Returns an alias for the current credentials. A handshake fetches the key and the chain in two
+   * calls, and they must match even if the credentials are renewed in between.
+   */
+  private synchronized String alias() {
+    Credentials latest = credentials.get();
+    if (!latest.certificate().equals(current.certificate())) {
+      previous = current;
+      current = latest;
+    }
+    return aliasOf(latest);
+  }
+
+  private static String aliasOf(Credentials credentials) {
+    return credentials.certificate().getSerialNumber().toString();
+  }
+
+  private Credentials find(String alias) {
+    Credentials latest = current;
+    return alias.equals(aliasOf(latest)) ? latest : previous;
   }
 
   @Override
   public String[] getClientAliases(String keyType, Principal @Nullable [] issuers) {
-    return new String[] {ALIAS};
+    return new String[] {alias()};
   }
 
   @Override
   public String chooseClientAlias(
       String[] keyType, Principal @Nullable [] issuers, @Nullable Socket socket) {
-    return ALIAS;
+    return alias();
   }
 
   @Override
   public String[] getServerAliases(String keyType, Principal @Nullable [] issuers) {
-    return new String[] {ALIAS};
+    return new String[] {alias()};
   }
 
   @Override
   public String chooseServerAlias(
       String keyType, Principal @Nullable [] issuers, @Nullable Socket socket) {
-    return ALIAS;
+    return alias();
   }
 
   @Override
   public String chooseEngineClientAlias(
       String[] keyType, Principal @Nullable [] issuers, SSLEngine engine) {
-    return ALIAS;
+    return alias();
   }
 
   @Override
   public String chooseEngineServerAlias(
       String keyType, Principal @Nullable [] issuers, SSLEngine engine) {
-    return ALIAS;
+    return alias();
   }
 
   /**
@@ -62,12 +86,11 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
    */
   @Override
   public X509Certificate[] getCertificateChain(String alias) {
-    Credentials current = credentials.get();
-    return new X509Certificate[] {current.certificate(), current.root()};
+    return find(alias).chain().toArray(X509Certificate[]::new);
   }
 
   @Override
   public PrivateKey getPrivateKey(String alias) {
-    return credentials.get().key();
+    return find(alias).key();
   }
 }

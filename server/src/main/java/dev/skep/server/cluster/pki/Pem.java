@@ -2,6 +2,7 @@ package dev.skep.server.cluster.pki;
 
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.wire.codec.ApiCodec;
+import java.util.stream.Collectors;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringReader;
@@ -34,6 +35,11 @@ public final class Pem {
     } catch (GeneralSecurityException e) {
       throw new IllegalArgumentException("cannot encode the certificate", e);
     }
+  }
+
+  /** Encodes certificates as PEM, in order. */
+  public static String of(List<X509Certificate> certificates) {
+    return certificates.stream().map(Pem::of).collect(Collectors.joining());
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.pki;
 
+import dev.skep.api.pki.CaPin;
 import dev.skep.api.Id;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -14,13 +15,12 @@ import java.util.regex.Pattern;
  * The token that a new node needs to join the cluster. It uses Docker Swarm's format, {@code
  * SWMTKN-1-<50 characters>-<25 characters>}, with both parts in base 36.
  *
- * @param rootDigest the SHA-256 digest of the root certificate, which identifies the cluster
+ * @param rootDigest the {@linkplain CaPin digest} of the root's public key, which identifies the cluster
  * @param secret the secret part, which determines the node's role
  */
 public record SwarmJoinToken(String rootDigest, String secret) {
   private static final Pattern TOKEN_PATTERN =
       Pattern.compile("SWMTKN-1-([0-9a-z]{50})-([0-9a-z]{25})");
-  private static final int DIGEST_LENGTH = 50;
 
   /** Generates a random secret for a token. */
   public static String newSecret(RandomGenerator random) {
@@ -29,7 +29,7 @@ public record SwarmJoinToken(String rootDigest, String secret) {
 
   /** Creates a token from a root certificate and a secret. */
   public static SwarmJoinToken of(X509Certificate root, String secret) {
-    return new SwarmJoinToken(digestOf(root), secret);
+    return new SwarmJoinToken(CaPin.of(root), secret);
   }
 
   /**
@@ -47,7 +47,7 @@ public record SwarmJoinToken(String rootDigest, String secret) {
 
   /** Returns whether the certificate matches this token's root digest. */
   public boolean matchesRoot(X509Certificate root) {
-    return rootDigest.equals(digestOf(root));
+    return rootDigest.equals(CaPin.of(root));
   }
 
   /** Returns whether the token has the expected secret, using a constant-time comparison. */
@@ -59,17 +59,6 @@ public record SwarmJoinToken(String rootDigest, String secret) {
   /** Returns the full token, including the secret, in the form that users copy. */
   public String text() {
     return "SWMTKN-1-" + rootDigest + "-" + secret;
-  }
-
-  /** Returns the SHA-256 digest of a certificate in base 36, padded to 50 characters. */
-  static String digestOf(X509Certificate certificate) {
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded());
-      String digits = new BigInteger(1, digest).toString(Character.MAX_RADIX);
-      return "0".repeat(DIGEST_LENGTH - digits.length()) + digits;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("SHA-256 is not available in this Java runtime", e);
-    }
   }
 
   /** Returns a description that contains the root digest and omits the secret. */

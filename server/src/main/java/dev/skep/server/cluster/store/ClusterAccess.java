@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.store;
 
+import dev.skep.server.cluster.pki.NewRoot;
+import dev.skep.api.model.Cluster;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.policy.PolicyReview;
 import dev.skep.admission.policy.SchemaValidator;
@@ -96,6 +98,15 @@ public final class ClusterAccess {
                 digest,
                 PayloadAdmission.blobId(result.admitted().transaction().id()),
                 content.length()));
+  }
+
+  /**
+   * Creates the successor of the cluster's signing root, with its key encrypted.
+   *
+   * @throws IllegalArgumentException as described for {@link NewRoot#create}
+   */
+  public NewRoot newRoot(Cluster.Trust trust, String certificate, String key) {
+    return NewRoot.create(trust, certificate, key, cipher, clock.instant(), random);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.tunnel;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import dev.skep.api.Id;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
@@ -62,7 +63,14 @@ public final class NodeTunnels implements AutoCloseable {
       "the node did not connect in time; it may be overloaded, unable to reach this manager, or"
           + " running an older version of skepd";
 
-  private record PendingRequest(Id node, CompletableFuture<PendingTunnel> tunnel) {}
+  /** Delay before a request is repeated while this manager or the node reconnects to the leader. */
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+  /** Maximum number of repetitions. A certificate renewal normally needs one or two. */
+  private static final int MAX_RETRIES = 20;
+
+  private record PendingRequest(
+      TunnelRequest request, CompletableFuture<PendingTunnel> tunnel, AtomicInteger retries) {}
 
   private final Predicate<TunnelRequest> sendToLeader;
   private final RandomGenerator random;
@@ -100,7 +108,7 @@ public final class NodeTunnels implements AutoCloseable {
    *     whose message gives the reason but does not name the node
    */
   public CompletionStage<PendingTunnel> toEngine(Id node) {
-    return open(node, token -> new EngineTunnelRequest(token, node));
+    return open(token -> new EngineTunnelRequest(token, node));
   }
 
   /**
@@ -109,7 +117,7 @@ public final class NodeTunnels implements AutoCloseable {
    * @return a stage that completes or fails as described for {@link #toEngine}
    */
   public CompletionStage<PendingTunnel> toDaemon(Id node) {
-    return open(node, token -> new DaemonTunnelRequest(token, node));
+    return open(token -> new DaemonTunnelRequest(token, node));
   }
 
   /**
@@ -118,11 +126,10 @@ public final class NodeTunnels implements AutoCloseable {
    * @return a stage that completes or fails as described for {@link #toEngine}
    */
   public CompletionStage<PendingTunnel> toPort(Id node, ContainerPort port) {
-    return open(node, token -> new PortTunnelRequest(token, node, port));
+    return open(token -> new PortTunnelRequest(token, node, port));
   }
 
-  private CompletionStage<PendingTunnel> open(
-      Id node, Function<String, TunnelRequest> requestFactory) {
+  private CompletionStage<PendingTunnel> open(Function<String, TunnelRequest> requestFactory) {
     if (channels.size() + pendingRequests.size() >= MAX_TUNNELS) {
       return CompletableFuture.failedStage(
           new UnreachableException(
@@ -134,13 +141,29 @@ public final class NodeTunnels implements AutoCloseable {
     random.nextBytes(tokenBytes);
     String token = HexFormat.of().formatHex(tokenBytes);
     CompletableFuture<PendingTunnel> tunnel = new CompletableFuture<>();
-    pendingRequests.put(token, new PendingRequest(node, tunnel));
+    pendingRequests.put(
+        token, new PendingRequest(requestFactory.apply(token), tunnel, new AtomicInteger()));
     CompletableFuture.delayedExecutor(timeout.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
         .execute(() -> fail(token, TIMEOUT_MESSAGE));
-    if (!sendToLeader.test(requestFactory.apply(token))) {
-      fail(token, "the cluster has no leader: try again in a few seconds");
-    }
+    send(token);
     return tunnel;
+  }
+
+  private void send(String token) {
+    @Nullable PendingRequest pending = pendingRequests.get(token);
+    if (pending != null && !sendToLeader.test(pending.request())) {
+      retryOrFail(token, "the cluster has no leader: try again in a few seconds");
+    }
+  }
+
+  private void retryOrFail(String token, String message) {
+    @Nullable PendingRequest pending = pendingRequests.get(token);
+    if (pending != null && pending.retries().incrementAndGet() <= MAX_RETRIES) {
+      CompletableFuture.delayedExecutor(RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+          .execute(() -> send(token));
+    } else {
+      fail(token, message);
+    }
   }
 
   private void fail(String token, String message) {
@@ -152,7 +175,11 @@ public final class NodeTunnels implements AutoCloseable {
 
   /** Fails a tunnel request that the leader could not deliver to the node. */
   public void onRejected(TunnelRejected rejection) {
-    fail(rejection.token(), rejection.reason());
+    if (rejection.reason().equals(TunnelRejected.RENEWING)) {
+      retryOrFail(rejection.token(), rejection.reason());
+    } else {
+      fail(rejection.token(), rejection.reason());
+    }
   }
 
   /** Handles a tunnel connection from a node. Must be called on the connection's event loop. */
@@ -160,7 +187,7 @@ public final class NodeTunnels implements AutoCloseable {
     String token = request.headers().get(TOKEN_HEADER);
     @Nullable PendingRequest pending = token == null ? null : pendingRequests.get(token);
     if (pending == null
-        || !pending.node().equals(peer.node())
+        || !pending.request().node().equals(peer.node())
         || !pendingRequests.remove(token, pending)) {
       request
           .response()

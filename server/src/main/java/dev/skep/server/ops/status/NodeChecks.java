@@ -78,7 +78,7 @@ public record NodeChecks(List<NodeStatusView> reports, List<Problem> problems) {
   private static Problem expiring(Node node, Certificate certificate) {
     String message =
         isRoot(certificate)
-            ? "the root CA certificate expires at %s; migrate to a new cluster before then"
+            ? "the root CA certificate expires at %s; run 'skep swarm ca --rotate' before then"
             : "the node certificate was not renewed and expires at %s; check the node's daemon log";
     HealthView health =
         HealthView.degraded(

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.api.pki.ClusterRoots;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
@@ -33,8 +34,18 @@ public final class NodeViews {
   public static NodeView.Detail detail(
       ClusterHealth health, Node node, Optional<Id> self, List<ManagerAlarm> alarms) {
     ClusterState state = health.state();
-    String root = state.cluster().map(Cluster::trust).map(Cluster.Trust::caCertificate).orElse("");
-    return new NodeView.Detail(of(health, node, self, alarms), root);
+    NodeView view = of(health, node, self, alarms);
+    Optional<Cluster.Trust> trust = state.cluster().map(Cluster::trust);
+    Node.Tls tls = node.description().tls();
+    if (tls == null || trust.isEmpty()) {
+      String root = trust.map(Cluster.Trust::caCertificate).orElse("");
+      return new NodeView.Detail(view, root, root);
+    }
+    ClusterRoots roots = new ClusterRoots(trust.get());
+    return new NodeView.Detail(
+        view,
+        roots.certificateOf(tls.trustRoot()).orElse(""),
+        roots.certificateOf(tls.issuer()).orElse(""));
   }
 
   /**

@@ -204,6 +204,7 @@ Notification.Spec spec = redaction.of(notification.spec());
         spec.encryptNetworks(),
         cluster.unlockKey() != null,
         formatDuration(spec.certificateExpiry()),
+        cluster.trust().rotation() != null,
         cluster.meta().version(),
         cluster.meta().createdAt(),
         cluster.meta().updatedAt());

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.model.Node;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.pki.NodeIdentity;
@@ -13,6 +14,7 @@ final class FakeChannel implements SessionChannel {
   final List<SessionMessage> sent = new CopyOnWriteArrayList<>();
   volatile Optional<SessionCloseCode> closeCode = Optional.empty();
   volatile boolean full;
+  volatile Optional<Node.Tls> roots = Optional.empty();
   private final NodeIdentity peer;
 
   FakeChannel(Id node, Role role) {
@@ -36,6 +38,11 @@ final class FakeChannel implements SessionChannel {
   @Override
   public NodeIdentity peer() {
     return peer;
+  }
+
+  @Override
+  public Optional<Node.Tls> roots() {
+    return roots;
   }
 
   @Override

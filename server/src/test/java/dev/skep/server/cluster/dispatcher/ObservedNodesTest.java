@@ -30,7 +30,7 @@ class ObservedNodesTest {
 
   private void open() {
     observed.onSessionOpened(
-        new Hello(NODE, Node.Description.unknown("n"), null), "10.0.0.1", LEASE);
+        new Hello(NODE, Node.Description.unknown("n"), null), new FakeChannel(NODE, Node.Role.WORKER), LEASE);
   }
 
   @Test

@@ -338,7 +338,7 @@ class SessionTlsTest {
                     if (managerIsNewer) {
                       socket.writeBinaryMessage(unknownMessage);
                     }
-                    SessionSocket.serve(peer, socket, dispatcher);
+                    SessionSocket.serve(peer, Optional.empty(), socket, dispatcher);
                   });
             })
             .listen(port, "127.0.0.1")
@@ -383,6 +383,11 @@ class SessionTlsTest {
   }
 
   private final class RecordingMembershipListener implements SessionClient.MembershipListener {
+    @Override
+    public void onRootReplaced() {
+      throw new AssertionError("the root is never replaced in these tests");
+    }
+
     @Override
     public void renewCertificate() throws IOException {
       events.add("renew");

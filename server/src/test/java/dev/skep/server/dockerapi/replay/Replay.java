@@ -32,6 +32,10 @@ final class Replay {
   private static final String CAPTURED_FILES_DIRECTORY = "/srv/stacks";
 
   private static final Pattern UNLOCK_KEY = Pattern.compile("SWMKEY-1-\\S+");
+
+  /** The exit code of the timeout command if it had to end its child. */
+  private static final int TIMED_OUT = 124;
+
   private static final int HOSTS = 3;
   private static final String WORKER_SECRET_PREFIX = "a1dv";
   private static final String WRONG_SECRET = "a".repeat(25);
@@ -107,11 +111,15 @@ final class Replay {
     }
     // The captures have the same placeholder for the right key and for a wrong one.
     boolean unlocks = capture.exitCode() == 0 && UNLOCK_KEY.matcher(capture.stdin()).find();
-    ExecResult result =
-        docker(capture.host(), capture.command(), unlocks ? unlockKey : capture.stdin());
+    // A command that did not exit during the recording must still be running after a few seconds.
+    boolean waits = capture.exitCode() < 0;
+    List<String> command = new java.util.ArrayList<>(waits ? List.of("timeout", "5") : List.of());
+    command.addAll(capture.command());
+    ExecResult result = docker(capture.host(), command, unlocks ? unlockKey : capture.stdin());
+    int exitCode = waits && result.exitCode() == TIMED_OUT ? capture.exitCode() : result.exitCode();
     String printed = result.stdout().replace(files.toString(), CAPTURED_FILES_DIRECTORY);
     return new CaptureComparator.Outcome(
-        result.exitCode(), printed, result.stderr(), tap.drainExchanges());
+        exitCode, printed, result.stderr(), tap.drainExchanges());
   }
 
   /** Runs the docker CLI against a host. */

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.dispatcher.client;
 
+import java.util.Comparator;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,6 +21,7 @@ public final class KnownManagers {
   private List<String> untried = new ArrayList<>();
   private @Nullable String preferred;
   private @Nullable String lastFailed;
+  private @Nullable String lastConnected;
 
   /**
    * @param managers the previously known managers; must not be empty
@@ -38,6 +40,13 @@ public final class KnownManagers {
   /** Returns all known managers, in the order in which they were received. */
   public synchronized List<ManagerAddress> all() {
     return managers;
+  }
+
+  /** Returns all known managers, starting with the one that accepted the latest session. */
+  public synchronized List<ManagerAddress> leaderFirst() {
+    return managers.stream()
+        .sorted(Comparator.comparing(manager -> !manager.address().equals(lastConnected)))
+        .toList();
   }
 
   /** Replaces the list with one received from a manager. An empty list is ignored. */
@@ -72,6 +81,7 @@ public final class KnownManagers {
 
   /** Records that a session was established at this address. */
   synchronized void markConnected(String address) {
+    lastConnected = address;
     if (address.equals(lastFailed)) {
       lastFailed = null;
     }

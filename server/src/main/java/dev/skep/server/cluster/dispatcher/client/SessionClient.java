@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.dispatcher.client;
 
+import dev.skep.api.pki.RootReplacedException;
 import dev.skep.api.Id;
 import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.util.Backoff;
@@ -73,8 +74,11 @@ public final class SessionClient implements AutoCloseable {
 
   /** Callbacks for changes to the node's membership. Implementations may block. */
   public interface MembershipListener {
-    /** Renews the node's certificate, which no longer matches its role. */
+    /** Renews the node's certificate, which no longer matches its role or the cluster's root. */
     void renewCertificate() throws IOException;
+
+    /** Called when a root rotation was finished without this node. */
+    void onRootReplaced();
 
     /** Called when the node has been removed from the cluster. */
     void onRemoved();
@@ -188,6 +192,9 @@ public final class SessionClient implements AutoCloseable {
           .addKeyValue("manager", address)
           .log("cannot establish a session: {}", e.getMessage());
       ClusterTrustManager.findValidityError(e).ifPresent(membership::onCertificateOutsideValidity);
+      if (RootReplacedException.caused(e)) {
+        membership.onRootReplaced();
+      }
     } catch (RuntimeException e) {
       if (closed) {
         // The agent may have converted the interrupt from close() into another exception.
@@ -212,7 +219,7 @@ public final class SessionClient implements AutoCloseable {
         yield serve(new ActiveSession(link, welcome, engineError), welcome, address);
       }
       case Event.Received(Redirect redirect) -> followRedirect(redirect);
-      case Event.Closed closedByManager -> handleClose(closedByManager);
+      case Event.Closed closedByManager -> handleClose(closedByManager, address);
       default -> throw new IOException("unexpected response to hello: " + response);
     };
   }
@@ -260,18 +267,22 @@ public final class SessionClient implements AutoCloseable {
         }
         case Event.Closed closedByManager -> {
           LOG.atInfo().addKeyValue("manager", address).log("session ended: {}", closedByManager);
+          established = false;
           managers.markFailed(address);
-          return handleClose(closedByManager);
+          return handleClose(closedByManager, address);
         }
       }
     }
     return Duration.ZERO;
   }
 
-  private Duration handleClose(Event.Closed end) throws IOException {
+  private Duration handleClose(Event.Closed end, String address) throws IOException {
     Optional<SessionCloseCode> reason = SessionCloseCode.of(end.code());
     if (reason.equals(Optional.of(SessionCloseCode.RENEW))) {
+      // The leader did not fail, so return to it instead of trying a manager that may be down.
+      managers.markConnected(address);
       membership.renewCertificate();
+      managers.prefer(address);
       return Duration.ZERO;
     }
     if (reason.equals(Optional.of(SessionCloseCode.REMOVED))) {

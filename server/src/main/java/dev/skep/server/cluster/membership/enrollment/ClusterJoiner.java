@@ -166,15 +166,12 @@ public final class ClusterJoiner {
   private Node.Role saveMembership(MemberRecord memberRecord, EnrollmentProtocol.Response response)
       throws IOException {
     try {
-      X509Certificate root = Pem.certificate(response.root());
-      if (!token.matchesRoot(root)) {
+      Credentials credentials = response.credentials(Pem.privateKey(attempt.keyPem()));
+      if (credentials.chain().stream().noneMatch(token::matchesRoot)) {
         throw LifecycleException.wrongToken(
             Reason.WRONG_CLUSTER,
             "remote CA does not match fingerprint. Expected: " + token.rootDigest());
       }
-      Credentials credentials =
-          Credentials.of(
-              Pem.privateKey(attempt.keyPem()), Pem.certificate(response.certificate()), root);
       NodeIdentity identity = credentials.identity();
       files.create(
           memberRecord.withManagers(response.managers()).withPeers(response.peers()),

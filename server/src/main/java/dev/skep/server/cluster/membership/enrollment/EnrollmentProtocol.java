@@ -1,5 +1,9 @@
 package dev.skep.server.cluster.membership.enrollment;
 
+import java.security.cert.CertificateException;
+import java.security.PrivateKey;
+import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.value.UnlockKey;
@@ -99,7 +103,7 @@ public final class EnrollmentProtocol {
    *     manager addresses and repeat the request
    * @param node the node's ID
    * @param certificate the node's certificate in PEM format
-   * @param root the root CA certificate in PEM format
+   * @param root the rest of the node's certificate chain in PEM format, ending with the trusted root
    * @param clusterKey the encoded cluster key; empty for workers
    * @param unlockKey the unlock key; empty for workers, and if autolock is off
    * @param managers the managers' session addresses
@@ -118,6 +122,16 @@ public final class EnrollmentProtocol {
     public Response {
       managers = List.copyOf(managers);
       peers = List.copyOf(peers);
+    }
+
+    /**
+     * Returns the credentials that consist of the issued chain and the node's private key.
+     *
+     * @throws CertificateException if the chain is invalid
+     * @throws IllegalArgumentException if a certificate cannot be parsed
+     */
+    public Credentials credentials(PrivateKey key) throws CertificateException {
+      return Credentials.of(key, Pem.certificates(certificate + root));
     }
 
     /** Creates a response that redirects the node to the leader. */

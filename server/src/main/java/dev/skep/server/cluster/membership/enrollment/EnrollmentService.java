@@ -195,16 +195,15 @@ public final class EnrollmentService {
 
   private EnrollmentProtocol.Response issueCertificate(
       Id member, SigningRequest key, String address) {
-    ClusterState state = access.store().state();
+    // A leader that has been replaced could otherwise send the node back to an earlier root.
+    ClusterState state = Await.on(access.store().latest());
     Cluster cluster = JoinTokens.cluster(state);
     Node.Role role = NodeIdentity.roleFor(node(state, member));
     boolean isManager = role == Node.Role.MANAGER;
     if (isManager) {
       Await.on(addRaftMember.apply(member));
     }
-    X509Certificate root = Pem.certificate(cluster.trust().caCertificate());
-    ClusterCa ca =
-        new ClusterCa(root, Pem.privateKey(cipher.decryptString(cluster.trust().caKey())));
+    ClusterCa ca = ClusterCa.signing(cluster.trust(), cipher);
     X509Certificate certificate =
         ca.issueCertificate(
             key.publicKey(),
@@ -218,7 +217,7 @@ public final class EnrollmentService {
         false,
         member,
         Pem.of(certificate),
-        Pem.of(root),
+        Pem.of(ClusterCa.issuerChain(cluster.trust())),
         isManager ? clusterKey.text() : "",
         isManager
             ? ManagerKeys.of(clusterKey, cluster).unlockKey().map(UnlockKey::text).orElse("")

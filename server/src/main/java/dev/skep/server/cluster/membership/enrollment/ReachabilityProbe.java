@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.membership.enrollment;
 
+import dev.skep.server.cluster.pki.ClusterCa;
+import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
@@ -94,15 +96,14 @@ final class ReachabilityProbe {
         .orElse("a host that is not part of this swarm");
   }
 
-  /** Returns the node ID in a certificate, or empty if this cluster's CA did not sign it. */
+  /** Returns the node ID in a certificate, or empty if none of the cluster's roots signed it. */
   private static Optional<Id> findMemberId(ClusterState state, X509Certificate presented) {
-    Optional<String> root = state.cluster().map(Cluster::trust).map(Cluster.Trust::caCertificate);
+    boolean issued =
+        state.cluster().stream()
+            .flatMap(cluster -> ClusterCa.issuerChain(cluster.trust()).stream())
+            .anyMatch(root -> CertificateChains.isSignedBy(presented, root));
     try {
-      if (root.isPresent()) {
-        presented.verify(Pem.certificate(root.get()).getPublicKey());
-        return Optional.of(NodeIdentity.of(presented).node());
-      }
-      return Optional.empty();
+      return issued ? Optional.of(NodeIdentity.of(presented).node()) : Optional.empty();
     } catch (GeneralSecurityException e) {
       return Optional.empty();
     }

@@ -57,6 +57,12 @@ public final class Member implements AutoCloseable {
   private static final Duration MAINTENANCE_INTERVAL = Duration.ofSeconds(30);
   private static final Duration RENEWAL_RETRY_DELAY = Duration.ofSeconds(1);
 
+  /**
+   * Interval between attempts to renew an expired certificate. It is short because after a
+   * recovery, a node must reconnect before the new leader marks it down.
+   */
+  private static final Duration EXPIRED_RENEWAL_INTERVAL = Duration.ofSeconds(2);
+
   /** Timeout for a background certificate renewal. It is long enough to try every manager. */
   private static final Duration RENEWAL_TIMEOUT = Duration.ofMinutes(5);
 
@@ -156,6 +162,53 @@ public final class Member implements AutoCloseable {
         MAINTENANCE_INTERVAL.toMillis(),
         MAINTENANCE_INTERVAL.toMillis(),
         TimeUnit.MILLISECONDS);
+    maintenanceExecutor.scheduleWithFixedDelay(
+        this::renewIfExpired, 0, EXPIRED_RENEWAL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Starts the manager role if this node has it. A leader with an expired certificate could accept
+   * no session and would mark all nodes down, so it waits for a renewal or a recovery.
+   */
+  private void startManager() {
+    if (identity().isManager() && !needsRecovery()) {
+      role.start(identity());
+    }
+  }
+
+  /** Returns whether this node's certificate has expired and no recovery is in progress. */
+  boolean needsRecovery() {
+    return isExpired() && remainingRecovery().isEmpty();
+  }
+
+  /** Returns how much longer this node accepts expired certificates, if it does. */
+  Optional<Duration> remainingRecovery() {
+    return tls.remainingAcceptance();
+  }
+
+  private boolean isExpired() {
+    return credentials.isExpired(environment.clock().instant());
+  }
+
+  /** Accepts expired certificates for a limited time, so that nodes can renew them. Blocks. */
+  void acceptExpiredCertificates(Duration duration) {
+    LOG.warn("accepting expired node certificates for {} minutes", duration.toMinutes());
+    tls.acceptExpiredFor(duration);
+    if (started) {
+      startManager();
+    }
+  }
+
+  private void renewIfExpired() {
+    try {
+      if (started && isExpired()) {
+        renew();
+      }
+    } catch (IOException e) {
+      LOG.debug("failed to renew the expired certificate; will retry: {}", e.getMessage());
+    } catch (RuntimeException e) {
+      LOG.error("failed to renew the expired certificate", e);
+    }
   }
 
   /**
@@ -176,9 +229,7 @@ public final class Member implements AutoCloseable {
     // Start the session first, so that local tasks are not considered lost while the store is
     // opening.
     session.start();
-    if (identity().isManager()) {
-      role.start(identity());
-    }
+    startManager();
     return true;
   }
 
@@ -273,11 +324,10 @@ public final class Member implements AutoCloseable {
 
   /** Returns the current user-facing error, or an empty string if there is none. */
   String error() {
-    Instant expiry = credentials.certificate().getNotAfter().toInstant();
-    if (environment.clock().instant().isAfter(expiry)) {
+    if (isExpired()) {
       return "This node's certificate expired at "
-          + expiry
-          + ". If this host's clock is correct, leave the swarm and rejoin it.";
+          + credentials.certificate().getNotAfter().toInstant()
+          + ". If this host's clock is correct, run 'skep swarm ca --recover' on each manager.";
     }
     return error.isEmpty() ? role.error() : error;
   }
@@ -294,9 +344,7 @@ public final class Member implements AutoCloseable {
       if (!tryStart()) {
         return;
       }
-      if (identity().isManager()) {
-        role.start(identity());
-      }
+      startManager();
       if (!environment.clock().instant().isBefore(credentials.renewAt(renewalFraction))) {
         renew();
       }
@@ -358,9 +406,7 @@ public final class Member implements AutoCloseable {
     try {
       KeyPair pair = EcKeys.generate();
       EnrollmentProtocol.Response response = renewalClient.request(credentials, pair, timeout);
-      Credentials renewed =
-          Credentials.of(
-              pair.getPrivate(), Pem.certificate(response.certificate()), credentials.root());
+      Credentials renewed = response.credentials(pair.getPrivate());
       if (renewed.identity().isManager()) {
         // Save the cluster key first, because a manager certificate without it would be useless
         // after a crash. A running manager may already have a newer unlock key than the response.
@@ -389,6 +435,16 @@ public final class Member implements AutoCloseable {
     @Override
     public void renewCertificate() throws IOException {
       Member.this.renew();
+    }
+
+    @Override
+    public void onRootReplaced() {
+      if (error.isEmpty()) {
+        LOG.warn("the root CA was rotated without this node, which can no longer connect");
+      }
+      error =
+          "The root CA was rotated without this node, so its certificate is no longer accepted. Run"
+              + " 'skep swarm leave --force' on this node and join the swarm again.";
     }
 
     @Override

@@ -180,6 +180,9 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
     if (!currentMember.identity().isManager()) {
       throw LifecycleException.notManager();
     }
+    if (currentMember.needsRecovery()) {
+      throw LifecycleException.managerNotOpen(currentMember.error());
+    }
     Id node = currentMember.node();
     currentMember.close();
     member = null;
@@ -190,6 +193,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
       throw e;
     }
     Member restarted = startMember();
+    currentMember.remainingRecovery().ifPresent(restarted::acceptExpiredCertificates);
     Await.on(restarted.ready(), JOIN_TIMEOUT);
     ForceNewCluster.demoteOtherManagers(
         restarted.manager().orElseThrow(LifecycleException::notManager).access(), node);
@@ -369,6 +373,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public CompletionStage<NetworkProbeView> probePeers() {
     return currentMember().agent().probePeers();
+  }
+
+  @Override
+  public void acceptExpiredCertificates(Duration duration) {
+    currentMember().acceptExpiredCertificates(duration);
   }
 
   @Override

@@ -66,7 +66,7 @@ final class RenewalClient {
     EnrollmentClient client = new EnrollmentClient(environment.vertx());
     IOException lastError = new IOException("no manager addresses are known");
     long startNanos = System.nanoTime();
-    for (ManagerAddress manager : managers.all()) {
+    for (ManagerAddress manager : managers.leaderFirst()) {
       if (System.nanoTime() - startNanos > timeout.toNanos()) {
         break;
       }

@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.membership.manager;
 
+import org.jspecify.annotations.Nullable;
+import javax.net.ssl.SSLSession;
 import static io.netty.handler.codec.http.HttpResponseStatus.BAD_REQUEST;
 import static io.netty.handler.codec.http.HttpResponseStatus.FORBIDDEN;
 import static io.netty.handler.codec.http.HttpResponseStatus.INTERNAL_SERVER_ERROR;
@@ -77,6 +79,7 @@ final class ClusterServer implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterServer.class);
 
+  private final ClusterTls tls;
   private final Store store;
   private final BooleanSupplier ready;
   private final Dispatcher dispatcher;
@@ -129,6 +132,7 @@ final class ClusterServer implements AutoCloseable {
       NodeTunnels tunnels,
       Handler<HttpServerRequest> api,
       RejectionLogger rejections) {
+    this.tls = tls;
     this.store = store;
     this.ready = ready;
     this.dispatcher = dispatcher;
@@ -186,13 +190,26 @@ final class ClusterServer implements AutoCloseable {
       reject(request, SERVICE_UNAVAILABLE, Reason.TIMEOUT, message);
       return;
     }
-    Optional<NodeIdentity> peer =
-        ClusterTls.peerIdentity(request.connection().sslSession()).filter(this::isMember);
+    @Nullable SSLSession session = request.connection().sslSession();
+    Optional<NodeIdentity> claimed =
+        EnrollmentProtocol.RENEW_PATH.equals(request.path())
+            ? tls.renewingPeer(session)
+            : ClusterTls.peerIdentity(session);
+    if (claimed.isPresent() && rootsOf(request).isEmpty()) {
+      reject(request, FORBIDDEN, Reason.NOT_MEMBER, "the root CA of the certificate was replaced")
+          .onComplete(_ -> request.connection().close());
+      return;
+    }
+    Optional<NodeIdentity> peer = claimed.filter(this::isMember);
     if (EnrollmentProtocol.ENROLL_PATH.equals(request.path())) {
       enroll(request);
     } else {
       peer.ifPresentOrElse(node -> serveMember(node, request), () -> forbid(request));
     }
+  }
+
+  private Optional<Node.Tls> rootsOf(HttpServerRequest request) {
+    return tls.rootsOf(ClusterTls.peerChain(request.connection().sslSession()));
   }
 
   private void serveMember(NodeIdentity peer, HttpServerRequest request) {
@@ -234,9 +251,14 @@ final class ClusterServer implements AutoCloseable {
   }
 
   private void openSession(NodeIdentity peer, HttpServerRequest request) {
+    Optional<Node.Tls> roots = rootsOf(request);
+    if (roots.isEmpty()) {
+      forbid(request);
+      return;
+    }
     request
         .toWebSocket()
-        .onSuccess(socket -> SessionSocket.serve(peer, socket, dispatcher))
+        .onSuccess(socket -> SessionSocket.serve(peer, roots, socket, dispatcher))
         .onFailure(failure ->
             LOG.atDebug()
                 .addKeyValue("node", peer.node())

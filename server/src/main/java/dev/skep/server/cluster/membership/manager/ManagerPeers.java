@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.manager;
 
+import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
@@ -28,9 +29,11 @@ import org.jspecify.annotations.Nullable;
 final class ManagerPeers implements AddressBook, PeerVerifier {
   private final Id cluster;
   private final MemberRecordFile record;
+  private final ClusterTls tls;
   private volatile @Nullable Store store;
 
-  ManagerPeers(Id cluster, MemberRecordFile record) {
+  ManagerPeers(Id cluster, MemberRecordFile record, ClusterTls tls) {
+    this.tls = tls;
     this.cluster = cluster;
     this.record = record;
   }
@@ -41,6 +44,8 @@ final class ManagerPeers implements AddressBook, PeerVerifier {
    */
   void attachStore(Store openStore) {
     store = openStore;
+    tls.followCommittedRoot(
+        () -> state().flatMap(ClusterState::cluster).map(found -> found.trust().caCertificate()));
   }
 
   /** Persists the peer addresses if a commit has changed a manager. */
@@ -91,6 +96,10 @@ final class ManagerPeers implements AddressBook, PeerVerifier {
     NodeIdentity peer = NodeIdentity.of(chain.getFirst());
     if (!peer.isManager() || !peer.cluster().equals(cluster)) {
       throw new CertificateException("node " + peer.node() + " is not a manager of this cluster");
+    }
+    if (tls.rootsOf(chain).isEmpty()) {
+      throw new CertificateException(
+          "the root CA of the certificate of node " + peer.node() + " was replaced");
     }
     // Reject the peer only if the local state is up to date. A manager that joined recently may be
     // needed for the quorum, or may be the leader that sends the missing entries. Accepting it is

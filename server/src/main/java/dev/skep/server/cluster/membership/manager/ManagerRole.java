@@ -145,7 +145,7 @@ public final class ManagerRole implements AutoCloseable {
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-manager-", 0).factory());
     components.push(executor::shutdownNow);
 
-    ManagerPeers peers = new ManagerPeers(identity.cluster(), record);
+    ManagerPeers peers = new ManagerPeers(identity.cluster(), record, tls);
     AtomixStore store =
         register(
             AtomixStore.open(
@@ -298,6 +298,7 @@ public final class ManagerRole implements AutoCloseable {
       }
     }
     manager = Optional.empty();
+    tls.followCommittedRoot(Optional::empty);
   }
 
   private final class StoreListener implements MemberListener {

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.manager;
 
+import dev.skep.admission.node.RotationAdmission;
 import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs on the leader and reconciles the Raft membership with the managers in the cluster state. It
- * also records changes in each manager's reachability. Reconciliation is periodic, so a new leader
+ * also records changes in each manager's reachability, and finishes root rotations. Reconciliation is periodic, so a new leader
  * completes any change that its predecessor left unfinished.
  */
 final class MembershipReconciler implements AutoCloseable {
@@ -105,10 +106,23 @@ final class MembershipReconciler implements AutoCloseable {
         if (!changes.isEmpty()) {
           reconcileTask.request();
         }
+        finishRotation(state);
       }
     } catch (RuntimeException e) {
       // An uncaught exception would cancel the periodic task.
       LOG.error("manager membership reconciliation failed", e);
+    }
+  }
+
+  private void finishRotation(ClusterState state) {
+    if (RotationAdmission.isComplete(state)) {
+      access
+          .submit("managers", RotationAdmission::finishIfComplete)
+          .whenComplete((_, failure) -> {
+            if (failure != null) {
+              LOG.warn("failed to finish the root rotation; will retry: {}", failure.getMessage());
+            }
+          });
     }
   }
 

@@ -1,0 +1,53 @@
+package dev.skep.server.ops.status;
+
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.pki.ClusterRoots;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.api.wire.rest.StatusView.Problem;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Reports the nodes that a root rotation waits for, and those that it was finished without. */
+final class RotationProblems {
+  private RotationProblems() {}
+
+  static List<Problem> of(ClusterState state) {
+    return state.cluster().stream().flatMap(cluster -> of(state, cluster)).toList();
+  }
+
+  private static Stream<Problem> of(ClusterState state, Cluster cluster) {
+    ClusterRoots roots = new ClusterRoots(cluster.trust());
+    Cluster.Rotation rotation = cluster.trust().rotation();
+    Instant since = rotation == null ? cluster.meta().updatedAt() : rotation.startedAt();
+    HealthView excluded =
+        HealthView.degraded(
+            "CertificateRejected",
+            "the root CA was rotated without this node; remove the node and join it again",
+            since);
+    return Stream.concat(
+        roots.nodes(state, ClusterRoots.Status.LAGGING).stream()
+            .map(node -> problem(node, lagging(node, since))),
+        roots.nodes(state, ClusterRoots.Status.EXCLUDED).stream()
+            .map(node -> problem(node, excluded)));
+  }
+
+  private static HealthView lagging(Node node, Instant since) {
+    return node.isDown()
+        ? HealthView.degraded(
+            "RootRotationBlocked",
+            "the root CA rotation is waiting for this node, which is down; start or remove the"
+                + " node, or run 'skep swarm ca --finish'",
+            since)
+        : HealthView.progressing(
+            "RootRotationPending",
+            "the root CA rotation is waiting for this node to renew its certificate",
+            since);
+  }
+
+  private static Problem problem(Node node, HealthView health) {
+    return new Problem("certificate", node.id().toString(), node.meta().name(), health);
+  }
+}
