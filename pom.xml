@@ -49,6 +49,7 @@
     <jackson2.version>2.21.0</jackson2.version>
     <jackson3.version>3.1.4</jackson3.version>
     <jacoco.version>0.8.16</jacoco.version>
+    <jagged.version>1.0.0</jagged.version>
     <jline.version>4.6.0</jline.version>
     <jmh.version>1.37</jmh.version>
     <jna.version>5.18.1</jna.version>
@@ -151,6 +152,9 @@
       <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><version>${htm.version}</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline-terminal-ffm</artifactId><version>${jline.version}</version></dependency>
+      <dependency><groupId>com.exceptionfactory.jagged</groupId><artifactId>jagged-api</artifactId><version>${jagged.version}</version></dependency>
+      <dependency><groupId>com.exceptionfactory.jagged</groupId><artifactId>jagged-framework</artifactId><version>${jagged.version}</version></dependency>
+      <dependency><groupId>com.exceptionfactory.jagged</groupId><artifactId>jagged-x25519</artifactId><version>${jagged.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>com.github.docker-java</groupId><artifactId>docker-java-core</artifactId><version>${docker-java.version}</version></dependency>
       <dependency><groupId>com.github.docker-java</groupId><artifactId>docker-java-transport-zerodep</artifactId><version>${docker-java.version}</version></dependency>

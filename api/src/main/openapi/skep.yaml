@@ -306,6 +306,82 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/UnlockKeyView" }
         default: { $ref: "#/components/responses/Error" }
+  /swarm/reconnect:
+    post:
+      tags: [swarm]
+      operationId: reconnectSwarm
+      summary: Connect this node to a manager at a new address
+      description: The node keeps its ID and its containers. Nothing changes unless the manager accepts the node.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/SwarmReconnectRequest" }
+      responses:
+        "200":
+          description: The node has a session with the leader.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
+  /backup:
+    post:
+      tags: [swarm]
+      operationId: createBackup
+      summary: Create an encrypted backup
+      description: Available on managers that have a quorum. After a failure, the connection is closed mid-response.
+      parameters:
+        - name: recipient
+          in: query
+          required: true
+          description: The age public keys to encrypt to.
+          schema: { type: array, minItems: 1, maxItems: 20, items: { type: string } }
+      responses:
+        "200":
+          description: The backup, as an age file.
+          content: { application/octet-stream: {} }
+        default: { $ref: "#/components/responses/Error" }
+    put:
+      tags: [swarm]
+      operationId: restoreBackup
+      summary: Start a cluster from a backup
+      description: Available on nodes that are not part of a cluster.
+      parameters:
+        - name: advertiseAddress
+          in: query
+          description: The address advertised to other nodes.
+          schema: { type: string }
+        - name: listenAddress
+          in: query
+          description: The listen address for the API and agent sessions.
+          schema: { type: string }
+        - name: dataPathAddress
+          in: query
+          description: The address or interface for overlay traffic.
+          schema: { type: string }
+        - name: availability
+          in: query
+          description: This node's availability.
+          schema: { type: string, enum: [active, pause, drain] }
+        - name: reconnectSeconds
+          in: query
+          description: How long to wait for workers before replacing their tasks.
+          schema: { type: integer, minimum: 0, default: 3600 }
+        - name: force
+          in: query
+          description: Whether to restore even if a manager in the backup is still running.
+          schema: { type: boolean }
+      requestBody:
+        required: true
+        description: The decrypted content of a backup file, at most 1 GiB.
+        content: { application/octet-stream: {} }
+      responses:
+        "200":
+          description: This node is the only manager of the restored cluster.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/RestoreView" }
+        default: { $ref: "#/components/responses/Error" }
   /swarm/join-token:
     get:
       tags: [swarm]
@@ -2432,6 +2508,32 @@ components:
           description: >-
             The client's rights: `role` (`VIEWER`, `DEPLOYER` or `ADMIN`), the patterns of the `stacks` that a deployer
             manages, and its `grants`, such as `BIND_MOUNTS`.
+    SwarmReconnectRequest:
+      description: A request to connect this node to a manager whose address it does not know.
+      type: object
+      required: [address]
+      properties:
+        address:
+          type: string
+          description: The manager's address, as `host` or `host:port`.
+        force:
+          type: boolean
+          description: Whether to continue if this node is a manager, which deletes its cluster state.
+    RestoreView:
+      description: The result of restoring a cluster from a backup.
+      type: object
+      required: [nodeId, address]
+      properties:
+        nodeId:
+          type: string
+          description: The ID of the new manager.
+        address:
+          type: string
+          description: The address at which other nodes reach the new manager.
+        awaitedNodes:
+          type: array
+          items: { type: string }
+          description: The hostnames of the workers whose tasks are not replaced until the reconnect timeout expires.
     JoinToken:
       description: The token and manager address that a node needs to join the cluster.
       type: object

@@ -1,5 +1,6 @@
 package dev.skep.server;
 
+import dev.skep.server.cluster.membership.RestoreRequest;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
@@ -88,7 +89,7 @@ class ServerLayersTest {
   @Test
   void adaptersReachTheClusterOnlyThroughOperations() {
     var parametersAndResults =
-        belongToAnyOf(InitRequest.class, JoinRequest.class, NodeInfo.class, PendingTunnel.class);
+        belongToAnyOf(InitRequest.class, JoinRequest.class, RestoreRequest.class, NodeInfo.class, PendingTunnel.class);
     noClasses()
         .that()
         .resideInAnyPackage(packages(ADAPTERS))

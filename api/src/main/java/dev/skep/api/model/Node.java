@@ -112,6 +112,8 @@ public record Node(
    *     went down too often, or null if it is not on hold
    * @param downTimes the commit times at which the node recently went down, oldest first and at
    *     most {@link #MAX_DOWN_TIMES}; they are assigned at commit
+   * @param reconnectBy the time until which the node is not marked down although it has no session,
+   *     because the cluster was restored from a backup; null if the node is not awaited
    */
   @Withers
   public record Status(
@@ -119,7 +121,8 @@ public record Node(
       String message,
       String address,
       @Nullable Instant heldUntil,
-      List<Instant> downTimes)
+      List<Instant> downTimes,
+      @Nullable Instant reconnectBy)
       implements NodeStatusBuilder.With {
     /**
      * Maximum number of outages recorded per node. A node that reaches this number is excluded from
@@ -131,6 +134,16 @@ public record Node(
 
     public Status {
       downTimes = Immutable.list(downTimes);
+    }
+
+    /** Creates the status of a node that is not awaited after a restore. */
+    public Status(
+        State state,
+        String message,
+        String address,
+        @Nullable Instant heldUntil,
+        List<Instant> downTimes) {
+      this(state, message, address, heldUntil, downTimes, null);
     }
 
     /** Creates a node status without a temporary scheduling exclusion. */
@@ -158,7 +171,8 @@ public record Node(
       return state == other.state
           && message.equals(other.message)
           && address.equals(other.address)
-          && Objects.equals(heldUntil, other.heldUntil);
+          && Objects.equals(heldUntil, other.heldUntil)
+ && Objects.equals(reconnectBy, other.reconnectBy);
     }
 
     /**

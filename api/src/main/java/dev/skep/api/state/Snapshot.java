@@ -88,6 +88,17 @@ public final class Snapshot {
         .flatMap(kind -> state.resources(kind).sorted(Comparator.comparing(Resource::id)));
   }
 
+  /**
+   * Returns a copy of a state from which a new Raft log can start. The copy has no term and no
+   * leader.
+   *
+   * @param revision the revision of the copy, which must not be lower than that of the state
+   */
+  public static ClusterState fork(ClusterState state, Revision revision) {
+    return state.next(
+        state.tables().withRevision(revision).withTerm(0).withLeader(null), state.indexes());
+  }
+
   /** Rebuilds a state from a snapshot header and its resources. */
   public static ClusterState restore(Header header, Iterable<Resource> resources) {
     StateTables tables =

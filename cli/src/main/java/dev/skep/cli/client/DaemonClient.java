@@ -1,5 +1,6 @@
 package dev.skep.cli.client;
 
+import java.io.ByteArrayInputStream;
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 
@@ -256,10 +257,32 @@ public final class DaemonClient {
     return open(channel -> requestStream(channel, path).body());
   }
 
+  /** Sends a POST request and returns the raw response body. The caller must close the stream. */
+  public InputStream download(String path) {
+    return retryWhileLoading(() ->
+        open(channel ->
+            HttpRequestSender.request(channel, "POST", PREFIX + path, null)
+                .requireSuccess()
+                .body()));
+  }
+
+  /** Sends a PUT request with a binary body, and waits without a timeout for the response. */
+  public <T extends Record> T upload(String path, byte[] content, Class<T> type) {
+    try (DaemonChannel channel = connector.connect()) {
+      channel.disableTimeout();
+      HttpResponse response =
+          HttpRequestSender.upload(
+              channel, PREFIX + path, "application/octet-stream", new ByteArrayInputStream(content));
+      return RecordMapper.read(response.requireSuccess().json(), type);
+    } catch (IOException e) {
+      throw connectionFailure(e);
+    }
+  }
+
   /** Uploads a stream of any length to a path. */
   public void write(String path, InputStream content) throws IOException {
     try (DaemonChannel channel = connector.connect()) {
-      HttpRequestSender.upload(channel, PREFIX + path, content).requireSuccess();
+      HttpRequestSender.upload(channel, PREFIX + path, "application/x-tar", content).requireSuccess();
     }
   }
 

@@ -50,10 +50,10 @@ final class HttpRequestSender {
     return HttpResponse.read(channel);
   }
 
-  /** Uploads a tar archive of any length with chunked transfer encoding. */
-  static HttpResponse upload(DaemonChannel channel, String path, InputStream content)
+  /** Uploads a body of any length with chunked transfer encoding. */
+  static HttpResponse upload(DaemonChannel channel, String path, String mediaType, InputStream content)
       throws IOException {
-    String type = "Content-Type: application/x-tar\r\n";
+    String type = "Content-Type: " + mediaType + "\r\n";
     sendHead(channel, "PUT", path, CLOSE + type + "Transfer-Encoding: chunked");
     byte[] buffer = new byte[DaemonChannel.BUFFER_BYTES];
     for (int count = content.read(buffer); count >= 0; count = content.read(buffer)) {

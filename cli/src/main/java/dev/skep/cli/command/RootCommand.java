@@ -1,6 +1,7 @@
 package dev.skep.cli.command;
 
 import dev.skep.cli.command.token.TokenCommands;
+import dev.skep.cli.command.backup.BackupCommands;
 import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
@@ -96,6 +97,7 @@ public final class RootCommand extends CommandGroup {
     add("config", ConfigCommand::new);
     add("registry", RegistryCommands::new);
     add("token", TokenCommands::new);
+    add("backup", BackupCommands::new);
     group("Other Commands");
     add("context", ContextCommands::new);
     add("info", InfoCommand::new);

@@ -321,6 +321,10 @@ public final class NodeAvailabilityController
     if (node.status().state() == Node.State.DOWN) {
       return Plan.empty();
     }
+    @Nullable Instant reconnectBy = node.status().reconnectBy();
+    if (reconnectBy != null && now.isBefore(reconnectBy)) {
+      return Plan.requeueAt(reconnectBy);
+    }
     Instant graceStart = latest(node.meta().createdAt(), view.observingSince());
     Instant graceDeadline =
         latest(graceStart.plus(view.lease().multipliedBy(GRACE_LEASES)), arrivalDeadline(view));

@@ -104,6 +104,31 @@ class NodeAvailabilityControllerTest {
     assertThat(fixture.plan(AVAILABILITY, NODE_A)).isEqualTo(Plan.empty());
   }
 
+  private static ClusterFixture awaitedAfterRestore(Duration timeout) {
+    ClusterFixture fixture = withNewLeader();
+    Node.Status awaited = Node.Status.unknown().withReconnectBy(fixture.now().plus(timeout));
+    return fixture.apply(new Mutation.ReportNode(NODE_A, awaited));
+  }
+
+  @Test
+  void awaitedNodeIsDownOnlyAfterItsReconnectDeadline() {
+    ClusterFixture fixture = awaitedAfterRestore(Duration.ofHours(1));
+    fixture.advanceTime(Duration.ofHours(1).minus(ONE_MILLI)).assertSettled(AVAILABILITY, NODE_A);
+
+    fixture.advanceTime(ONE_MILLI).reconcile(AVAILABILITY, NODE_A);
+
+    assertThat(status(fixture).state()).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
+  void nodeThatReconnectsIsNoLongerAwaited() {
+    ClusterFixture fixture =
+        heartbeat(awaitedAfterRestore(Duration.ofHours(1))).reconcile(AVAILABILITY, NODE_A);
+
+    assertThat(fixture.node("a").acceptsTasks()).isTrue();
+    assertThat(fixture.node("a").status().reconnectBy()).isNull();
+  }
+
   @Test
   void unknownNodeIsDownIfItDoesNotReportWithinGracePeriod() {
     ClusterFixture fixture = withNewLeader().reconcile(AVAILABILITY, NODE_A);

@@ -1,5 +1,9 @@
 package dev.skep.server.ops;
 
+import dev.skep.server.cluster.membership.RestoreRequest;
+import dev.skep.api.state.Backup;
+import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.api.wire.rest.RestoreView;
 import dev.skep.admission.node.ClusterAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
@@ -85,6 +89,45 @@ public final class SwarmOperations {
   /** Leaves the cluster. Without {@code force}, fails if that would break the quorum. */
   public CompletionStage<Void> leave(boolean force) {
     return authorizer.node(Permission.NODE_WRITE).leave(force);
+  }
+
+  /** Returns the latest cluster state with its key. The caller must encrypt it. */
+  public CompletionStage<Backup> backup() {
+    return authorizer.node(Permission.CLUSTER_CREDENTIALS).backup();
+  }
+
+  /** Checks that this node can be restored, so that a client need not upload its backup in vain. */
+  public void checkRestore() {
+    if (authorizer.node(Permission.NODE_WRITE).info().state() != NodeInfo.State.INACTIVE) {
+      throw new LifecycleException(
+          LifecycleException.Reason.ALREADY_MEMBER,
+          "cannot restore a backup: this node is part of a cluster. Restore it on a host that is not"
+              + " in a cluster, or run 'skep swarm leave --force' first, which stops this node's"
+              + " tasks and deletes its cluster state");
+    }
+  }
+
+  /** Starts a cluster from a backup, with this node as its only manager. */
+  public CompletionStage<RestoreView> restore(Backup backup, RestoreRequest request) {
+    NodeLifecycle node = authorizer.node(Permission.NODE_WRITE);
+    return node.restore(backup, request)
+        .thenApply(id ->
+            new RestoreView(
+                id.toString(),
+                address(node.info()),
+                node.cluster()
+                    .store()
+                    .state()
+                    .nodes()
+                    .filter(other -> other.status().reconnectBy() != null)
+                    .map(other -> other.meta().name())
+                    .sorted()
+                    .toList()));
+  }
+
+  /** Connects this node to a manager whose address it does not know. */
+  public CompletionStage<Void> reconnect(String address, boolean force) {
+    return authorizer.node(Permission.NODE_WRITE).reconnect(address, force);
   }
 
   /** Returns the join token for a role, after replacing it if {@code rotate} is set. */

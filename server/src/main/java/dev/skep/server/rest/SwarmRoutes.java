@@ -4,6 +4,9 @@ import static io.vertx.core.http.HttpMethod.DELETE;
 import dev.skep.server.rest.ApiRoute.Read;
 import dev.skep.server.ops.view.CaViews;
 import dev.skep.api.wire.rest.CaView;
+import dev.skep.api.wire.rest.SwarmReconnectRequest;
+import dev.skep.server.rest.ApiRoute.Stream;
+import static io.vertx.core.http.HttpMethod.PUT;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
 
@@ -56,6 +59,10 @@ final class SwarmRoutes {
             "/swarm/ca/recover",
             context -> CompletableFuture.completedStage(context.ops().ca().recover())),
         new Command(POST, "/swarm/leave", SwarmRoutes::leave),
+        new Command(POST, "/swarm/reconnect", SwarmRoutes::reconnect),
+        // Method references would load the class on nodes that never use these routes.
+        new Stream(POST, "/backup", context -> BackupDownload.start(context)),
+        new Stream(PUT, "/backup", context -> BackupUpload.start(context)),
         new Command(
             POST,
             "/swarm/unlock",
@@ -152,6 +159,11 @@ final class SwarmRoutes {
     } catch (IllegalArgumentException e) {
       throw ApiException.invalid(e.getMessage() + ": expected SWMKEY-1- followed by 43 characters");
     }
+  }
+
+  private static CompletionStage<?> reconnect(RequestContext context) {
+    SwarmReconnectRequest body = context.body(SwarmReconnectRequest.class);
+    return context.ops().swarm().reconnect(body.address(), body.force()).thenApply(_ -> Map.of());
   }
 
   private static CompletionStage<JoinToken> token(

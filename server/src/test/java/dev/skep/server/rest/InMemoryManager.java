@@ -2,6 +2,8 @@ package dev.skep.server.rest;
 
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.ClusterCa;
+import dev.skep.server.cluster.membership.RestoreRequest;
+import dev.skep.api.state.Backup;
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.agent.usage.UsageMeter;
@@ -87,8 +89,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final InstantSource clock = () -> Instant.now().plus(skipped);
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
   private final Store store = new InMemoryStore(SELF, clock, thread);
-  private final EnvelopeCipher envelope =
-      new EnvelopeCipher(ClusterKey.generate(RandomGenerator.getDefault()), RANDOM);
+  private final ClusterKey clusterKey = ClusterKey.generate(RANDOM);
+  private final EnvelopeCipher envelope = new EnvelopeCipher(clusterKey, RANDOM);
   private final ClusterAccess access = new ClusterAccess(store, envelope, clock, RANDOM);
   private final ControllerDriver driver;
   private Future<?> timer = CompletableFuture.completedFuture(null);
@@ -474,6 +476,22 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     return reason == null
         ? CompletableFuture.completedStage("SWMTKN-1-root-" + (rotate ? "new" : "old"))
         : CompletableFuture.failedStage(reason);
+  }
+
+  @Override
+  public CompletionStage<Backup> backup() {
+    return CompletableFuture.completedStage(
+        new Backup(clock.instant(), "0.1.0", clusterKey.text(), cluster().store().state()));
+  }
+
+  @Override
+  public CompletionStage<Id> restore(Backup backup, RestoreRequest request) {
+    return CompletableFuture.failedStage(LifecycleException.alreadyMember());
+  }
+
+  @Override
+  public CompletionStage<Void> reconnect(String address, boolean force) {
+    return CompletableFuture.completedStage(null);
   }
 
   @Override

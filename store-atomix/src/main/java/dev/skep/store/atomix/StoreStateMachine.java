@@ -1,5 +1,7 @@
 package dev.skep.store.atomix;
 
+import java.io.ByteArrayInputStream;
+import java.io.UncheckedIOException;
 import dev.skep.api.Id;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.Change;
@@ -23,6 +25,12 @@ import java.util.concurrent.Executor;
  * watchers and pending commits.
  */
 final class StoreStateMachine implements ReplicatedStateMachine {
+  /**
+   * The first byte of a command that consists of a snapshot. Only the first command of a Raft log
+   * can be one. Transactions start with their format version, which is never 0.
+   */
+  static final byte IMPORT = 0;
+
   private final WatchHub watches;
   private final LocalEntryCache localEntries;
   private final PendingCommits pending;
@@ -44,6 +52,10 @@ final class StoreStateMachine implements ReplicatedStateMachine {
 
   @Override
   public byte[] apply(long index, byte[] command) {
+    if (state == ClusterState.EMPTY && command[0] == IMPORT) {
+      importSnapshot(command);
+      return new byte[0];
+    }
     LogEntry entry = localEntries.read(command);
     Transaction transaction = entry.transaction();
     boolean duplicate = state.outcomeOf(transaction.id()).isPresent();
@@ -59,6 +71,14 @@ final class StoreStateMachine implements ReplicatedStateMachine {
     pending.onApplied(transaction, applied.outcome(), committed);
     notifyWatchers.run();
     return StoreCodec.encode(applied.outcome());
+  }
+
+  private void importSnapshot(byte[] command) {
+    try {
+      restore(new ByteArrayInputStream(command, 1, command.length - 1));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   static CommitResult committed(

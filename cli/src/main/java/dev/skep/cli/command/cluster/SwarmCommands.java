@@ -1,5 +1,7 @@
 package dev.skep.cli.command.cluster;
 
+import dev.skep.api.wire.rest.SwarmReconnectRequest;
+import dev.skep.cli.command.base.NodeOptions;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.JoinToken;
@@ -31,6 +33,7 @@ public final class SwarmCommands extends CommandGroup {
     commands.put("leave", Leave::new);
     commands.put("unlock", AutolockCommands.Unlock::new);
     commands.put("unlock-key", AutolockCommands.Key::new);
+    commands.put("reconnect", Reconnect::new);
     commands.put("update", Update::new);
   }
 
@@ -38,34 +41,6 @@ public final class SwarmCommands extends CommandGroup {
     return ("To add a %s to this swarm, run the following command:\n\n    skep swarm join --token"
             + " %s %s\n")
         .formatted(token.role(), token.token(), token.address());
-  }
-
-  /** Address and availability options shared by {@code init} and {@code join}. */
-  static final class NodeOptions {
-    @Option(
-        names = "--advertise-addr",
-        paramLabel = "ADDRESS",
-        description = "Address advertised to other nodes (format: <ip|interface|hostname>[:port])")
-    private String advertise = "";
-
-    @Option(
-        names = "--listen-addr",
-        paramLabel = "ADDRESS",
-        description = "Listen address for the API and agent sessions (default: 0.0.0.0:2377)")
-    private String listen = "";
-
-    @Option(
-        names = "--data-path-addr",
-        paramLabel = "ADDRESS",
-        description =
-            "Address or interface to use for container traffic (default: the advertised address)")
-    private String dataPath = "";
-
-    @Option(
-        names = "--availability",
-        paramLabel = "active|pause|drain",
-        description = "Availability of the node")
-    private String availability = "";
   }
 
   @Command(name = "init", description = "Initialize a cluster with this node as its first manager")
@@ -114,11 +89,11 @@ public final class SwarmCommands extends CommandGroup {
     public Integer call() {
       SwarmInitRequest request =
           new SwarmInitRequest(
-              nodeOptions.advertise,
-              nodeOptions.listen,
-              nodeOptions.dataPath,
+              nodeOptions.advertise(),
+              nodeOptions.listen(),
+              nodeOptions.dataPath(),
               force,
-              nodeOptions.availability,
+              nodeOptions.availability(),
               pools,
               subnetSize,
               dataPathPort,
@@ -187,10 +162,10 @@ public final class SwarmCommands extends CommandGroup {
           new SwarmJoinRequest(
               managers,
               token,
-              nodeOptions.advertise,
-              nodeOptions.listen,
-              nodeOptions.dataPath,
-              nodeOptions.availability);
+              nodeOptions.advertise(),
+              nodeOptions.listen(),
+              nodeOptions.dataPath(),
+              nodeOptions.availability());
       SwarmJoinRequest.Response result =
           nodeClient().post("/swarm/join", request, SwarmJoinRequest.Response.class);
       println("This node joined a swarm as a " + result.role() + ".");
@@ -244,6 +219,26 @@ public final class SwarmCommands extends CommandGroup {
     public Integer call() {
       nodeClient().post("/swarm/leave", new SwarmLeaveRequest(force));
       println("Node left the swarm.");
+      return ok();
+    }
+  }
+
+  @Command(
+      name = "reconnect",
+      description = "Connect this node to a manager at a new address, keeping its containers")
+  static final class Reconnect extends ClientCommand {
+    @Option(
+        names = {"-f", "--force"},
+        description = "Turn this manager into a worker and delete its copy of the cluster state")
+    private boolean force;
+
+    @Parameters(paramLabel = "HOST[:PORT]", description = "Manager address")
+    private String address = "";
+
+    @Override
+    public Integer call() {
+      daemon().post("/swarm/reconnect", new SwarmReconnectRequest(address, force));
+      println("This node reconnected to the swarm.");
       return ok();
     }
   }

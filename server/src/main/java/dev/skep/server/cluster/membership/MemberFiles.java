@@ -31,6 +31,7 @@ public final class MemberFiles {
   private static final String JOIN_ATTEMPT_FILE = "joining.json";
   private static final String RECORD_FILE = "node.json";
   private static final String BOOTSTRAP_FILE = "bootstrap.json";
+  private static final String STORE_DIRECTORY = "store";
 
   private final Path root;
   private final Path member;
@@ -95,9 +96,33 @@ public final class MemberFiles {
       @Nullable ManagerKeys keys,
       @Nullable BootstrapRecord bootstrapRecord)
       throws IOException {
+    create(record, credentials, key, bootstrapRecord, _ -> {});
+  }
+
+  /** Writes the files of a Raft store. */
+  @FunctionalInterface
+  public interface StoreWriter {
+    /** Creates the store in a directory that does not exist yet. */
+    void write(Path directory) throws IOException;
+  }
+
+  /** Atomically creates the membership files together with an initial Raft store. */
+  public void create(
+      MemberRecord record,
+      Credentials credentials,
+      @Nullable ClusterKey key,
+      @Nullable BootstrapRecord bootstrapRecord,
+      StoreWriter store)
+      throws IOException {
     Path staging = root.resolve(STAGING_DIRECTORY);
     AtomicFile.deleteTree(staging);
     AtomicFile.directory(staging);
+    try {
+      store.write(staging.resolve(STORE_DIRECTORY));
+    } catch (IOException | RuntimeException e) {
+      AtomicFile.deleteTree(staging);
+      throw e;
+    }
     writeJson(staging.resolve(RECORD_FILE), record);
     keyFiles.create(staging, credentials, keys);
     if (bootstrapRecord != null) {
@@ -202,7 +227,7 @@ public final class MemberFiles {
 
   /** Returns the directory of the Raft store. */
   public Path store() {
-    return member.resolve("store");
+    return member.resolve(STORE_DIRECTORY);
   }
 
   /** Returns the file in which the agent persists its assignments. */

@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.membership;
 
 import java.time.Duration;
+import dev.skep.api.state.Backup;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -43,6 +44,25 @@ public interface NodeLifecycle {
    * @param force whether to leave even if this breaks quorum or removes the last manager
    */
   CompletionStage<Void> leave(boolean force);
+
+  /** Returns the latest cluster state with its key. Available only on managers with a quorum. */
+  CompletionStage<Backup> backup();
+
+  /**
+   * Starts a cluster from a backup, with this node as its only manager. After a failure, the node
+   * is still not part of a cluster.
+   *
+   * @return this node's ID
+   */
+  CompletionStage<Id> restore(Backup backup, RestoreRequest request);
+
+  /**
+   * Replaces the manager addresses that this node knows with those of the manager at an address.
+   * Tasks keep running. Nothing changes unless that manager accepts this node.
+   *
+   * @param force whether to continue if this node is a manager, which deletes its store
+   */
+  CompletionStage<Void> reconnect(String address, boolean force);
 
   /**
    * Unlocks a locked manager and starts it. The stage completes when the manager is up to date, or

@@ -97,9 +97,6 @@ public record Credentials(
    */
   public static Credentials parse(String text) {
     List<X509Certificate> chain = Pem.certificates(text);
-    if (chain.size() != 2) {
-      throw new IllegalArgumentException("expected 2 certificates, found " + chain.size());
-    }
     try {
       return of(Pem.privateKey(text), chain);
     } catch (CertificateException e) {

@@ -51,10 +51,13 @@ final class NodeHealth {
       case DOWN ->
           degraded("Down", status.message(), Objects.requireNonNullElse(status.downSince(), since));
       case DISCONNECTED -> degraded("Disconnected", status.message(), since);
-      case UNKNOWN ->
-          problem(node, alarms, since)
-              .orElse(
-                  progressing("Connecting", "the node has not contacted the leader yet", since));
+      case UNKNOWN -> {
+        String message =
+            status.reconnectBy() == null
+                ? "the node has not contacted the leader yet"
+                : status.message();
+        yield problem(node, alarms, since).orElse(progressing("Connecting", message, since));
+      }
       case READY -> problem(node, alarms, since).orElseGet(() -> availability(node, since));
     };
   }

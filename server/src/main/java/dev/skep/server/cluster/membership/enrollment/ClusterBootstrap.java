@@ -44,18 +44,7 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
    */
   public Id bootstrap(InitRequest request) throws IOException {
     checkEncryption(request);
-    AdvertiseAddressSelector addresses = AdvertiseAddressSelector.forLocalHost();
-    List<HostPort> listenAddresses =
-        MemberAddresses.selectListenAddresses(addresses, request.listenAddress(), environment);
-    HostPort listen = listenAddresses.getFirst();
-    HostPort advertised = addresses.advertiseAddress(request.advertiseAddress(), listen.port());
-    MemberRecord record =
-        MemberAddresses.record(
-            advertised,
-            !request.advertiseAddress().isBlank(),
-            listen,
-            listenAddresses.getLast(),
-            addresses.dataPathAddress(request.dataPathAddress()));
+    MemberRecord record = selectAddresses(request);
 
     SecureRandom random = environment.random();
     Instant now = environment.clock().instant();
@@ -82,6 +71,25 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
         keys,
         bootstrapRecord);
     return node;
+  }
+
+  /**
+   * Returns the addresses of a first manager.
+   *
+   * @throws LifecycleException if an address in the request cannot be used
+   */
+  public MemberRecord selectAddresses(InitRequest request) throws IOException {
+    AdvertiseAddressSelector addresses = AdvertiseAddressSelector.forLocalHost();
+    List<HostPort> listenAddresses =
+        MemberAddresses.selectListenAddresses(addresses, request.listenAddress(), environment);
+    HostPort listen = listenAddresses.getFirst();
+    HostPort advertised = addresses.advertiseAddress(request.advertiseAddress(), listen.port());
+    return MemberAddresses.record(
+            advertised,
+            !request.advertiseAddress().isBlank(),
+            listen,
+            listenAddresses.getLast(),
+            addresses.dataPathAddress(request.dataPathAddress()));
   }
 
   private void checkEncryption(InitRequest request) {

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterJoiner {
   /** The default manager port. */
-  static final int DEFAULT_PORT = 2377;
+  public static final int DEFAULT_PORT = 2377;
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(500);
   private static final Logger LOG = LoggerFactory.getLogger(ClusterJoiner.class);

@@ -57,6 +57,14 @@ public final class ManagerAddressCheck {
             + "' on another manager, and then rejoin.");
   }
 
+  /**
+   * Returns whether a node responds at an address. The response is not authenticated, so use it only
+   * to reject an action. May block for a few seconds.
+   */
+  public static boolean respondsAt(Id node, String address) {
+    return node.equals(findNodeAt(address));
+  }
+
   private static @Nullable Id findNodeAt(String address) {
     try {
       return NodeIdentity.of(ReachabilityProbe.fetchCertificate(HostPort.parse(address, 0))).node();

@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import java.net.InetAddress;
+import java.nio.file.Path;
 import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.Id;
 import dev.skep.server.cluster.membership.Await;
@@ -29,22 +31,27 @@ final class ForceNewCluster {
    * @throws IOException if the store's files cannot be accessed
    */
   static void prepare(MemberFiles files, Id self) throws IOException {
+    AtomixStore.forceNewCluster(withoutPeers(self, files.store()));
+    files.save(files.record().withPeers(List.of()));
+  }
+
+  /** Returns the settings of a store that rejects all connections to and from other managers. */
+  static StoreSettings withoutPeers(Id self, Path directory) {
     PeerTransport.Settings noPeers =
         new PeerTransport.Settings(
             self.toString(),
-            new InetSocketAddress(0),
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             peer -> Optional.empty(),
             () -> {
               throw new GeneralSecurityException(
-                  "peer connections are disabled while forcing a new cluster");
+                  "peer connections are disabled during a recovery");
             },
             chain -> {
               throw new CertificateException(
-                  "peer connections are disabled while forcing a new cluster");
+                  "peer connections are disabled during a recovery");
             },
             RejectionLogger.create());
-    AtomixStore.forceNewCluster(StoreSettings.defaults(self, files.store(), noPeers));
-    files.save(files.record().withPeers(List.of()));
+    return StoreSettings.defaults(self, directory, noPeers);
   }
 
   /** Demotes all other managers. They remain workers until they rejoin or are promoted again. */

@@ -1,5 +1,9 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import dev.skep.server.cluster.membership.RestoreRequest;
+import dev.skep.api.state.Backup;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -52,6 +56,9 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
 
   /** Maximum time that an unlock request waits for the manager to be up to date. */
   private static final Duration UNLOCK_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Timeout for loading a restored state, which can be large. */
+  private static final Duration RESTORE_TIMEOUT = Duration.ofMinutes(5);
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeDaemon.class);
 
@@ -164,16 +171,20 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
       }
       requireNotMember();
       Id node = new ClusterBootstrap(environment, files).bootstrap(request);
+      startFirstManager(JOIN_TIMEOUT);
+      return node;
+    });
+  }
+
+  private void startFirstManager(Duration timeout) throws IOException {
       try {
-        Await.on(startMember().ready(), JOIN_TIMEOUT);
+        Await.on(startMember().ready(), timeout);
       } catch (RuntimeException e) {
         // The cluster was never available, so remove it. The user can then correct the request and
         // retry.
         removeMembership();
         throw e;
       }
-      return node;
-    });
   }
 
   private Id forceNewCluster(Member currentMember) throws IOException {
@@ -198,6 +209,44 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
     ForceNewCluster.demoteOtherManagers(
         restarted.manager().orElseThrow(LifecycleException::notManager).access(), node);
     return node;
+  }
+
+  @Override
+  public CompletionStage<Backup> backup() {
+    return transition(() -> {
+      ClusterState state = Await.on(manager().store().latest());
+      String version = environment.host().description().skepVersion();
+      return new Backup(environment.clock().instant(), version, files.clusterKey().text(), state);
+    });
+  }
+
+  @Override
+  public CompletionStage<Id> restore(Backup backup, RestoreRequest request) {
+    return transition(() -> {
+      requireNotMember();
+      Id node = new BackupRestorer(environment, files, backup).restore(request);
+      startFirstManager(RESTORE_TIMEOUT);
+      return node;
+    });
+  }
+
+  @Override
+  public CompletionStage<Void> reconnect(String address, boolean force) {
+    return transition(() -> {
+          Member previous = currentMember();
+          List<ManagerAddress> managers =
+              new ManagerDiscovery(environment, files).discover(address, force);
+          // Close the member first, because its session could overwrite the new addresses.
+          previous.close();
+          try {
+            files.save(files.record().withManagers(managers));
+          } finally {
+            startMember();
+          }
+          currentMember().refreshRole();
+          return currentMember();
+        })
+        .thenAcceptAsync(restarted -> Await.on(restarted.sessionEstablished(), JOIN_TIMEOUT), executor);
   }
 
   @Override

@@ -1,0 +1,160 @@
+package dev.skep.admission.restore;
+
+import java.util.Comparator;
+import java.util.function.BiFunction;
+import dev.skep.api.model.Volume;
+import dev.skep.admission.decision.Request;
+import dev.skep.api.state.Snapshot;
+import java.time.Instant;
+import dev.skep.admission.volume.MoveAdmission;
+import org.jspecify.annotations.Nullable;
+import dev.skep.api.Id;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.state.Backup;
+import dev.skep.api.state.TransactionOutcome;
+import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.node.NewNode;
+import dev.skep.admission.node.ManagerAdmission;
+import dev.skep.api.state.ApplyResult;
+import dev.skep.api.state.LogEntry;
+import java.util.List;
+import dev.skep.api.model.Node;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.state.Revision;
+import dev.skep.api.state.Mutation;
+import dev.skep.admission.decision.AdmittedRequest;
+import java.time.Duration;
+import dev.skep.api.state.ClusterState;
+import java.time.temporal.ChronoUnit;
+
+/** Derives the first state of a restored cluster from the state in a backup. */
+public final class RestoreAdmission {
+  /**
+   * Minimum number of revisions that a restore skips. One more is skipped for each millisecond
+   * since the backup, which exceeds the number of commits that were lost. Task IDs are derived from
+   * revisions, so a reused revision could give a new task the ID of an existing container.
+   */
+  private static final long MIN_SKIPPED_REVISIONS = 1_000_000;
+
+  private static final String OPERATION = "restore";
+
+  private final Request request;
+  private ClusterState state;
+
+  private RestoreAdmission(ClusterState state, Request request) {
+    this.state = state;
+    this.request = request;
+  }
+
+  /**
+   * Returns the state in which a new node is the only manager.
+   *
+   * <ul>
+   *   <li>The previous managers become workers. They are presumed lost, so their tasks are replaced
+   *       after the usual grace period.
+   *   <li>The workers keep their tasks until they reconnect or the timeout expires.
+   *   <li>The previous node of the new manager's host is removed, and passes on its labels.
+   *   <li>Volume moves are canceled.
+   * </ul>
+   *
+   * @param reconnectTimeout how long the workers are awaited
+   * @throws dev.skep.admission.decision.RejectedException if the manager's addresses are unusable
+   */
+  public static ClusterState restore(
+      Backup backup, Request request, NewNode manager, Duration reconnectTimeout) {
+    Instant now = request.receivedAt();
+    long skipped =
+        MIN_SKIPPED_REVISIONS + Math.max(0, Duration.between(backup.createdAt(), now).toMillis());
+    Revision revision = new Revision(backup.state().revision().value() + skipped);
+    RestoreAdmission restore =
+        new RestoreAdmission(Snapshot.fork(backup.state(), revision), request);
+    List<Node> previous =
+        backup.state().nodesById().stream().filter(node -> isSameHost(node, manager)).toList();
+    restore.cancelVolumeMoves();
+    restore.awaitWorkers(now.plus(reconnectTimeout), manager);
+    restore.apply((state, step) -> ManagerAdmission.demoteOthers(state, step, manager.id()));
+    restore.apply((state, step) -> NodeAdmission.admit(state, step, manager));
+    if (previous.size() == 1) {
+      restore.replace(previous.getFirst(), manager.id());
+    }
+    restore.apply((_, step) ->
+        new TransactionBuilder(step, OPERATION)
+            .event(
+                backup.cluster(),
+                "ClusterRestored",
+                "restored from a backup that was created at " + format(backup.createdAt()))
+            .build());
+    return restore.state;
+  }
+
+  /** Hostnames need not be unique, so a worker, which may be running, must also match by address. */
+  private static boolean isSameHost(Node node, NewNode manager) {
+    String addressPrefix = node.status().address() + ":";
+    return node.meta().name().equals(manager.description().hostname())
+        && (node.role() == Node.Role.MANAGER
+            || manager.manager().orElseThrow().apiAddress().startsWith(addressPrefix));
+  }
+
+  /**
+   * A move may have finished after the backup. Repeating it would overwrite the volume that is in
+   * use with the outdated source.
+   */
+  private void cancelVolumeMoves() {
+    for (Volume volume : state.volumes().sorted(Comparator.comparing(Volume::id)).toList()) {
+      Volume.@Nullable Move move = volume.move();
+      if (move != null) {
+        apply((current, step) ->
+            MoveAdmission.abort(
+                current, step, volume.name(), move, "the cluster was restored from a backup"));
+      }
+    }
+  }
+
+  private void awaitWorkers(Instant deadline, NewNode manager) {
+    String message =
+        "waiting until %s for the node to reconnect; run 'skep swarm reconnect %s' on it"
+            .formatted(format(deadline), manager.manager().orElseThrow().apiAddress());
+    apply((current, step) -> {
+      TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
+      for (Node node : current.nodesById()) {
+        if (!node.isDown()) {
+          Node.Status unknown = new Node.Status(Node.State.UNKNOWN, "", node.status().address());
+          Node.Status status =
+              node.role() == Node.Role.WORKER
+                  ? unknown.withMessage(message).withReconnectBy(deadline)
+                  : unknown;
+          tx.mutate(new Mutation.ReportNode(node.id(), status));
+        }
+      }
+      return tx.build();
+    });
+  }
+
+  /** Removes a node, so that its hostname and labels refer only to the new node of that host. */
+  private void replace(Node previous, Id successor) {
+    apply((current, step) -> NodeAdmission.remove(current, step, previous.id().toString(), true));
+    apply((current, step) -> {
+      Node node = current.node(successor).orElseThrow();
+      TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
+      tx.update(node, node.withMeta(node.meta().withLabels(previous.meta().labels())));
+      return tx.build();
+    });
+  }
+
+  private void apply(BiFunction<ClusterState, Request, AdmittedRequest> admission) {
+    Id id = Id.derive(request.transaction(), OPERATION, state.revision().value());
+    Transaction transaction =
+        admission
+            .apply(state, new Request(id, request.receivedAt(), request.requester()))
+            .transaction();
+    ApplyResult result = state.apply(new LogEntry(transaction, request.receivedAt()));
+    if (!(result.outcome() instanceof TransactionOutcome.Accepted)) {
+      throw new IllegalStateException("a step of the restore was rejected: " + result.outcome());
+    }
+    state = result.state();
+  }
+
+  private static String format(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+}

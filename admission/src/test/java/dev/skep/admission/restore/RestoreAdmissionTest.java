@@ -1,0 +1,120 @@
+package dev.skep.admission.restore;
+
+import org.junit.jupiter.api.Test;
+import dev.skep.api.model.Volume;
+import dev.skep.admission.AdmissionFixture;
+import java.util.Optional;
+import java.time.Instant;
+import dev.skep.api.Id;
+import dev.skep.api.model.Metadata;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import dev.skep.api.state.Backup;
+import dev.skep.admission.node.NewNode;
+import dev.skep.admission.decision.ObjectLookup;
+import java.util.List;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import org.junit.jupiter.params.provider.CsvSource;
+import java.time.Duration;
+import dev.skep.api.state.Samples;
+import static org.assertj.core.api.Assertions.assertThat;
+import dev.skep.admission.decision.Request;
+
+/** Tests the first state of a restored cluster. */
+class RestoreAdmissionTest {
+  private static final Id NEW = Samples.id("new");
+  private static final Duration AGE = Duration.ofDays(1);
+  private static final Duration TIMEOUT = Duration.ofHours(1);
+
+  private final AdmissionFixture fixture =
+      AdmissionFixture.with(
+          new Mutation.Put(Samples.cluster()),
+          new Mutation.Put(labeled(Samples.node("m1"))),
+          new Mutation.Put(labeled(worker("w1", Node.State.READY))),
+          new Mutation.Put(worker("w2", Node.State.DOWN)));
+  private final Instant now = fixture.state().time().plus(AGE);
+
+  private static Node labeled(Node node) {
+    return node.withMeta(node.meta().withLabels(Map.of("disk", "ssd")));
+  }
+
+  private static Node worker(String name, Node.State state) {
+    return Samples.node(name)
+        .withRole(Node.Role.WORKER)
+        .withManager(null)
+        .withStatus(new Node.Status(state, "", "10.0.0.2"));
+  }
+
+  private ClusterState restoreOn(String hostname, String address) {
+    return RestoreAdmission.restore(
+        new Backup(now.minus(AGE), "0.1.0", "key", fixture.state()),
+        new Request(Samples.id("restore"), now, "restore"),
+        new NewNode(
+            NEW,
+            Node.Role.MANAGER,
+            Node.Availability.ACTIVE,
+            Samples.node(hostname).description(),
+            Optional.of(new Node.Manager(address + ":2377", address + ":2378"))),
+        TIMEOUT);
+  }
+
+  private static Node node(ClusterState state, String name) {
+    return state.node(Samples.id(name)).orElseThrow();
+  }
+
+  @Test
+  void newNodeIsTheOnlyManagerEvenAtThePreviousManagersAddress() {
+    ClusterState state = restoreOn("new", "10.0.0.1");
+
+    assertThat(state.nodes().filter(node -> node.manager() != null).map(Node::id))
+        .containsExactly(NEW);
+    assertThat(node(state, "m1").role()).isEqualTo(Node.Role.WORKER);
+    assertThat(state.term()).isZero();
+  }
+
+  @Test
+  void onlyWorkersThatWereUpAreAwaited() {
+    ClusterState state = restoreOn("new", "10.0.0.9");
+
+    assertThat(node(state, "w1").status().reconnectBy()).isEqualTo(now.plus(TIMEOUT));
+    assertThat(node(state, "w1").status().message()).contains("skep swarm reconnect 10.0.0.9:2377");
+    assertThat(node(state, "w2").isDown()).isTrue();
+    assertThat(node(state, "m1").status().reconnectBy()).isNull();
+    assertThat(state.nodes().filter(Node::acceptsTasks)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"m1, 10.0.0.9", "w1, 10.0.0.2"})
+  void newNodeReplacesThePreviousNodeOfItsHost(String hostname, String address) {
+    Node node = ObjectLookup.node(restoreOn(hostname, address), hostname);
+
+    assertThat(node.id()).isEqualTo(NEW);
+    assertThat(node.meta().labels()).containsEntry("disk", "ssd");
+  }
+
+  @Test
+  void workerWithTheSameHostnameAtAnotherAddressIsKept() {
+    assertThat(restoreOn("w1", "10.0.0.9").node(Samples.id("w1"))).isPresent();
+  }
+
+  @Test
+  void revisionsOfLostCommitsAreNotReused() {
+    assertThat(restoreOn("new", "10.0.0.9").revision().value())
+        .isGreaterThan(fixture.state().revision().value() + AGE.toMillis());
+  }
+
+  @Test
+  void volumeMoveIsCanceled() {
+    Volume volume =
+        Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), node(fixture.state(), "w1"))
+            .withMove(new Volume.Move(Samples.id("m1"), Samples.id("move")));
+    fixture.and(List.of(new Mutation.Put(volume)));
+
+    Volume restored = restoreOn("new", "10.0.0.9").volumeByName("data").orElseThrow();
+
+    assertThat(restored.move()).isNull();
+    assertThat(restored.node()).isEqualTo(Samples.id("w1"));
+  }
+}

@@ -1,0 +1,18 @@
+package dev.skep.api.wire.rest;
+
+import java.util.List;
+import dev.skep.api.value.Immutable;
+/**
+ * The result of restoring a cluster from a backup.
+ *
+ * @param nodeId the ID of the new manager
+ * @param address the address at which other nodes reach the new manager, as {@code host:port}
+ * @param awaitedNodes the hostnames of the workers whose tasks are not replaced until the reconnect
+ *     timeout expires
+ */
+public record RestoreView(
+    String nodeId, String address, List<String> awaitedNodes) {
+  public RestoreView {
+    awaitedNodes = Immutable.list(awaitedNodes);
+  }
+}

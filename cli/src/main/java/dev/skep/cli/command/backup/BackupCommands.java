@@ -1,0 +1,238 @@
+package dev.skep.cli.command.backup;
+
+import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.CliException;
+import java.nio.channels.FileChannel;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.command.base.ClientCommand;
+import java.io.ByteArrayInputStream;
+import dev.skep.api.state.Backup;
+import java.nio.charset.StandardCharsets;
+import dev.skep.api.value.Kind;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.base.DurationConverter;
+import java.security.GeneralSecurityException;
+import java.nio.channels.Channels;
+import dev.skep.api.util.AtomicFile;
+import java.util.List;
+import dev.skep.cli.command.base.Subcommand;
+import dev.skep.api.wire.rest.RestoreView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import dev.skep.api.state.ClusterState;
+import com.exceptionfactory.jagged.x25519.X25519KeyPairGenerator;
+import dev.skep.cli.command.base.NodeOptions;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.security.KeyPair;
+import java.time.temporal.ChronoUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Implements the {@code skep backup} commands. */
+@Command(name = "backup", description = "Back up and restore the cluster state")
+public final class BackupCommands extends CommandGroup {
+  public BackupCommands() {
+    commands.put("keygen", Keygen::new);
+    commands.put("create", Create::new);
+    commands.put("verify", Verify::new);
+    commands.put("restore", Restore::new);
+  }
+
+  /** Returns the reason for an I/O error without repeating the file name. */
+  static String describe(IOException failure) {
+    return switch (failure) {
+      case NoSuchFileException _ -> "no such file or directory";
+      case AccessDeniedException _ -> "permission denied";
+      case FileSystemException other -> String.valueOf(other.getReason());
+      default -> String.valueOf(failure.getMessage());
+    };
+  }
+
+  /** Writes a new file that only its owner can read. The file appears only when it is complete. */
+  private static void writeNew(Path file, InputStream content) throws IOException {
+    Path partial = Files.createTempFile(file.getParent(), ".skep-", ".partial");
+    try {
+      try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.WRITE)) {
+        content.transferTo(Channels.newOutputStream(channel));
+        channel.force(true);
+      }
+      AtomicFile.rename(partial, file);
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+  }
+
+  private static Path requireAbsent(Invocation invocation, String name) {
+    Path file = invocation.directory().resolve(name);
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      throw CliException.failed(name + " already exists; choose another name");
+    }
+    return file;
+  }
+
+  @Command(name = "keygen", description = "Create an age key pair for encrypting backups")
+  static final class Keygen extends Subcommand implements Callable<Integer> {
+    @Option(
+        names = {"-o", "--output"},
+        paramLabel = "FILE",
+        required = true,
+        description = "New file for the private key")
+    private String output = "";
+
+    @Override
+    public Integer call() throws GeneralSecurityException {
+      Path file = requireAbsent(invocation(), output);
+      KeyPair pair = new X25519KeyPairGenerator().generateKeyPair();
+      String recipient = new String(pair.getPublic().getEncoded(), StandardCharsets.US_ASCII);
+      String identity = new String(pair.getPrivate().getEncoded(), StandardCharsets.US_ASCII);
+      String text = "# public key: " + recipient + "\n" + identity + "\n";
+      try {
+        writeNew(file, new ByteArrayInputStream(text.getBytes(StandardCharsets.US_ASCII)));
+      } catch (IOException e) {
+        throw CliException.failed("cannot write " + output + ": " + describe(e));
+      }
+      invocation()
+          .printNotice(
+              "Wrote the private key to %s. Keep it outside the cluster: a backup cannot be restored without it. The public key is:"
+                  .formatted(output));
+      println(recipient);
+      return ok();
+    }
+  }
+
+  @Command(name = "create", description = "Write an encrypted backup of the cluster state and keys")
+  static final class Create extends ClientCommand {
+    @Option(
+        names = {"-o", "--output"},
+        paramLabel = "FILE",
+        required = true,
+        description = "New file for the backup, or - for standard output")
+    private String output = "";
+
+    @Option(
+        names = {"-r", "--recipient"},
+        paramLabel = "KEY",
+        description = "age public key to encrypt to, from 'skep backup keygen' (repeatable)")
+    private List<String> recipients = new ArrayList<>();
+
+    @Override
+    public Integer call() {
+      // Check this here, so that a private key is never sent by mistake.
+      if (recipients.isEmpty() || !recipients.stream().allMatch(key -> key.startsWith("age1"))) {
+        throw CliException.usage(
+            "specify an age public key (age1...) with --recipient; to create one, run 'skep backup"
+                + " keygen -o FILE'");
+      }
+      try {
+        if (output.equals("-")) {
+          writeToStandardOutput();
+        } else {
+          Path file = requireAbsent(invocation(), output);
+          try (InputStream backup = download()) {
+            writeNew(file, backup);
+          }
+          println("Wrote backup " + output + ".");
+        }
+      } catch (IOException e) {
+        throw CliException.failed("cannot create backup " + output + ": " + describe(e));
+      }
+      return ok();
+    }
+
+    private void writeToStandardOutput() throws IOException {
+      if (invocation().terminal()) {
+        throw CliException.usage("cannot write a backup to a terminal; redirect the output");
+      }
+      try (InputStream backup = download()) {
+        backup.transferTo(invocation().out());
+      }
+      if (invocation().out().checkError()) {
+        throw new IOException("cannot write to standard output");
+      }
+    }
+
+    private InputStream download() {
+      return daemon()
+          .download(
+              recipients.stream()
+                  .map(key -> "recipient=" + DaemonClient.encode(key))
+                  .collect(Collectors.joining("&", "/backup?", "")));
+    }
+  }
+
+  @Command(name = "verify", description = "Check that a backup is complete and can be decrypted")
+  static final class Verify extends Subcommand implements Callable<Integer> {
+    @Mixin private BackupFile file = new BackupFile();
+
+    @Override
+    public Integer call() {
+      Backup backup = file.read(invocation());
+      ClusterState state = backup.state();
+      println("Cluster:   " + backup.cluster().id());
+      println("Created:   " + backup.createdAt().truncatedTo(ChronoUnit.SECONDS));
+      println("Version:   " + backup.skepVersion());
+      println("Revision:  " + state.revision());
+      println("Nodes:     " + state.count(Kind.NODE));
+      println("Stacks:    " + state.activeStackNames().size());
+      println("Services:  " + state.activeServices().count());
+      println("Secrets:   " + state.count(Kind.SECRET));
+      println("Configs:   " + state.count(Kind.CONFIG));
+      println("The backup is valid.");
+      return ok();
+    }
+  }
+
+  @Command(
+      name = "restore",
+      description = "Start a cluster from a backup, with this node as its only manager")
+  static final class Restore extends ClientCommand {
+    @Mixin private BackupFile file = new BackupFile();
+    @Mixin private NodeOptions node = new NodeOptions();
+
+    @Option(
+        names = "--reconnect-timeout",
+        paramLabel = "DURATION",
+        converter = DurationConverter.class,
+        description = "How long to wait for workers before replacing their tasks (default: 1h)")
+    private Duration reconnectTimeout = Duration.ofHours(1);
+
+    @Option(names = "--force", description = "Restore even if a previous manager is still running")
+    private boolean force;
+
+    @Override
+    public Integer call() {
+      byte[] content = file.decrypt(invocation());
+      String path =
+          "/backup?advertiseAddress=%s&listenAddress=%s&dataPathAddress=%s&availability=%s&reconnectSeconds=%s&force=%s"
+              .formatted(
+                  DaemonClient.encode(node.advertise()),
+                  DaemonClient.encode(node.listen()),
+                  DaemonClient.encode(node.dataPath()),
+                  DaemonClient.encode(node.availability()),
+                  reconnectTimeout.toSeconds(),
+                  force);
+      RestoreView result = daemon().upload(path, content, RestoreView.class);
+      println("Cluster restored: current node (" + result.nodeId() + ") is now a manager.\n");
+      if (!result.awaitedNodes().isEmpty()) {
+        println("Waiting for these workers: " + String.join(", ", result.awaitedNodes()));
+        println("Unless this node has a previous manager's address, run this command on each:\n");
+        println("    skep swarm reconnect " + result.address() + "\n");
+      }
+      println(
+          "Changes made after the backup are lost. Revoke any tokens and remove any nodes that you"
+              + " revoked or removed since then.");
+      return ok();
+    }
+  }
+}

@@ -1,0 +1,131 @@
+package dev.skep.cli.command.backup;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.api.wire.codec.BackupCodec;
+import dev.skep.api.state.Backup;
+import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import dev.skep.cli.command.base.Invocation;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.io.IOException;
+import java.nio.file.Files;
+import com.exceptionfactory.jagged.RecipientStanzaReader;
+import com.exceptionfactory.jagged.UnsupportedRecipientStanzaException;
+import com.exceptionfactory.jagged.framework.stream.StandardDecryptingChannelFactory;
+import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
+import java.nio.channels.ReadableByteChannel;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The arguments that name a backup file and the identity that decrypts it. */
+final class BackupFile {
+  /** The prefix of an age private key. */
+  static final String IDENTITY_PREFIX = "AGE-SECRET-KEY-1";
+
+  /** Maximum size of an identity file. A larger file was passed by mistake. */
+  private static final int MAX_IDENTITY_BYTES = 64 * 1024;
+
+  private static final int BUFFER_BYTES = 64 * 1024;
+
+  @Option(
+      names = {"-i", "--identity"},
+      paramLabel = "FILE",
+      required = true,
+      description = "File with the age private key, or - for standard input")
+  private String identity = "";
+
+  @Parameters(paramLabel = "BACKUP", description = "Backup file")
+  private String file = "";
+
+  /**
+   * Decrypts and authenticates the whole file.
+   *
+   * @throws CliException if the identity does not match or the file is damaged
+   */
+  byte[] decrypt(Invocation invocation) {
+    List<RecipientStanzaReader> identities = readIdentities(invocation);
+    Path path = invocation.directory().resolve(file);
+    if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
+      throw CliException.failed("cannot read " + file + ": it is not a readable file");
+    }
+    try (ReadableByteChannel encrypted = Files.newByteChannel(path)) {
+      return readAll(
+          new StandardDecryptingChannelFactory().newDecryptingChannel(encrypted, identities));
+    } catch (UnsupportedRecipientStanzaException e) {
+      throw CliException.failed(
+          "cannot decrypt %s: it was not encrypted to the key in %s; use the identity of a recipient that was passed to 'skep backup create'"
+              .formatted(file, identitySource()));
+    } catch (IOException | GeneralSecurityException | RuntimeException e) {
+      // Damaged input must never be reported as an internal error.
+      throw invalid("it is truncated, damaged, or not an age file; use another copy");
+    }
+  }
+
+  /**
+   * Decrypts and decodes the file.
+   *
+   * @throws CliException if the file is not a complete backup
+   */
+  Backup read(Invocation invocation) {
+    try {
+      return BackupCodec.read(decrypt(invocation));
+    } catch (IllegalArgumentException e) {
+      throw invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Also keeps any bytes that the channel delivers together with the end of the stream. */
+  private static byte[] readAll(ReadableByteChannel channel) throws IOException {
+    ByteArrayOutputStream content = new ByteArrayOutputStream();
+    ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+    int count;
+    do {
+      count = channel.read(buffer.clear());
+      content.write(buffer.array(), 0, buffer.position());
+    } while (count >= 0);
+    return content.toByteArray();
+  }
+
+  private CliException invalid(String reason) {
+    return CliException.failed("cannot use backup " + file + ": " + reason);
+  }
+
+  private String identitySource() {
+    return identity.equals("-") ? "standard input" : identity;
+  }
+
+  private List<RecipientStanzaReader> readIdentities(Invocation invocation) {
+    if (identity.contains(IDENTITY_PREFIX)) {
+      throw CliException.usage("--identity takes the name of a file, not the key itself");
+    }
+    List<RecipientStanzaReader> identities = new ArrayList<>();
+    try (InputStream in =
+        identity.equals("-")
+            ? invocation.in()
+            : Files.newInputStream(invocation.directory().resolve(identity))) {
+      String text = new String(in.readNBytes(MAX_IDENTITY_BYTES), StandardCharsets.US_ASCII);
+      for (String line : text.lines().map(String::strip).toList()) {
+        if (line.startsWith(IDENTITY_PREFIX)) {
+          identities.add(X25519RecipientStanzaReaderFactory.newRecipientStanzaReader(line));
+        }
+      }
+    } catch (IOException e) {
+      throw CliException.failed(
+          "cannot read " + identitySource() + ": " + BackupCommands.describe(e));
+    } catch (GeneralSecurityException | IllegalArgumentException e) {
+      // Omit the cause, because its message could contain part of the key.
+      throw CliException.failed("the private key in " + identitySource() + " is damaged");
+    }
+    if (identities.isEmpty()) {
+      throw CliException.failed(
+          "%s contains no age private key (%s...); use the file that 'skep backup keygen' created"
+              .formatted(identitySource(), IDENTITY_PREFIX));
+    }
+    return identities;
+  }
+}

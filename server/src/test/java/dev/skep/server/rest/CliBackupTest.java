@@ -1,0 +1,141 @@
+package dev.skep.server.rest;
+
+import org.junit.jupiter.api.Test;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.io.IOException;
+import java.nio.file.Files;
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.skep.server.rest.CliFixture.CliResult;
+import java.nio.file.attribute.PosixFilePermissions;
+
+/** Tests the files and errors of the {@code skep backup} commands. */
+class CliBackupTest {
+  /** The size of an encrypted chunk of an age file. */
+  private static final int CHUNK_BYTES = 64 * 1024 + 16;
+
+  private final Path directory;
+  private final CliFixture cli;
+  private final String recipient;
+
+  CliBackupTest(@TempDir Path directory) {
+    this.directory = directory;
+    this.cli = new CliFixture(directory);
+    this.recipient = cli.runOk("backup", "keygen", "-o", "key").strip();
+  }
+
+  @AfterEach
+  void close() {
+    cli.close();
+  }
+
+  /** Creates a backup that spans several chunks. */
+  private byte[] createBackup() throws IOException {
+    cli.write("content", "x".repeat(3 * CHUNK_BYTES));
+    cli.runOk("secret", "create", "large", "content");
+    cli.runOk("backup", "create", "-r", recipient, "-o", "backup");
+    return Files.readAllBytes(directory.resolve("backup"));
+  }
+
+  private void assertFails(String message, String... arguments) {
+    CliResult result = cli.skep(arguments);
+    assertThat(result.code()).isNotZero();
+    assertThat(result.err()).contains(message).doesNotContain("AGE-SECRET-KEY-1Q");
+  }
+
+  @Test
+  void everyRecipientCanVerifyABackup() throws IOException {
+    String second = cli.runOk("backup", "keygen", "-o", "second").strip();
+
+    cli.runOk("backup", "create", "-r", recipient, "-r", second, "-o", "backup");
+
+    for (String key : List.of("key", "second")) {
+      assertThat(cli.runOk("backup", "verify", "-i", key, "backup"))
+          .contains("Nodes:     2", "The backup is valid.");
+    }
+    for (String file : List.of("key", "backup")) {
+      assertThat(Files.getPosixFilePermissions(directory.resolve(file)))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    }
+  }
+
+  @Test
+  void damagedBackupIsRejected() throws IOException {
+    byte[] backup = createBackup();
+    String text = new String(backup, StandardCharsets.ISO_8859_1);
+    int payload = text.indexOf('\n', text.indexOf("\n---") + 1) + 1 + 16;
+    List<byte[]> damaged = new ArrayList<>();
+    for (int length :
+        List.of(0, 30, payload - 16, payload, payload + CHUNK_BYTES, backup.length - 1)) {
+      damaged.add(Arrays.copyOf(backup, length));
+    }
+    damaged.add(Arrays.copyOf(backup, backup.length + 1));
+    backup[backup.length / 2] ^= 1;
+    damaged.add(backup);
+
+    for (byte[] content : damaged) {
+      Files.write(directory.resolve("bad"), content);
+      assertFails("cannot use backup bad: ", "backup", "verify", "-i", "key", "bad");
+      assertFails("cannot use backup bad: ", "backup", "restore", "-i", "key", "bad");
+    }
+  }
+
+  @Test
+  void wrongIdentityIsRejected() throws IOException {
+    createBackup();
+    cli.runOk("backup", "keygen", "-o", "other");
+    cli.write("public", recipient);
+    cli.write("damaged", "AGE-SECRET-KEY-1QQQQ");
+
+    assertFails("not encrypted to the key in other", "backup", "restore", "-i", "other", "backup");
+    assertFails("contains no age private key", "backup", "verify", "-i", "public", "backup");
+    assertFails("is damaged", "backup", "verify", "-i", "damaged", "backup");
+    assertFails("no such file", "backup", "verify", "-i", "missing", "backup");
+  }
+
+  @Test
+  void restoreOnAClusterMemberIsRejected() throws IOException {
+    createBackup();
+
+    assertFails("this node is part of a cluster", "backup", "restore", "-i", "key", "backup");
+  }
+
+  @Test
+  void failedCreateLeavesNoFileAndOverwritesNothing() {
+    assertFails("--recipient", "backup", "create", "-o", "backup");
+    assertFails("--recipient", "backup", "create", "-r", "AGE-SECRET-KEY-1QQQQ", "-o", "backup");
+    assertFails("not a valid age public key", "backup", "create", "-r", "age1qq", "-o", "backup");
+    assertFails("key already exists", "backup", "create", "-r", recipient, "-o", "key");
+    assertFails("key already exists", "backup", "keygen", "-o", "key");
+
+    assertThat(directory.resolve("backup")).doesNotExist();
+  }
+
+  @Test
+  void keysAndFilesAreCompatibleWithAge() throws Exception {
+    assumeTrue(Files.isExecutable(Path.of("/usr/bin/age")), "requires the age package");
+    createBackup();
+    String script =
+        """
+        age-keygen -o age.key
+        age -d -i key backup | age -r "$(age-keygen -y age.key)" -o again
+        """;
+
+    Process age =
+        new ProcessBuilder("sh", "-ec", script)
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .start();
+
+    String output = new String(age.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(age.waitFor()).as(output).isZero();
+    assertThat(cli.runOk("backup", "verify", "-i", "age.key", "again")).contains("Secrets:   1");
+  }
+}
