@@ -315,7 +315,7 @@ public record ServiceSpec(
     }
 
     /** Returns whether any port is published through the routing mesh. */
-    boolean usesRoutingMesh() {
+    public boolean usesRoutingMesh() {
       for (PublishedPort port : ports) {
         if (port.mode() == PublishedPort.PublishMode.INGRESS) {
           return true;

@@ -222,7 +222,7 @@ public final class BackupCommands extends CommandGroup {
                   DaemonClient.encode(node.availability()),
                   reconnectTimeout.toSeconds(),
                   force);
-      RestoreView result = daemon().upload(path, content, RestoreView.class);
+      RestoreView result = nodeClient().upload(path, content, RestoreView.class);
       println("Cluster restored: current node (" + result.nodeId() + ") is now a manager.\n");
       if (!result.awaitedNodes().isEmpty()) {
         println("Waiting for these workers: " + String.join(", ", result.awaitedNodes()));

@@ -124,8 +124,8 @@ final class AutolockCommands {
 
     @Override
     public Integer call() {
-      switch (daemon().get("/info", DaemonInfo.class).state()) {
-        case "locked" -> daemon().post("/swarm/unlock", new UnlockKeyView.Request(readKey()));
+      switch (nodeClient().get("/info", DaemonInfo.class).state()) {
+        case "locked" -> nodeClient().post("/swarm/unlock", new UnlockKeyView.Request(readKey()));
         case "inactive" -> throw CliException.failed("This node is not part of a swarm");
         default -> throw CliException.failed("swarm is not locked");
       }

@@ -237,7 +237,7 @@ public final class SwarmCommands extends CommandGroup {
 
     @Override
     public Integer call() {
-      daemon().post("/swarm/reconnect", new SwarmReconnectRequest(address, force));
+      nodeClient().post("/swarm/reconnect", new SwarmReconnectRequest(address, force));
       println("This node reconnected to the swarm.");
       return ok();
     }

@@ -96,7 +96,7 @@ public final class MemberFiles {
       @Nullable ManagerKeys keys,
       @Nullable BootstrapRecord bootstrapRecord)
       throws IOException {
-    create(record, credentials, key, bootstrapRecord, _ -> {});
+    create(record, credentials, keys, bootstrapRecord, _ -> {});
   }
 
   /** Writes the files of a Raft store. */
@@ -110,7 +110,7 @@ public final class MemberFiles {
   public void create(
       MemberRecord record,
       Credentials credentials,
-      @Nullable ClusterKey key,
+      @Nullable ManagerKeys keys,
       @Nullable BootstrapRecord bootstrapRecord,
       StoreWriter store)
       throws IOException {

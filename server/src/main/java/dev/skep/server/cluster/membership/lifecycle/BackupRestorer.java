@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import dev.skep.server.cluster.membership.ManagerKeys;
 import java.util.Optional;
 import java.security.cert.X509Certificate;
 import dev.skep.server.cluster.dispatcher.InitialMessages;
@@ -73,7 +74,7 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
     files.create(
         record.withManagers(List.of(new ManagerAddress(node, record.apiAddress()))),
         credentials,
-        key,
+        ManagerKeys.of(key, backup.cluster()),
         null,
         store -> StoreImport.run(ForceNewCluster.withoutPeers(node, store), state));
     return node;
@@ -118,10 +119,7 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
     SecureRandom random = environment.random();
     Instant now = environment.clock().instant();
     Cluster cluster = backup.cluster();
-    ClusterCa ca =
-        new ClusterCa(
-            Pem.certificate(cluster.trust().caCertificate()),
-            Pem.privateKey(new EnvelopeCipher(key, random).decryptString(cluster.trust().caKey())));
+    ClusterCa ca = ClusterCa.signing(cluster.trust(), new EnvelopeCipher(key, random));
     Instant from = ca.root().getNotBefore().toInstant();
     Instant until = ca.root().getNotAfter().toInstant();
     if (now.isBefore(from) || now.isAfter(until)) {
@@ -138,6 +136,7 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
             now,
             cluster.spec().certificateExpiry(),
             random);
-    return new Credentials(pair.getPrivate(), certificate, ca.root(), identity);
+    List<X509Certificate> issuers = ClusterCa.issuerChain(cluster.trust());
+    return new Credentials(pair.getPrivate(), certificate, issuers.getLast(), identity, issuers.subList(0, issuers.size() - 1));
   }
 }
