@@ -63,6 +63,8 @@ tags:
     description: Manage the registry credentials that nodes use to pull images.
   - name: tokens
     description: Manage the access tokens of remote clients. Only for administrators.
+  - name: audit
+    description: Read the audit log. Only for administrators.
   - name: watch
   - name: logs
 paths:
@@ -1466,6 +1468,48 @@ paths:
             application/json:
               schema: { type: object }
         default: { $ref: "#/components/responses/Error" }
+  /audit:
+    get:
+      tags: [audit]
+      operationId: listAuditRecords
+      summary: List the audit records of all managers
+      parameters:
+        - $ref: "#/components/parameters/AuditSince"
+        - $ref: "#/components/parameters/AuditUntil"
+        - $ref: "#/components/parameters/AuditUser"
+        - $ref: "#/components/parameters/AuditOutcome"
+        - $ref: "#/components/parameters/AuditSearch"
+        - $ref: "#/components/parameters/AuditLimit"
+        - name: node
+          in: query
+          description: The ID or name of the only manager or worker to query.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The latest matching records.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/AuditRecordPage" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/audit:
+    get:
+      tags: [audit]
+      operationId: listNodeAuditRecords
+      summary: List the audit records of this node
+      parameters:
+        - $ref: "#/components/parameters/AuditSince"
+        - $ref: "#/components/parameters/AuditUntil"
+        - $ref: "#/components/parameters/AuditUser"
+        - $ref: "#/components/parameters/AuditOutcome"
+        - $ref: "#/components/parameters/AuditSearch"
+        - $ref: "#/components/parameters/AuditLimit"
+      responses:
+        "200":
+          description: The latest matching records.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/AuditRecordPage" }
+        default: { $ref: "#/components/responses/Error" }
   /registries:
     get:
       tags: [registries]
@@ -1761,6 +1805,36 @@ paths:
         default: { $ref: "#/components/responses/Error" }
 components:
   parameters:
+    AuditSince:
+      name: since
+      in: query
+      description: The earliest time, inclusive.
+      schema: { type: string, format: date-time }
+    AuditUntil:
+      name: until
+      in: query
+      description: The latest time, exclusive.
+      schema: { type: string, format: date-time }
+    AuditUser:
+      name: user
+      in: query
+      description: The client's exact name.
+      schema: { type: string }
+    AuditOutcome:
+      name: outcome
+      in: query
+      description: The outcomes to include, separated by commas.
+      schema: { type: string }
+    AuditSearch:
+      name: search
+      in: query
+      description: Text that the address, the request, or the details must contain.
+      schema: { type: string }
+    AuditLimit:
+      name: limit
+      in: query
+      description: The maximum number of records.
+      schema: { type: integer, minimum: 1, maximum: 10000, default: 100 }
     Fresh:
       name: fresh
       in: query
@@ -3216,6 +3290,53 @@ components:
           $ref: "#/components/schemas/VolumeView"
         warnings:
           description: The consequences that the user should know about.
+          type: array
+          items: { type: string }
+    AuditRecord:
+      description: An entry of the audit log.
+      type: object
+      required: [at, node, user, address, request, outcome, status, details, count]
+      properties:
+        at:
+          type: string
+          format: date-time
+          description: When the request was recorded.
+        node:
+          type: string
+          description: The node that handled the request. Empty in the response of `/node/audit`.
+        user:
+          type: string
+          description: The client's name, or `anonymous`.
+        address:
+          type: string
+          description: The client's IP address, or `local` for the local socket.
+        request:
+          type: string
+          description: The HTTP method and path.
+        outcome:
+          type: string
+          enum: [succeeded, relayed, unknown, failed, denied]
+        status:
+          type: integer
+          description: The HTTP status code of a rejected request, otherwise 0.
+        details:
+          type: string
+          description: The changed objects, the action in a container, or why authentication failed.
+        count:
+          type: integer
+          format: int64
+          description: The number of requests that the record represents.
+    AuditRecordPage:
+      description: The result of an audit log query.
+      type: object
+      required: [records, warnings]
+      properties:
+        records:
+          description: The records, oldest first.
+          type: array
+          items: { $ref: "#/components/schemas/AuditRecord" }
+        warnings:
+          description: A message for each node whose records are missing.
           type: array
           items: { type: string }
     TokenView:

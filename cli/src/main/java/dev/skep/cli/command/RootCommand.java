@@ -100,6 +100,7 @@ public final class RootCommand extends CommandGroup {
     add("backup", BackupCommands::new);
     group("Other Commands");
     add("context", ContextCommands::new);
+    add("audit", AuditCommand::new);
     add("info", InfoCommand::new);
     add("version", VersionCommand::new);
     add("completion", CompletionCommand::new);

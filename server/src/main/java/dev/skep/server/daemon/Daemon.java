@@ -1,11 +1,10 @@
 package dev.skep.server.daemon;
 
-import dev.skep.server.http.TokenAuthenticator;
-import java.nio.file.attribute.GroupPrincipal;
 import dev.skep.agent.docker.TaskSocket;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
 import dev.skep.api.util.Futures;
+import dev.skep.server.audit.FileAuditLog;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.lifecycle.NodeDaemon;
@@ -15,6 +14,7 @@ import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.server.dockerapi.DockerApi;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.NodeSockets;
+import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
@@ -37,6 +37,7 @@ import io.vertx.ext.web.Router;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.GroupPrincipal;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -100,6 +101,9 @@ final class Daemon implements AutoCloseable {
   Daemon(Settings settings, HostNetwork.Factory networks) throws StartupException {
     try {
       resources.push(DataDirectory.lock(settings.dataDir()));
+      FileAuditLog auditLog =
+          new FileAuditLog(settings.dataDir().resolve("audit"), InstantSource.system());
+      resources.push(auditLog);
       RejectionLogger rejections = RejectionLogger.create();
       Vertx vertx = vertx(rejections);
       resources.push(() -> await(vertx.close().toCompletionStage(), CLOSE_TIMEOUT));
@@ -124,6 +128,7 @@ final class Daemon implements AutoCloseable {
                   this::volumesOf,
                   this::serve,
                   rejections,
+                  auditLog,
                   metrics,
                   InstantSource.system(),
                   new SecureRandom()));
@@ -159,6 +164,7 @@ final class Daemon implements AutoCloseable {
               () -> node.cluster().store(),
               router,
               rejections,
+              auditLog,
               InstantSource.system(),
               System::nanoTime);
       Operations monitor = ops.forPrincipal(Principal.METRICS);

@@ -6,6 +6,7 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.engineproxy.EngineRelay;
 import dev.skep.server.http.Authentication;
+import dev.skep.server.http.RequestAuditor;
 import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.ops.Authorizer;
 import dev.skep.server.ops.ClusterReader;
@@ -117,14 +118,19 @@ public final class DockerApi implements AutoCloseable {
         .ifPresentOrElse(reason -> fail(context, DockerException.invalid(reason)), context::next);
   }
 
+  private RequestAuditor auditor(RoutingContext context) {
+    return RequestAuditor.of(context, operations);
+  }
+
   private DockerRequest request(RoutingContext context) {
-    Operations ops = operations.forPrincipal(Authentication.principalOf(context.request()));
+    Operations ops = auditor(context).operations();
     return new DockerRequest(context, ops, engine, networkIds, serviceJsonCache);
   }
 
   private void passThrough(RoutingContext context) {
     DockerRequest request = request(context);
     proxy.forward(context.request(), request.ops().containers().localEngine(), request.uri());
+    auditor(context).relayed();
   }
 
   private void handle(RoutingContext context, DockerRoute route) {
@@ -132,8 +138,10 @@ public final class DockerApi implements AutoCloseable {
     invokeHandler(
             request, route, context.body().length() <= MAX_INLINE_BODY_BYTES && route.inline())
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
-        .compose(response ->
-            serializeBody(response).onSuccess(json -> send(context, response.status(), json)))
+        .compose(response -> {
+          auditor(context).completed(response.status());
+          return serializeBody(response).onSuccess(json -> send(context, response.status(), json));
+        })
         .onFailure(failure -> fail(context, failure));
   }
 
@@ -156,6 +164,7 @@ public final class DockerApi implements AutoCloseable {
 
   private void fail(RoutingContext context, Throwable failure) {
     DockerException error = DockerErrors.of(failure);
+    auditor(context).failed(error.status(), failure);
     Tree body = DockerResponse.error(String.valueOf(error.getMessage()));
     send(context, error.status(), Optional.of(JsonWriter.compact(body)));
   }

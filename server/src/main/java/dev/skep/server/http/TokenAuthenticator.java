@@ -4,19 +4,22 @@ import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE
 import static io.netty.handler.codec.http.HttpResponseStatus.TOO_MANY_REQUESTS;
 import static io.netty.handler.codec.http.HttpResponseStatus.UNAUTHORIZED;
 
-import dev.skep.server.ops.OperationException;
-import dev.skep.api.store.StoreException;
 import dev.skep.api.model.Token;
 import dev.skep.api.store.Store;
+import dev.skep.api.store.StoreException;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.server.audit.AuditLog;
+import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.pki.UserCredential;
 import dev.skep.server.cluster.pki.UserCredential.Invalid;
 import dev.skep.server.cluster.pki.UserCredential.Valid;
 import dev.skep.server.cluster.pki.UserCredential.Verdict;
 import dev.skep.server.cluster.pki.UserRequests;
+import dev.skep.server.ops.OperationException;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -48,6 +51,7 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
   private final Supplier<Store> store;
   private final Handler<HttpServerRequest> next;
   private final RejectionLogger rejections;
+  private final AuditLog auditLog;
   private final InstantSource clock;
   private final LongSupplier nanoTime;
   private final ConfirmedState confirmed;
@@ -68,11 +72,13 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
       Supplier<Store> store,
       Handler<HttpServerRequest> next,
       RejectionLogger rejections,
+      AuditLog auditLog,
       InstantSource clock,
       LongSupplier nanoTime) {
     this.store = store;
     this.next = next;
     this.rejections = rejections;
+    this.auditLog = auditLog;
     this.clock = clock;
     this.nanoTime = nanoTime;
     this.confirmed = new ConfirmedState(nanoTime);
@@ -199,6 +205,9 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
     Channel channel = HttpExchanges.channel(request);
     channel.attr(REJECTED).set(true);
     rejections.record(String.valueOf(request.remoteAddress()), message);
+    String address = Authentication.principalOf(request).address();
+    auditLog.append(
+        AuditRules.rejection(AuditRecord.ANONYMOUS, address, request, status.code(), message));
     // Discard the body first. Otherwise, a client that is still sending would miss the response.
     Future<Void> received = request.isEnded() ? Future.succeededFuture() : request.end();
     request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);

@@ -1,14 +1,15 @@
 package dev.skep.server.ops;
 
-import dev.skep.server.ops.containers.TaskContainer;
-import dev.skep.admission.decision.ObjectLookup;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.model.Access.Role;
-import dev.skep.server.ops.view.Redaction;
 import dev.skep.admission.access.AccessReview;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.api.model.Access.Role;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.ops.containers.TaskContainer;
+import dev.skep.server.ops.view.Redaction;
 
 /**
  * Makes all authorization decisions for a principal. Operations can reach the node and the cluster
@@ -17,6 +18,7 @@ import dev.skep.server.cluster.store.ClusterAccess;
 public final class Authorizer {
   private final NodeLifecycle lifecycle;
   private final Principal principal;
+  private final AuditNotes notes = new AuditNotes();
 
   Authorizer(NodeLifecycle lifecycle, Principal principal) {
     this.lifecycle = lifecycle;
@@ -25,6 +27,15 @@ public final class Authorizer {
 
   Principal principal() {
     return principal;
+  }
+
+  AuditNotes notes() {
+    return notes;
+  }
+
+  /** Writes to the audit log. It requires no permission, because denials are recorded too. */
+  void record(AuditRecord record) {
+    lifecycle.auditLog().append(record);
   }
 
   /**
@@ -105,6 +116,7 @@ public final class Authorizer {
   }
 
   private ChangeRequest change(Permission permission) {
-    return new ChangeRequest(cluster(permission), principal, "", "", _ -> Position.NONE, false);
+    return new ChangeRequest(
+        cluster(permission), principal, notes, "", "", _ -> Position.NONE, false);
   }
 }

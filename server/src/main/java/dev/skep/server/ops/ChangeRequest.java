@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * would change.
  *
  * @param principal the requester, whose rights limit every admission function of this request
+ * @param notes receives the committed changes for the audit log
  * @param stack the name of the target stack, or empty if the request is not for a stack
  * @param set the name of the target apply set, or empty if the request is not for an apply set
  * @param locator maps a policy violation to its position in the user's files
@@ -42,6 +43,7 @@ import org.jspecify.annotations.Nullable;
 record ChangeRequest(
     ClusterAccess cluster,
     Principal principal,
+    AuditNotes notes,
     String stack,
     String set,
     Function<PolicyViolation, Position> locator,
@@ -66,7 +68,7 @@ record ChangeRequest(
 
   /** Returns a copy of this request for a stack or an apply set. One of the names is empty. */
   ChangeRequest withTarget(String newStack, String newSet) {
-    return new ChangeRequest(cluster, principal, newStack, newSet, locator, force);
+    return new ChangeRequest(cluster, principal, notes, newStack, newSet, locator, force);
   }
 
   /**
@@ -74,12 +76,12 @@ record ChangeRequest(
    * positions.
    */
   ChangeRequest withLocator(Function<PolicyViolation, Position> newLocator) {
-    return new ChangeRequest(cluster, principal, stack, set, newLocator, force);
+    return new ChangeRequest(cluster, principal, notes, stack, set, newLocator, force);
   }
 
   /** Returns a copy of this request that is forced, or is not. */
   ChangeRequest withForce(boolean newForce) {
-    return new ChangeRequest(cluster, principal, stack, set, locator, newForce);
+    return new ChangeRequest(cluster, principal, notes, stack, set, locator, newForce);
   }
 
   /** Returns the actor to record in events. */
@@ -109,7 +111,12 @@ record ChangeRequest(
 
   /** Runs an admission operation and commits the result, without building a report. */
   CompletionStage<SubmitResult> submit(AdmissionFunction admission) {
-    return cluster.submit(actor(), authorized(admission));
+    return cluster.submit(actor(), authorized(admission)).thenApply(this::noted);
+  }
+
+  private SubmitResult noted(SubmitResult result) {
+    notes.addChanges(result.admitted().changes());
+    return result;
   }
 
   /** Returns the ID of the object of a kind that a request created. */
@@ -136,6 +143,7 @@ record ChangeRequest(
     AdmissionFunction checked = ImpactReview.withEligibilityCheck(authorized(admission));
     return cluster
         .submit(actor(), force ? checked : ImpactReview.rejectingHarm(checked))
+        .thenApply(this::noted)
         .thenApply(result ->
             toReport(
                 result.committed().revision(),

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
 import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.api.wire.rest.ExecView;
+import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.tunnel.PendingTunnel;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
@@ -12,21 +13,14 @@ import dev.skep.server.ops.containers.TaskContainer;
 import dev.skep.server.ops.containers.TerminalHangup;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Provides exec, file copy and port forwarding for the containers of tasks, which are identified by
  * their full ID. For byte streams, an operation returns the address to relay the client to.
  *
- * <p>Each action is written to the audit log. Environment variables and file contents are not.
+ * <p>Each action is noted for the audit log, without arguments, environment or file contents.
  */
 public final class ContainerOperations {
-  /** Maximum length of an action's description in the audit log, in characters. */
-  private static final int MAX_AUDIT_LENGTH = 500;
-
-  private static final Logger AUDIT = LoggerFactory.getLogger("dev.skep.server.Audit");
-
   private final Authorizer authorizer;
   private final NodeEndpoints endpoints;
   private final TerminalHangup terminalHangup;
@@ -43,7 +37,7 @@ public final class ContainerOperations {
 
   /** Creates an exec instance in a task's container. */
   public CompletionStage<ExecView> createExec(String task, ExecRequest request) {
-    TaskContainer container = audited(task, "exec " + String.join(" ", request.command()));
+    TaskContainer container = audited(task, "exec " + AuditRules.describeCommand(request.command()));
     return engineOf(container)
         .thenCompose(engine -> EngineExecClient.createExec(engine, container.id(), request));
   }
@@ -118,16 +112,7 @@ public final class ContainerOperations {
 
   private TaskContainer audited(String task, String action) {
     TaskContainer container = container(task);
-    // Replace control characters to prevent log injection.
-    String line = action.replaceAll("\\p{Cc}", " ");
-    AUDIT
-        .atInfo()
-        .addKeyValue("by", authorizer.principal().name())
-        .addKeyValue("task", container.name())
-        .addKeyValue("id", container.task())
-        .log(
-            "{}",
-            line.length() > MAX_AUDIT_LENGTH ? line.substring(0, MAX_AUDIT_LENGTH) + "…" : line);
+    authorizer.notes().add(container.name() + ": " + action);
     return container;
   }
 }

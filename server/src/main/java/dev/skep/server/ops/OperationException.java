@@ -121,6 +121,13 @@ public final class OperationException extends RuntimeException {
     };
   }
 
+  /** Returns whether a failure is a timeout, after which the operation can still succeed. */
+  public static boolean mayHaveTakenEffect(Throwable failure) {
+    Throwable cause = Futures.unwrap(failure);
+    return cause instanceof StoreException.OutcomeUnknown
+        || (cause instanceof LifecycleException lifecycle && reasonOf(lifecycle) == Reason.TIMEOUT);
+  }
+
   private static OperationException withMessage(Reason reason, String message) {
     return new OperationException(reason, message, message);
   }

@@ -27,13 +27,17 @@ public record Operations(
     ContainerOperations containers,
     UsageOperations usage,
     StatusOperations status,
+    AuditOperations audit,
     TokenOperations tokens,
     NetworkCheckOperations networkCheck) {
 
   /** Provides the operations of a node to its clients. */
   @FunctionalInterface
   public interface Factory {
-    /** Returns operations that check the principal's permissions on each call. */
+    /**
+     * Returns operations that check the principal's permissions on each call. Use them for one
+     * request, because they collect the details of its audit record.
+     */
     Operations forPrincipal(Principal principal);
   }
 
@@ -65,6 +69,7 @@ public record Operations(
           new ContainerOperations(authorizer, endpoints, terminalHangup),
           new UsageOperations(authorizer, usage),
           new StatusOperations(authorizer, nodeChecker, clock),
+          new AuditOperations(authorizer, daemons),
           new TokenOperations(authorizer),
           new NetworkCheckOperations(authorizer, networkChecker));
     };

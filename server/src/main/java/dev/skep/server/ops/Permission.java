@@ -19,6 +19,8 @@ public enum Permission {
   CLUSTER_WRITE,
   /** Read or rotate the join tokens and the unlock key. */
   CLUSTER_CREDENTIALS,
+  /** Read the audit log. */
+  AUDIT_READ,
   /** Run commands, copy files and open ports in the containers of the principal's stacks. */
   CLUSTER_EXEC
 }

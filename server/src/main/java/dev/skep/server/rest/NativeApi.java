@@ -4,11 +4,13 @@ import static io.vertx.core.http.HttpMethod.GET;
 
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.http.Authentication;
 import dev.skep.server.http.HttpExchanges;
+import dev.skep.server.http.RequestAuditor;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.rest.ApiRoute.Command;
@@ -70,6 +72,7 @@ public final class NativeApi implements AutoCloseable {
     routes.addAll(ObjectRoutes.all());
     routes.addAll(VolumeRoutes.all());
     routes.addAll(ContainerRoutes.all());
+    routes.addAll(AuditRoutes.all());
     routes.addAll(UsageRoutes.all());
     routes.addAll(TokenRoutes.all());
     routes.addAll(NetworkCheckRoutes.all());
@@ -89,7 +92,7 @@ public final class NativeApi implements AutoCloseable {
     for (ApiRoute route : routes()) {
       var mounted =
           api.route(route.method(), route.path().replaceAll("\\{(\\w+)}", ":$1"))
-              .failureHandler(NativeApi::handleFailure);
+              .failureHandler(this::handleFailure);
       switch (route) {
         case Read read -> mounted.handler(context -> read(context, read.view()));
         case Command command ->
@@ -100,13 +103,11 @@ public final class NativeApi implements AutoCloseable {
           if (stream.maxBodyBytes() > 0) {
             mounted.handler(BodyHandler.create(false).setBodyLimit(stream.maxBodyBytes()));
           }
-          mounted
-              .handler(NativeApi::requireSameOrigin)
-              .handler(context -> stream.handler().accept(request(context)));
+          mounted.handler(this::requireSameOrigin).handler(context -> open(context, stream));
         }
       }
     }
-    api.route().handler(NativeApi::noSuchRoute);
+    api.route().handler(this::noSuchRoute);
     Router router = Router.router(vertx);
     router.route(PREFIX + "/*").subRouter(api);
     return router;
@@ -116,7 +117,7 @@ public final class NativeApi implements AutoCloseable {
    * Rejects cross-origin WebSocket requests, which browsers do not block. The check covers all
    * upgrade requests, because the Upgrade header can list several protocols.
    */
-  private static void requireSameOrigin(RoutingContext context) {
+  private void requireSameOrigin(RoutingContext context) {
     if (!context.request().headers().contains("Upgrade")
         || Authentication.isSameOrigin(context.request())) {
       context.next();
@@ -128,14 +129,18 @@ public final class NativeApi implements AutoCloseable {
     }
   }
 
-  private static void noSuchRoute(RoutingContext context) {
+  private void noSuchRoute(RoutingContext context) {
     String message =
         "no such route: " + context.request().method() + " " + context.request().path();
     fail(context, new ApiException(404, ErrorResponse.NO_SUCH_ROUTE, message));
   }
 
+  private RequestAuditor auditor(RoutingContext context) {
+    return RequestAuditor.of(context, operations);
+  }
+
   private RequestContext request(RoutingContext context) {
-    Operations ops = operations.forPrincipal(Authentication.principalOf(context.request()));
+    Operations ops = auditor(context).operations();
     return new RequestContext(context, ops, watchEvents, proxy, terminals);
   }
 
@@ -172,9 +177,21 @@ public final class NativeApi implements AutoCloseable {
     RequestContext requestContext = request(context);
     onWorker(() -> action.handle(requestContext))
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
-        .compose(result -> onWorker(() -> ApiCodec.encode(result)))
+        .compose(result -> {
+          if (!(result instanceof ChangeReport report && report.dryRun())) {
+            auditor(context).completed(HttpResponseStatus.OK.code());
+          }
+          return onWorker(() -> ApiCodec.encode(result));
+        })
         .onSuccess(json -> send(context.response(), json))
         .onFailure(failure -> fail(context, failure));
+  }
+
+  private void open(RoutingContext context, Stream stream) {
+    stream.handler().accept(request(context));
+    if (!context.failed()) {
+      auditor(context).relayed();
+    }
   }
 
   private <T> Future<T> onWorker(Callable<T> work) {
@@ -185,7 +202,7 @@ public final class NativeApi implements AutoCloseable {
    * Sends the error response for a failed request. A request rejected by the router itself has a
    * status code but no exception.
    */
-  private static void handleFailure(RoutingContext context) {
+  private void handleFailure(RoutingContext context) {
     Throwable failure = context.failure();
     if (context.statusCode() == HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE.code()) {
       String message = "request body is too large for this route";
@@ -198,8 +215,9 @@ public final class NativeApi implements AutoCloseable {
   }
 
   /** Sends the error response that {@link ApiErrors} defines for the failure. */
-  private static void fail(RoutingContext context, Throwable failure) {
+  private void fail(RoutingContext context, Throwable failure) {
     ApiException error = ApiErrors.of(failure);
+    auditor(context).failed(error.status(), failure);
     HttpExchanges.sendJson(context.response(), error.status(), ApiCodec.encode(error.body()));
   }
 }

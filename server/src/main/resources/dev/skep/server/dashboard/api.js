@@ -51,7 +51,7 @@ async function request(method, path, body, signal) {
   });
   const data = parseJson(text);
   if (!response.ok) throw new ApiError(response.status, data);
-  return { data, revision: Number(response.headers.get('Skep-Revision')) };
+  return { data, headers: response.headers, revision: Number(response.headers.get('Skep-Revision')) };
 }
 
 export const get = async (path) => (await request('GET', path)).data;
@@ -60,6 +60,18 @@ export const patch = async (path, body) => (await request('PATCH', path, body)).
 
 /** Fetches a list and returns it as `data`, together with the store revision at which it was read. */
 export const list = (path) => request('GET', path);
+
+/** Returns the user's `name` and `access`. `hasSession` is false if a proxy other than `skep dashboard` serves the page. */
+export async function whoami() {
+  const { data, headers } = await request('GET', '/whoami');
+  return { ...data, hasSession: headers.has('Skep-Dashboard-Session') };
+}
+
+/** Ends the session and opens the sign-in page. */
+export async function signOut() {
+  await fetch('/sign-out', { method: 'POST' });
+  location.assign('/sign-in');
+}
 
 /** Checks that a manager responds. The timeout is needed because a failed host does not close its connections. */
 export const ping = () => request('GET', '/info', undefined, AbortSignal.timeout(10_000));

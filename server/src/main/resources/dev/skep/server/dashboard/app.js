@@ -10,6 +10,7 @@ import { TaskView } from './task.js';
 import { ApplyView } from './apply.js';
 import { ConfigsView, NetworksView, NodesView, SecretsView, ServicesView, StacksView, VolumesView } from './lists.js';
 import { ConnectionStatus } from './connection.js';
+import { canDeploy, Identity } from './identity.js';
 
 /** Maps the first segment of a route, such as "service" in #/service/web, to its view. */
 const VIEWS = {
@@ -54,19 +55,23 @@ function currentRoute() {
   }
 }
 
+const NotAllowed = () => html`<p class="muted">This page requires the deployer or admin role. <a href="#/">Back to the overview</a></p>`;
+
 function Page({ feed, route }) {
-  const View = VIEWS[route.view];
+  const isAllowed = (view) => view !== 'apply' || canDeploy(feed.identity);
+  const View = isAllowed(route.view) ? VIEWS[route.view] : NotAllowed;
   return html`
     <a class="skip-link" href="#main" onClick=${focusMain}>Skip to content</a>
     <header class="top-bar">
       <a class="brand" href="#/"><img src="/dashboard/skep.svg" alt="" width="22" height="22" />skep</a>
       <nav aria-label="Main">
-        ${NAV_ITEMS.map(
+        ${NAV_ITEMS.filter(([view]) => isAllowed(view)).map(
           ([view, name]) =>
             html`<a href=${`#/${view}`} aria-current=${view === route.view ? 'page' : view === PARENTS[route.view] ? 'true' : undefined}>${name}</a>`,
         )}
       </nav>
       <${ConnectionStatus} connection=${feed.connection} />
+      <${Identity} identity=${feed.identity} />
     </header>
     <${Sidebar} cluster=${feed.cluster} route=${route} />
     <main id="main" tabindex="-1">

@@ -32,20 +32,32 @@ export function useNow() {
 export const Age = ({ time }) =>
   html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${formatAge(time, useNow())}</time>`;
 
+/** Delay before the first retry of a request. It doubles with each retry, up to the maximum. */
+const INITIAL_RETRY_DELAY_MS = 1000;
+const MAX_RETRY_DELAY_MS = 60_000;
+
 /**
  * Calls `load` on mount and whenever `key` changes. Returns `{ value }` or `{ error }`, or an empty object
- * until the first request completes.
+ * until the first request completes. Retries after a network or server error, and while `isIncomplete` is true for
+ * the value, so `load` must not change anything.
  */
-export function useRequest(load, key) {
+export function useRequest(load, key, isIncomplete = () => false) {
   const [result, setResult] = useState({});
   useEffect(() => {
     let active = true;
-    const update = (next) => active && setResult(next);
-    load().then(
-      (value) => update({ value }),
-      (error) => update({ error }),
-    );
-    return () => (active = false);
+    let timer;
+    const attempt = async (delay) => {
+      const next = await load().then((value) => ({ value }), (error) => ({ error }));
+      if (!active) return;
+      setResult(next);
+      const retry = next.error ? (next.error.status ?? 503) >= 500 : isIncomplete(next.value);
+      if (retry) timer = setTimeout(() => attempt(Math.min(2 * delay, MAX_RETRY_DELAY_MS)), delay);
+    };
+    attempt(INITIAL_RETRY_DELAY_MS);
+    return () => {
+      active = false;
+      clearTimeout(timer);
+    };
   }, [key]);
   return result;
 }

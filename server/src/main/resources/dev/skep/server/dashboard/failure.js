@@ -8,7 +8,8 @@ import { html } from './preact.js';
  * use its ID as the key, so that the previous task's output is not shown while the new output loads.
  */
 export function Failure({ title, task, expanded = true }) {
-  const { value, error } = useRequest(() => get(path`/tasks/${task.id}/failure`), `${task.id} ${task.since}`);
+  // The manager responds with a note instead of the details if, for example, the node does not respond in time.
+  const { value, error } = useRequest(() => get(path`/tasks/${task.id}/failure`), `${task.id} ${task.since}`, (failure) => Boolean(failure.note));
   const note = error?.message ?? value?.note;
   return html`<details class=${`failure panel ${expanded ? 'current' : ''}`} open=${expanded}>
     <summary>${title} <span class="muted"><${Age} time=${task.since} /> ago</span></summary>

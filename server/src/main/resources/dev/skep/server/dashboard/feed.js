@@ -1,4 +1,4 @@
-import { ApiError, follow, list, ping, sleep } from './api.js';
+import { ApiError, follow, list, ping, sleep, whoami } from './api.js';
 import { applyChange, buildCluster } from './model.js';
 
 const INITIAL_BACKOFF_MS = 250;
@@ -21,6 +21,8 @@ const RETAINED_EVENTS = 500;
 export class Feed {
   cluster = buildCluster({});
   events = [];
+  /** The signed-in user, which is set before the cluster is. */
+  identity;
   connection = { state: 'connecting', since: Date.now() };
   #revision = 0;
   /** The last time at which the local state was known to be current. */
@@ -38,7 +40,8 @@ export class Feed {
   async #load() {
     try {
       const kinds = ['node', 'service', 'stack', 'task'];
-      const lists = await Promise.all(['/nodes', '/services', '/stacks', '/tasks'].map(list));
+      const [identity, ...lists] = await Promise.all([whoami(), ...['/nodes', '/services', '/stacks', '/tasks'].map(list)]);
+      this.identity = identity;
       this.cluster = buildCluster(Object.fromEntries(kinds.map((kind, i) => [kind, lists[i].data])));
       // Watch from the oldest revision. Replaying changes that a newer list already contains is harmless.
       this.#revision = Math.min(...lists.map((each) => each.revision));

@@ -2,6 +2,7 @@ import { html } from './preact.js';
 import { activeTasks, totalReservations } from './model.js';
 import { Timeline } from './events.js';
 import { Age, Health, HealthNotice, Labels, NotFound, Properties } from './components.js';
+import { isAdmin } from './identity.js';
 import { NodeActions } from './node-actions.js';
 import { TaskTable } from './task-table.js';
 import { Meters, useUsage } from './usage.js';
@@ -22,7 +23,7 @@ function NodeDetails({ feed, cluster, node, usage }) {
     <div class="title">
       <h1>${node.hostname}</h1>
       <${Health} health=${node.health} />
-      <${NodeActions} cluster=${cluster} node=${node} />
+      ${isAdmin(feed.identity) && html`<${NodeActions} cluster=${cluster} node=${node} />`}
     </div>
     <${HealthNotice} health=${node.health} />
     ${[node.message, ...node.conditions.map((condition) => condition.message), manager?.alarm]

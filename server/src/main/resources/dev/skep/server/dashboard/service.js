@@ -1,6 +1,7 @@
 import { patch, path, post } from './api.js';
 import { ActionButtons, command, DialogButton } from './actions.js';
 import { Timeline } from './events.js';
+import { manages } from './identity.js';
 import { Logs } from './logs.js';
 import { countTasks, lastFailure } from './model.js';
 import { Age, Health, HealthNotice, Image, Link, NotFound, Ports, Properties } from './components.js';
@@ -29,12 +30,12 @@ export function ServiceView({ feed, cluster, name }) {
       <h1>${service.name}</h1>
       <${Health} health=${service.health} />
       <p class="muted">${running}/${desired} running</p>
-      <p class="buttons">
+      ${manages(feed.identity, service.stack) && html`<p class="buttons">
         ${service.mode === 'replicated' && html`<${ScaleButton} service=${service} />`}
         <${UpdateImageButton} service=${service} />
         <${RestartButton} service=${service} />
         <${RollbackButton} service=${service} />
-      </p>
+      </p>`}
     </div>
     <${HealthNotice} health=${service.health} />
     ${service.waitingOn && !overlaps(service.waitingOn, service.health.message) && html`<p class="warning">${service.waitingOn}</p>`}

@@ -2,6 +2,7 @@ import { get, path, post } from './api.js';
 import { ActionButtons, command, DialogButton, ErrorMessage } from './actions.js';
 import { Diff } from './diff.js';
 import { Timeline } from './events.js';
+import { manages } from './identity.js';
 import { countTasks, hue, severity, statusClass, tasksOf } from './model.js';
 import { Age, Health, HealthNotice, NotFound, Ports, useRequest } from './components.js';
 import { html } from './preact.js';
@@ -11,17 +12,18 @@ export function StackView({ feed, cluster, name }) {
   const stack = [...cluster.stacks.values()].find((each) => each.name === name);
   if (!stack) return html`<${NotFound} resource=${`Stack ${name}`} />`;
   const services = [...cluster.services.values()].filter((each) => each.stack === name).sort((a, b) => a.name.localeCompare(b.name));
+  const editable = manages(feed.identity, name);
   return html`
     <div class="title">
       <h1>${name}</h1>
       <${Health} health=${stack.health} />
       <p class="muted">Revision ${stack.revision}, applied <${Age} time=${stack.appliedAt} /> ago</p>
-      <p class="buttons"><a class="button" href=${`#/apply/${encodeURIComponent(name)}`}>Edit</a></p>
+      ${editable && html`<p class="buttons"><a class="button" href=${`#/apply/${encodeURIComponent(name)}`}>Edit</a></p>`}
     </div>
     <${HealthNotice} health=${stack.health} />
     <${Topology} key=${stack.revision} cluster=${cluster} services=${services} />
-    <${Revisions} name=${name} revision=${stack.revision} />
-    <${Manifest} name=${name} revision=${stack.revision} />
+    <${Revisions} name=${name} revision=${stack.revision} editable=${editable} />
+    ${editable && html`<${Manifest} name=${name} revision=${stack.revision} />`}
     <${Timeline} feed=${feed} kind="stack" objectRef=${name} names=${[name, ...services.map((service) => service.name)]} />
   `;
 }
@@ -57,7 +59,7 @@ const networksOf = ({ addresses, swarm }) =>
     ? addresses.map((address) => address.network).filter((network) => network !== 'ingress')
     : (swarm.Spec?.TaskTemplate?.Networks ?? []).map((network) => network.Target);
 
-function Revisions({ name, revision }) {
+function Revisions({ name, revision, editable }) {
   const { value } = useRequest(() => get(path`/stacks/${name}/revisions`), revision);
   return value && html`<section aria-label="Revisions">
     <h2>Revisions</h2>
@@ -70,7 +72,7 @@ function Revisions({ name, revision }) {
             <td><${Age} time=${each.appliedAt} /> ago</td>
             <td>${each.appliedBy}</td>
             <td class="reason">${each.changes}</td>
-            <td>${each.current ? html`<span class="muted">Current</span>` : html`<${RollbackButton} name=${name} to=${each.number} />`}</td>
+            <td>${each.current ? html`<span class="muted">Current</span>` : editable && html`<${RollbackButton} name=${name} to=${each.number} />`}</td>
           </tr>`,
         )}
       </tbody>

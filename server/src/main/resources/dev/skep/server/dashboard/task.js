@@ -1,5 +1,6 @@
 import { command } from './actions.js';
 import { Timeline } from './events.js';
+import { manages } from './identity.js';
 import { Logs } from './logs.js';
 import { Failure } from './failure.js';
 import { awaitsHealthCheck, displayState, hasFailed, isTerminated } from './model.js';
@@ -27,7 +28,7 @@ export function TaskView({ feed, cluster, name }) {
   return html`
     <div class="title">
       <h1>${shortName(task.name)} <${TaskState} task=${task} /></h1>
-      ${task.state === 'running' && html`<p class="buttons">
+      ${task.state === 'running' && manages(feed.identity, task.stack) && html`<p class="buttons">
         <span class="command"><code>${command('exec', '-it', task.name, 'sh')}</code></span>
         <button aria-expanded=${Boolean(Terminal)} onClick=${toggle}>${Terminal ? 'Close terminal' : 'Open terminal'}</button>
       </p>`}

@@ -2,6 +2,7 @@ package dev.skep.server.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.pki.CaPin;
 import dev.skep.api.pki.ClusterTrustManager;
@@ -167,6 +168,25 @@ class TokenAccessIT {
 
     assertThat(scaled.status()).as(scaled.body()).isEqualTo(200);
     assertThat(leader.run("describe service web")).contains("token:ops: scaled to 2 replicas");
+  }
+
+  @Test
+  void auditListsTheChangesAndRejectionsOfAllManagers() throws Exception {
+    String token = leader.run("token create audited --role admin");
+    String wrong = new AccessToken(AccessToken.parse(token).caPin(), "0".repeat(25)).text();
+    call(follower, token, "POST /skep/v1/services/web/scale", "{\"replicas\":3}");
+    call(follower, wrong, "GET /skep/v1/wrong-token", "");
+
+    await()
+        .untilAsserted(() ->
+            assertThat(leader.skep("audit").text())
+                .containsPattern("local .* succeeded +POST /skep/v1/tokens")
+                .containsPattern("join token +127.0.0.1")
+                .containsPattern("token:audited +127.0.0.1 .* service web updated")
+                .containsPattern("anonymous .* denied \\(401\\) +GET /skep/v1/wrong-token")
+                .doesNotContain(AccessToken.parse(token).secret()));
+    assertThat(follower.run("audit --user token:audited -o json"))
+        .containsOnlyOnce("\"request\"");
   }
 
   @Test

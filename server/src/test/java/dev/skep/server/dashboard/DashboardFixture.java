@@ -1,11 +1,19 @@
 package dev.skep.server.dashboard;
 
+import dev.skep.api.Id;
+import dev.skep.api.model.Access;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Token;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.HijackedConnection;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
@@ -14,14 +22,18 @@ import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.FakeLogsEngine;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.server.rest.NativeApi;
+import dev.skep.store.atomix.transport.RejectionLogger;
+import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Base64;
@@ -31,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
@@ -58,7 +71,8 @@ final class DashboardFixture implements AutoCloseable {
   private final FakeExecEngine shells = new FakeExecEngine();
   private final NativeApi api;
   private final Path socket;
-  private final Router router;
+  private final Handler<HttpServerRequest> handler;
+  private final AtomicInteger failureTimeouts = new AtomicInteger();
   private final DashboardCommandRunner command;
   private HttpServer server;
 
@@ -91,15 +105,27 @@ final class DashboardFixture implements AutoCloseable {
             vertx,
             Operations.factory(
                 vertx, manager, ImageLookup.none(), logs, endpoints, InstantSource.system()));
-    router = api.router();
+    Router router = api.router();
     router.get(NativeApi.PREFIX + "/usage").order(OVERRIDE_ROUTE_ORDER).handler(this::usage);
     router
         .get(NativeApi.PREFIX + "/tasks/:task/usage")
         .order(OVERRIDE_ROUTE_ORDER)
         .handler(this::history);
 
+    router
+        .get(NativeApi.PREFIX + "/tasks/:task/failure")
+        .order(OVERRIDE_ROUTE_ORDER)
+        .handler(this::failure);
     new DashboardFiles().addTo(router);
-    server = UnixListener.listen(vertx, socket, router).await();
+    handler =
+        new TokenAuthenticator(
+            manager::store,
+            router,
+            RejectionLogger.create(),
+            manager.auditLog(),
+            InstantSource.system(),
+            System::nanoTime);
+    server = UnixListener.listen(vertx, socket, handler).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
     command = new DashboardCommandRunner(socket);
   }
@@ -147,6 +173,34 @@ final class DashboardFixture implements AutoCloseable {
                         90_000 + 7_000 * (i % 9)))
             .toList();
     context.response().end("{\"samples\":[" + String.join(",", samples) + "]}");
+  }
+
+  private void failure(RoutingContext context) {
+    if (failureTimeouts.getAndUpdate(count -> Math.max(0, count - 1)) > 0) {
+      context.response().end("{\"logLines\":[],\"note\":\"the engine is not responding\"}");
+    } else {
+      context.next();
+    }
+  }
+
+  /** Responds to the next requests for the cause of a failure as if the engine had timed out. */
+  void timeOutFailureRequests(int count) {
+    failureTimeouts.set(count);
+  }
+
+  /** Creates an access token and returns its text. */
+  String createToken(String name, Access access) {
+    SecureRandom random = new SecureRandom();
+    AccessToken token = AccessToken.generate("0".repeat(50), random);
+    Instant expiresAt = Instant.now().plusSeconds(3_600);
+    Metadata meta = Metadata.of(token.id(), name, Map.of());
+    Mutation put = new Mutation.Put(new Token(meta, access, token.hash(), "", "", expiresAt));
+    manager
+        .store()
+        .commit(Transaction.of(Id.random(random), List.of(put)))
+        .toCompletableFuture()
+        .join();
+    return token.text();
   }
 
   InMemoryManager manager() {
@@ -233,7 +287,7 @@ final class DashboardFixture implements AutoCloseable {
   }
 
   void resumeServing() {
-    server = UnixListener.listen(vertx, socket, router).await();
+    server = UnixListener.listen(vertx, socket, handler).await();
   }
 
   @Override

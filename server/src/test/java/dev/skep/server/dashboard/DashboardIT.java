@@ -3,6 +3,7 @@ package dev.skep.server.dashboard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.rest.InMemoryManager;
@@ -319,6 +320,7 @@ class DashboardIT {
                   .isTrue())
           .as("the problems are visible without scrolling")
           .isTrue();
+      bed.timeOutFailureRequests(1);
       browser.click("loop_b");
       browser.awaitText(DashboardFixture.HEALTH_OUTPUT);
       browser.await("the logs", "document.querySelector('.failure').innerText.includes('FATAL')");
@@ -417,6 +419,97 @@ class DashboardIT {
     browser.awaitText("skep node update --label-rm rack node-4");
     browser.confirm();
     browser.await("the label to be removed", "!document.querySelector('dialog, .labels')");
+  }
+
+  /** Signs out, and waits for the sign-in form. */
+  private static void signOut() {
+    browser.evaluate("fetch('/sign-out', {method: 'POST'}).then(() => {})");
+    browser.open(browser.evaluate("location.origin").text() + "/");
+    browser.awaitText("Sign in to skep");
+  }
+
+  private static void submitToken(String token) {
+    browser.fill("[name=token]", token);
+    browser.click("Sign in");
+  }
+
+  /** Runs checks in a token's session, and then restores the session of the other tests. */
+  private static void signedInAs(String name, Access access, Runnable checks) throws IOException {
+    try {
+      signOut();
+      submitToken(bed.createToken(name, access));
+      browser.await("the user", "document.querySelector('.identity')");
+      browser.awaitText("token:" + name);
+      checks.run();
+    } finally {
+      restoreSession();
+    }
+  }
+
+  private static void restoreSession() throws IOException {
+    browser.open(bed.newLink());
+    // The sign-in page has status 401, and Chromium suggests a username for its password field.
+    browser.discardConsoleMessages("Failed to load resource");
+    browser.discardConsoleMessages("[DOM]");
+  }
+
+  /** Opens a page, waits until it shows the text, and returns the labels of its actions. */
+  private static String actionsOf(String view, String text) {
+    show(view);
+    browser.awaitText(text);
+    return browser
+        .evaluate("[...document.querySelectorAll('main .buttons')].map(it => it.innerText).join()")
+        .text();
+  }
+
+  private static int scaleStatus() {
+    String request = "fetch('/skep/v1/services/shop_web/scale', {method: 'POST', body: '%s'})";
+    return Math.toIntExact(
+        browser
+            .evaluate(request.formatted("{\"replicas\":6}") + ".then(it => it.status)")
+            .number());
+  }
+
+  @Test
+  void viewerSeesNoActionsAndCannotMakeChanges() throws IOException {
+    signedInAs(
+        "ann",
+        Access.VIEWER,
+        () -> {
+          assertThat(browser.evaluate("document.querySelector('.top-bar nav').innerText").text())
+              .doesNotContain("Apply");
+          assertThat(actionsOf("service/shop_web", "Configuration")).isEmpty();
+          assertThat(actionsOf("stack/shop", "Revisions")).isEmpty();
+          assertThat(actionsOf("node/node-1", "Availability")).isEmpty();
+          assertThat(actionsOf("task/" + runningTask(), "Desired state")).isEmpty();
+          assertThat(actionsOf("apply", "requires the deployer or admin role")).isEmpty();
+          assertThat(scaleStatus()).isEqualTo(403);
+          browser.evaluate("document.querySelector('.identity button').click()");
+          browser.awaitText("Sign in to skep");
+          assertThat(scaleStatus()).isEqualTo(401);
+        });
+  }
+
+  @Test
+  void deployerSeesActionsForItsStacksButNotForNodes() throws IOException {
+    signedInAs(
+        "ci",
+        Access.deployer(List.of("sh*")),
+        () -> {
+          assertThat(actionsOf("service/shop_web", "Configuration")).contains("Scale");
+          assertThat(actionsOf("node/node-1", "Availability")).isEmpty();
+        });
+  }
+
+  @Test
+  void signInFormExplainsAMalformedToken() throws IOException {
+    try {
+      signOut();
+      submitToken("SKEPTKN-1-short");
+      browser.awaitText("check that you copied the whole token");
+    } finally {
+      restoreSession();
+    }
   }
 
   @Test

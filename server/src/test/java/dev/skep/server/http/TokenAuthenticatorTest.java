@@ -14,6 +14,7 @@ import dev.skep.api.value.AccessToken;
 import dev.skep.api.value.Kind;
 import dev.skep.server.RawHttp;
 import dev.skep.server.RawHttp.Response;
+import dev.skep.server.audit.InMemoryAuditLog;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.ops.Principal;
 import dev.skep.store.atomix.transport.RejectionLogger;
@@ -60,6 +61,7 @@ class TokenAuthenticatorTest {
             () -> manager.get(),
             this::serve,
             new RejectionLogger(Runnable::run, log::add),
+            new InMemoryAuditLog(),
             () -> START.plus(elapsed),
             () -> elapsed.toNanos());
     port =

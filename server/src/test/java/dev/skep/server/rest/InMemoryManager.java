@@ -29,6 +29,8 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.runtime.ControllerDriver;
 import dev.skep.controllers.runtime.DriverSettings;
 import dev.skep.controllers.runtime.StandardControllers;
+import dev.skep.server.audit.AuditLog;
+import dev.skep.server.audit.InMemoryAuditLog;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.LifecycleException;
@@ -96,6 +98,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private Future<?> timer = CompletableFuture.completedFuture(null);
   private final Map<Id, FakeVolumeStore> volumes = new ConcurrentHashMap<>();
   private final Set<String> brokenImages = new CopyOnWriteArraySet<>(Set.of(BROKEN_IMAGE));
+  private final AuditLog auditLog = new InMemoryAuditLog();
   private final NodeTunnels tunnels;
   private final String selfHostname;
   private final String otherHostname;
@@ -166,6 +169,11 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         logs,
         new NodeEndpoints(UNREACHABLE, daemons, Optional.empty(), this::volumes),
         clock);
+  }
+
+  @Override
+  public AuditLog auditLog() {
+    return auditLog;
   }
 
   public Store store() {

@@ -1,13 +1,15 @@
 package dev.skep.cli.command.dashboard;
 
+import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.cli.command.dashboard.SessionStore.Session;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import io.vertx.core.MultiMap;
-import java.time.Instant;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -39,18 +41,15 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
 
   private static final List<String> ALLOWED_PREFIXES = List.of("/dashboard/", "/skep/v1/");
 
-  private static final String SIGNED_OUT =
-      "You are not signed in, or your session has expired. Open the link printed by 'skep"
-          + " dashboard'. Each link works only once; press Enter in the terminal to get a new one.";
+  private static final String SIGNED_OUT = "You are not signed in, or your session has expired.";
 
   /** The result of filtering a browser request: forward it to the daemon or respond directly. */
   sealed interface Decision {
-    /**
-     * Forwards the request to the daemon.
-     *
-     * @param expiresAt the time at which the session expires and the connection must be closed
-     */
-    record Forward(Instant expiresAt) implements Decision {}
+    /** Forwards the request to the daemon, and closes the connection when the session expires. */
+    record Forward(Session session) implements Decision {}
+
+    /** Reads an access token from the submitted form, and verifies it with the daemon. */
+    record VerifyToken() implements Decision {}
 
     /** Responds directly and closes the connection. */
     record Respond(int status, String type, String cookie, String body) implements Decision {}
@@ -97,22 +96,29 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
     if (host.isEmpty()) {
       return page(421, "The dashboard is not served under this hostname.");
     }
-    Optional<Instant> expiresAt = request.cookie(name).flatMap(sessions::expiresAt);
-    if (request.path().equals("/sign-in")) {
-      return signIn(request, expiresAt.isPresent());
+    Optional<Session> session = request.cookie(name).flatMap(sessions::find);
+    if (method.equals("GET") && request.path().equals("/sign-in")) {
+      return redeemLink(request, session.isPresent());
     }
     if (!isSameOrigin(request, host.get())) {
       return errorResponse(403, "rejected", "Cross-origin requests are not allowed.");
     }
+    if (method.equals("POST") && request.path().equals("/sign-in")) {
+      return new Decision.VerifyToken();
+    }
+    if (method.equals("POST") && request.path().equals("/sign-out")) {
+      request.cookie(name).ifPresent(sessions::signOut);
+      return new Decision.Respond(200, "application/json", cookie("", Duration.ZERO), "{}");
+    }
     boolean isPage = request.path().equals("/");
-    if (expiresAt.isEmpty()) {
-      return isPage ? page(401, SIGNED_OUT) : errorResponse(401, "signed-out", SIGNED_OUT);
+    if (session.isEmpty()) {
+      return isPage ? signInForm(401, "") : errorResponse(401, "signed-out", SIGNED_OUT);
     }
     boolean isAllowedPath =
         ALLOWED_PREFIXES.stream().anyMatch(request.path()::startsWith)
             && !DOT_SEGMENT.matcher(request.path()).matches();
     return isPage || isAllowedPath
-        ? new Decision.Forward(expiresAt.get())
+        ? new Decision.Forward(session.get())
         : page(404, "Page not found. The dashboard is at /.");
   }
 
@@ -143,37 +149,49 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
    * Handles a sign-in link. A link that has already been used still opens the dashboard for a
    * browser that is signed in.
    */
-  private Decision signIn(RequestHead request, boolean isSignedIn) {
-    String link =
-        request.target().startsWith(SIGN_IN) ? request.target().substring(SIGN_IN.length()) : "";
-    Optional<String> session =
-        request.method().equals("GET") ? sessions.signIn(link) : Optional.empty();
-    if (session.isEmpty() && !isSignedIn) {
-      return page(401, SIGNED_OUT);
+  private Decision redeemLink(RequestHead request, boolean isSignedIn) {
+    if (!request.target().startsWith(SIGN_IN)) {
+      return signInForm(401, "");
     }
-    String cookie =
-        session
-            .map(secret ->
-                "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Strict"
-                    .formatted(name, secret, SessionStore.SESSION_TTL.toSeconds()))
-            .orElse("");
-    // An HTTP redirect would inherit the cross-site origin of the link, so the browser would not
-    // send the cookie.
-    String refreshTag = "<meta http-equiv=\"refresh\" content=\"0;url=/\">";
-    return new Decision.Respond(200, "text/html", cookie, html(refreshTag, "You are signed in."));
+    Optional<String> session = sessions.signIn(request.target().substring(SIGN_IN.length()));
+    if (session.isEmpty() && !isSignedIn) {
+      return signInForm(401, "This link has expired or was already used.");
+    }
+    return signedIn(session.map(secret -> cookie(secret, SessionStore.SESSION_TTL)).orElse(""));
+  }
+
+  /**
+   * Completes a sign-in with a token.
+   *
+   * @param status the status of the daemon's response to {@code GET whoami} with the token
+   * @param body the JSON body of that response
+   */
+  Decision.Respond signIn(AccessToken token, int status, Tree body) {
+    if (status != 200) {
+      return signInForm(status, "Cannot sign in: " + body.at("message").text());
+    }
+    // A daemon that ignored the token would give the session the rights of the CLI's user.
+    return body.at("name").text().startsWith("token:")
+        ? signedIn(cookie(sessions.signIn(token), SessionStore.SESSION_TTL))
+        : signInForm(401, "Cannot sign in: the daemon did not verify the token");
+  }
+
+  private String cookie(String secret, Duration maxAge) {
+    return "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Strict"
+        .formatted(name, secret, maxAge.toSeconds());
+  }
+
+  private static Decision.Respond signedIn(String cookie) {
+    return new Decision.Respond(200, "text/html", cookie, SignInPage.signedIn());
+  }
+
+  /** Returns the sign-in form, with an error unless it is empty. */
+  static Decision.Respond signInForm(int status, String error) {
+    return new Decision.Respond(status, "text/html", "", SignInPage.form(error));
   }
 
   private static Decision page(int status, String message) {
-    return new Decision.Respond(status, "text/html", "", html("", message));
-  }
-
-  private static String html(String head, String message) {
-    return "<!doctype html><html lang=\"en\"><meta name=\"color-scheme\" content=\"light dark\">"
-        + "<meta name=\"viewport\" content=\"width=device-width\">"
-        + head
-        + "<title>skep</title><p>"
-        + message
-        + "</p></html>\n";
+    return new Decision.Respond(status, "text/html", "", SignInPage.message(message));
   }
 
   /** Creates an error response in the daemon's JSON error format. */

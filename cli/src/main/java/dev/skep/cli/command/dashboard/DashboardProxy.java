@@ -1,9 +1,12 @@
 package dev.skep.cli.command.dashboard;
 
+import dev.skep.api.value.AccessToken;
+import dev.skep.api.wire.json.JsonReader;
 import dev.skep.cli.client.DaemonAddress;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.RemoteManager;
 import dev.skep.cli.command.dashboard.BrowserRequestFilter.Decision;
+import dev.skep.cli.command.dashboard.SessionStore.Session;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
@@ -11,6 +14,7 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
@@ -24,7 +28,6 @@ import io.vertx.core.net.SocketAddress;
 import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +50,23 @@ final class DashboardProxy implements AutoCloseable {
   /** Headers that are not forwarded, because they are hop-by-hop or must not reach the daemon. */
   private static final List<String> NOT_FORWARDED =
       List.of(
-          "connection", "cookie", "host", "keep-alive", "origin", "proxy-connection", "referer");
+          "authorization",
+          "connection",
+          "cookie",
+          "host",
+          "keep-alive",
+          "origin",
+          "proxy-connection",
+          "referer");
+
+  /** Matches the accepted lengths of the sign-in form, which contains only a token. */
+  private static final String FORM_LENGTH = "\\d{1,3}";
+
+  /** Time for a sign-in, which can include a failover to another manager. */
+  private static final Duration SIGN_IN_TIMEOUT = Duration.ofSeconds(60);
+
+  /** Response header from which the dashboard learns that it can offer to sign out. */
+  private static final String SESSION_HEADER = "Skep-Dashboard-Session";
 
   private final Vertx vertx =
       Vertx.vertx(
@@ -99,6 +118,15 @@ final class DashboardProxy implements AutoCloseable {
     vertx.close().await();
   }
 
+  /**
+   * Returns the token in the sign-in form. Only the whitespace around a token needs decoding.
+   *
+   * @throws IllegalArgumentException if the token is malformed
+   */
+  private static AccessToken tokenIn(String form) {
+    return AccessToken.parse(form.replaceFirst("^token=", "").replaceAll("\\+|%09", " "));
+  }
+
   /** Adds the TLS settings that an address requires to the options, and returns the address. */
   private static SocketAddress configure(HttpClientOptions options, DaemonAddress address) {
     return switch (address) {
@@ -140,14 +168,13 @@ final class DashboardProxy implements AutoCloseable {
       hasRequest = true;
       switch (filter.decide(request.method().name(), request.uri(), request.headers())) {
         case Decision.Respond response -> respond(request, response);
-        case Decision.Forward(Instant expiresAt) -> {
-          vertx.cancelTimer(deadlineTimer);
-          long remainingMillis = Duration.between(clock.instant(), expiresAt).toMillis();
-          deadlineTimer = vertx.setTimer(Math.max(1, remainingMillis), _ -> close());
+        case Decision.VerifyToken _ -> signIn(request);
+        case Decision.Forward(Session session) -> {
+          closeAfter(Duration.between(clock.instant(), session.expiresAt()));
           request.pause();
           vertx
               .executeBlocking(daemon::selectManager, false)
-              .compose(address -> forward(request, address))
+              .compose(address -> forward(request, address, session.token()))
               .onSuccess(response -> relay(request, response))
               .onFailure(e ->
                   respond(
@@ -156,6 +183,43 @@ final class DashboardProxy implements AutoCloseable {
                           503, "unreachable", String.valueOf(e.getMessage()))));
         }
       }
+    }
+
+    private void closeAfter(Duration delay) {
+      vertx.cancelTimer(deadlineTimer);
+      deadlineTimer = vertx.setTimer(Math.max(1, delay.toMillis()), _ -> close());
+    }
+
+    private void signIn(HttpServerRequest request) {
+      if (request.headers().contains("transfer-encoding")
+          || !String.valueOf(request.getHeader("content-length")).matches(FORM_LENGTH)) {
+        respond(request, BrowserRequestFilter.signInForm(400, "Cannot sign in: malformed token"));
+        return;
+      }
+      request
+          .body()
+          .map(form -> tokenIn(form.toString()))
+          .compose(this::verify)
+          .otherwise(e ->
+              BrowserRequestFilter.signInForm(
+                  e instanceof IllegalArgumentException ? 400 : 503,
+                  "Cannot sign in: " + e.getMessage()))
+          .onSuccess(response -> respond(request, response));
+    }
+
+    private Future<Decision.Respond> verify(AccessToken token) {
+      closeAfter(SIGN_IN_TIMEOUT);
+      RequestOptions whoami = new RequestOptions().setURI("/skep/v1/whoami");
+      return vertx
+          .executeBlocking(daemon::selectManager, false)
+          .compose(address -> open(address, whoami, Optional.of(token)))
+          .compose(HttpClientRequest::send)
+          .compose(response ->
+              response
+                  .body()
+                  .map(body ->
+                      filter.signIn(
+                          token, response.statusCode(), JsonReader.read(body.toString()))));
     }
 
     private void respond(HttpServerRequest request, Decision.Respond response) {
@@ -168,36 +232,47 @@ final class DashboardProxy implements AutoCloseable {
           .putHeader("Content-Type", response.type() + "; charset=utf-8")
           .putHeader("Connection", "close")
           .putHeader("Cache-Control", "no-store")
-          .putHeader("Referrer-Policy", "no-referrer")
+          // With no-referrer, a browser would submit the sign-in form with "Origin: null".
+          .putHeader("Referrer-Policy", "same-origin")
           .putHeader("X-Content-Type-Options", "nosniff")
-          .putHeader("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+          .putHeader(
+              "Content-Security-Policy",
+              "default-src 'none'; style-src 'unsafe-inline'; form-action 'self';"
+                  + " frame-ancestors 'none'")
           .end(response.body())
           .onComplete(_ -> close());
     }
 
-    private Future<HttpClientResponse> forward(HttpServerRequest request, DaemonAddress address) {
+    /** Starts a request to the daemon. A token replaces the CLI's own credentials. */
+    private Future<HttpClientRequest> open(
+        DaemonAddress address, RequestOptions request, Optional<AccessToken> token) {
       if (!exchanges.containsKey(browser)) {
         return Future.failedFuture("the browser has disconnected");
       }
       HttpClientOptions options = new HttpClientOptions().setMaxHeaderSize(MAX_HEAD_BYTES);
-      SocketAddress server = configure(options, address);
+      request.setServer(configure(options, address)).setHost("skepd");
+      token
+          .map(value -> "Bearer " + value.text())
+          .or(() ->
+              address instanceof RemoteManager manager ? manager.authorization() : Optional.empty())
+          .ifPresent(value -> request.putHeader("Authorization", value));
+      client = vertx.createHttpClient(options);
+      return client.request(request);
+    }
+
+    private Future<HttpClientResponse> forward(
+        HttpServerRequest request, DaemonAddress address, Optional<AccessToken> token) {
       MultiMap headers = MultiMap.caseInsensitiveMultiMap().addAll(request.headers());
       NOT_FORWARDED.forEach(headers::remove);
-      if (address instanceof RemoteManager manager) {
-        manager.authorization().ifPresent(value -> headers.set("Authorization", value));
-      }
       boolean isUpgrade = headers.contains("upgrade");
       boolean hasBody = headers.contains("content-length") || headers.contains("transfer-encoding");
       headers.set("Host", "skepd").set("Connection", isUpgrade ? "Upgrade" : "close");
-      client = vertx.createHttpClient(options);
-      return client
-          .request(
-              new RequestOptions()
-                  .setServer(server)
-                  .setHost("skepd")
-                  .setMethod(request.method())
-                  .setURI(request.uri())
-                  .setHeaders(headers))
+      RequestOptions options =
+          new RequestOptions()
+              .setMethod(request.method())
+              .setURI(request.uri())
+              .setHeaders(headers);
+      return open(address, options, token)
           .compose(upstream -> {
             upstream.exceptionHandler(_ -> {}); // The response future reports the same failure.
             if (hasBody && !isUpgrade) {
@@ -211,11 +286,16 @@ final class DashboardProxy implements AutoCloseable {
     }
 
     private void relay(HttpServerRequest request, HttpClientResponse response) {
+      if (response.statusCode() == 401 && "/".equals(request.path())) {
+        respond(request, BrowserRequestFilter.signInForm(401, "Your token is no longer valid."));
+        return;
+      }
       request.response().setStatusCode(response.statusCode()).headers().addAll(response.headers());
       if (response.statusCode() != 101) {
         request
             .response()
             .putHeader("Connection", "close")
+            .putHeader(SESSION_HEADER, "true")
             .setChunked(!response.headers().contains("content-length"));
         response.pipe().endOnFailure(false).to(request.response()).onComplete(_ -> close());
         return;

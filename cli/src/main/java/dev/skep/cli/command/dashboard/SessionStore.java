@@ -1,5 +1,6 @@
 package dev.skep.cli.command.dashboard;
 
+import dev.skep.api.value.AccessToken;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
@@ -12,7 +13,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.random.RandomGenerator;
 
-/** Tracks the dashboard's one-time sign-in links and the sessions created from them. */
+/** Tracks the dashboard's one-time sign-in links and its sessions. */
 final class SessionStore {
   /** Lifetime of a sign-in link, long enough to copy it to another window. */
   static final Duration LINK_TTL = Duration.ofMinutes(15);
@@ -30,8 +31,8 @@ final class SessionStore {
 
   private final InstantSource clock;
   private final RandomGenerator random;
-  private final SequencedMap<String, Instant> links = new LinkedHashMap<>();
-  private final SequencedMap<String, Instant> sessions = new LinkedHashMap<>();
+  private final SequencedMap<String, Session> links = new LinkedHashMap<>();
+  private final SequencedMap<String, Session> sessions = new LinkedHashMap<>();
 
   /**
    * Creates an empty session store.
@@ -43,46 +44,48 @@ final class SessionStore {
     this.random = random;
   }
 
+  /**
+   * The rights of a link or a session.
+   *
+   * @param token the token to send with each request, or empty for the CLI's own identity
+   */
+  record Session(Instant expiresAt, Optional<AccessToken> token) {}
+
   /** Creates a sign-in link and returns its secret. */
   synchronized String newLink() {
-    return issue(links, LINK_TTL);
+    return issue(links, LINK_TTL, Optional.empty());
   }
 
   /**
    * Redeems a sign-in link. Returns the secret of the new session, or empty if the link is invalid.
    */
   synchronized Optional<String> signIn(String link) {
-    return findExpiry(links, link)
-        .map(expiresAt -> {
+    return find(links, link)
+        .map(_ -> {
           links.remove(link);
-          return issue(sessions, SESSION_TTL);
+          return issue(sessions, SESSION_TTL, Optional.empty());
         });
   }
 
-  /**
-   * Returns the expiry time of a session, or empty if the session has expired or does not exist.
-   */
-  synchronized Optional<Instant> expiresAt(String session) {
-    return findExpiry(sessions, session);
+  /** Creates a session for a token that a manager has accepted, and returns its secret. */
+  synchronized String signIn(AccessToken token) {
+    return issue(sessions, SESSION_TTL, Optional.of(token));
   }
 
-  private String issue(SequencedMap<String, Instant> secrets, Duration ttl) {
-    byte[] bytes = new byte[SECRET_BYTES];
-    random.nextBytes(bytes);
-    String secret = HexFormat.of().formatHex(bytes);
-    secrets.put(secret, clock.instant().plus(ttl));
-    if (secrets.size() > MAX_ENTRIES) {
-      secrets.pollFirstEntry();
-    }
-    return secret;
+  /** Ends a session, if it exists. */
+  synchronized void signOut(String session) {
+    find(sessions, session).ifPresent(_ -> sessions.remove(session));
   }
 
-  /**
-   * Returns the expiry time of a secret. Uses a constant-time comparison to prevent timing attacks.
-   */
-  private Optional<Instant> findExpiry(Map<String, Instant> secrets, String candidate) {
+  /** Returns a session, or empty if it has expired or does not exist. */
+  synchronized Optional<Session> find(String session) {
+    return find(sessions, session);
+  }
+
+  /** Looks up a secret. Uses a constant-time comparison to prevent timing attacks. */
+  private Optional<Session> find(Map<String, Session> secrets, String candidate) {
     Instant now = clock.instant();
-    secrets.values().removeIf(expiresAt -> !expiresAt.isAfter(now));
+    secrets.values().removeIf(session -> !session.expiresAt().isAfter(now));
     return secrets.entrySet().stream()
         .filter(entry ->
             MessageDigest.isEqual(
@@ -90,5 +93,17 @@ final class SessionStore {
                 candidate.getBytes(StandardCharsets.UTF_8)))
         .map(Map.Entry::getValue)
         .findFirst();
+  }
+
+  private String issue(
+      SequencedMap<String, Session> secrets, Duration ttl, Optional<AccessToken> token) {
+    byte[] bytes = new byte[SECRET_BYTES];
+    random.nextBytes(bytes);
+    String secret = HexFormat.of().formatHex(bytes);
+    secrets.put(secret, new Session(clock.instant().plus(ttl), token));
+    if (secrets.size() > MAX_ENTRIES) {
+      secrets.pollFirstEntry();
+    }
+    return secret;
   }
 }

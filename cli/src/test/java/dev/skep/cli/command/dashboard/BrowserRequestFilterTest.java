@@ -2,11 +2,15 @@ package dev.skep.cli.command.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.value.AccessToken;
+import dev.skep.api.wire.json.JsonReader;
 import dev.skep.cli.command.dashboard.BrowserRequestFilter.Decision;
+import dev.skep.cli.command.dashboard.SessionStore.Session;
 import io.vertx.core.MultiMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,7 +35,7 @@ class BrowserRequestFilterTest {
   private int status(String line, String headers) {
     return switch (decide(line, headers)) {
       case Decision.Respond response -> response.status();
-      case Decision.Forward _ -> 0;
+      case Decision.Forward _, Decision.VerifyToken _ -> 0;
     };
   }
 
@@ -63,10 +67,30 @@ class BrowserRequestFilterTest {
   }
 
   @Test
+  void signingOutEndsTheSession() {
+    String headers = LOCAL_HOST_HEADER + sessionCookie();
+    assertThat(status("POST /sign-out", headers)).isEqualTo(200);
+    assertThat(status("GET /", headers)).isEqualTo(401);
+  }
+
+  @Test
+  void tokenGetsNoSessionUnlessTheDaemonVerifiedIt() {
+    AccessToken token = new AccessToken("0".repeat(50), "1".repeat(25));
+
+    Decision.Respond rejected = filter.signIn(token, 401, JsonReader.read("{\"message\":\"<b>\"}"));
+    Decision.Respond ignored = filter.signIn(token, 200, JsonReader.read("{\"name\":\"root\"}"));
+
+    assertThat(rejected.cookie()).isEmpty();
+    assertThat(rejected.body()).contains("&lt;b>");
+    assertThat(ignored.cookie()).isEmpty();
+  }
+
+  @Test
   void sessionExpiresAfterTtl() {
     String cookie = sessionCookie();
     assertThat(decide("GET /", LOCAL_HOST_HEADER + cookie))
-        .isEqualTo(new Decision.Forward(now.plus(SessionStore.SESSION_TTL)));
+        .isEqualTo(
+            new Decision.Forward(new Session(now.plus(SessionStore.SESSION_TTL), Optional.empty())));
     now = now.plus(SessionStore.SESSION_TTL).minus(Duration.ofSeconds(1));
     assertThat(status("GET /skep/v1/nodes", LOCAL_HOST_HEADER + cookie)).isZero();
     now = now.plus(Duration.ofSeconds(1));
@@ -104,6 +128,7 @@ class BrowserRequestFilterTest {
     String headers = LOCAL_HOST_HEADER + sessionCookie() + header + "\r\n";
     assertThat(status("POST /skep/v1/services/web/scale", headers)).isEqualTo(status);
     assertThat(status("GET /skep/v1/nodes", headers)).isEqualTo(status);
+    assertThat(status("POST /sign-in", headers)).isEqualTo(status);
   }
 
   @Test

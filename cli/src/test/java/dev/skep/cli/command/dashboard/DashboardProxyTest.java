@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.api.value.AccessToken;
 import dev.skep.cli.Skep;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
@@ -113,6 +114,18 @@ class DashboardProxyTest {
     InetAddress ipv4 = InetAddress.ofLiteral("127.0.0.1");
     InetAddress ipv6 = InetAddress.ofLiteral("::1");
     return NetworkInterface.getByInetAddress(ipv6) == null ? List.of(ipv4) : List.of(ipv4, ipv6);
+  }
+
+  @Test
+  void tokenSessionAlwaysSendsItsOwnToken() throws IOException {
+    AccessToken token = new AccessToken("0".repeat(50), "1".repeat(25));
+
+    exchange(
+        head("GET /skep/v1/nodes", "Authorization: Basic eA==\r\n")
+            .replace(session, sessions.signIn(token)));
+
+    assertThat(received.getFirst().headers().getAll("Authorization"))
+        .containsExactly("Bearer " + token.text());
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.tunnel.TunnelTarget;
 import dev.skep.server.leader.volume.NodeVolumes;
@@ -25,6 +26,7 @@ import java.time.InstantSource;
  * @param volumes connects a manager to the volumes of any node
  * @param api the handler that serves the API to other managers, and authenticates users
  * @param rejections logs rejected connections on all ports
+ * @param auditLog records changes and rejected requests
  * @param metrics the metrics registry for all components
  * @param clock the host's clock
  * @param random the source of randomness for keys, IDs and jitter
@@ -40,6 +42,7 @@ public record NodeEnvironment(
     NodeVolumes.Connector volumes,
     Handler<HttpServerRequest> api,
     RejectionLogger rejections,
+    AuditLog auditLog,
     PrometheusRegistry metrics,
     InstantSource clock,
     SecureRandom random) {}

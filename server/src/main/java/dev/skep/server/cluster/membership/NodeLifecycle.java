@@ -8,6 +8,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import java.util.concurrent.CompletionStage;
@@ -20,6 +21,9 @@ import java.util.concurrent.CompletionStage;
 public interface NodeLifecycle {
   /** Returns the current status of this node. */
   NodeInfo info();
+
+  /** Returns the audit log of this node, which does not depend on its membership. */
+  AuditLog auditLog();
 
   /**
    * Creates a cluster with this node as its first manager.

@@ -12,6 +12,7 @@ import dev.skep.api.util.Futures;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinAttempt;
@@ -116,6 +117,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
         .addKeyValue("role", started.identity().role())
         .log("running as a member of cluster {}", started.identity().cluster());
     return started;
+  }
+
+  @Override
+  public AuditLog auditLog() {
+    return environment.auditLog();
   }
 
   @Override

@@ -8,8 +8,6 @@ import static io.netty.handler.codec.http.HttpResponseStatus.INTERNAL_SERVER_ERR
 import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
 import static io.netty.handler.codec.http.HttpResponseStatus.TOO_MANY_REQUESTS;
 
-import dev.skep.server.cluster.pki.UserRequests;
-import java.util.Set;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
@@ -18,6 +16,9 @@ import dev.skep.api.store.StoreException;
 import dev.skep.api.util.Futures;
 import dev.skep.api.util.TokenBucket;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.AuditRecord;
+import dev.skep.server.audit.AuditLog;
+import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.dispatcher.Dispatcher;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.dispatcher.SessionSocket;
@@ -29,6 +30,7 @@ import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol.Request;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol.Response;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentService;
 import dev.skep.server.cluster.pki.ClusterTls;
+import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -42,6 +44,7 @@ import io.vertx.core.http.HttpServerRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -87,6 +90,7 @@ final class ClusterServer implements AutoCloseable {
   private final NodeTunnels tunnels;
   private final Handler<HttpServerRequest> api;
   private final RejectionLogger rejections;
+  private final AuditLog auditLog;
   private final AnonymousConnections anonymousConnections;
   private final TokenBucket enrollmentLimiter =
       new TokenBucket(
@@ -131,7 +135,8 @@ final class ClusterServer implements AutoCloseable {
       EnrollmentService enrollment,
       NodeTunnels tunnels,
       Handler<HttpServerRequest> api,
-      RejectionLogger rejections) {
+      RejectionLogger rejections,
+      AuditLog auditLog) {
     this.tls = tls;
     this.store = store;
     this.ready = ready;
@@ -140,6 +145,7 @@ final class ClusterServer implements AutoCloseable {
     this.tunnels = tunnels;
     this.api = api;
     this.rejections = rejections;
+    this.auditLog = auditLog;
     this.anonymousConnections =
         new AnonymousConnections(
             vertx,
@@ -267,7 +273,8 @@ final class ClusterServer implements AutoCloseable {
 
   private void enroll(HttpServerRequest request) {
     if (enrollmentLimiter.tryConsume(System.nanoTime())) {
-      readAndRespond(request, this::admit);
+      String address = request.connection().remoteAddress().hostAddress();
+      readAndRespond(request, enrolling -> admit(enrolling, address));
     } else {
       reject(
           request,
@@ -277,8 +284,12 @@ final class ClusterServer implements AutoCloseable {
     }
   }
 
-  private Response admit(Request request) {
+  private Response admit(Request request, String address) {
     Response response = enrollment.enroll(request);
+    if (!response.certificate().isEmpty()) {
+      auditLog.append(
+          AuditRecord.of("join token", address, "POST " + EnrollmentProtocol.ENROLL_PATH));
+    }
     if (!response.certificate().isEmpty() && admissionLimiter.tryConsume(System.nanoTime())) {
       enrollmentLimiter.refund();
     }
@@ -351,6 +362,17 @@ final class ClusterServer implements AutoCloseable {
       String dockerMessage) {
     if (status.code() < INTERNAL_SERVER_ERROR.code()) {
       rejections.record(String.valueOf(request.remoteAddress()), message);
+      // The message of a bad request can quote its body, which contains a join token.
+      String details = status.equals(BAD_REQUEST) ? "" : message;
+      auditLog.append(
+          AuditRules.rejection(
+              ClusterTls.peerIdentity(request.connection().sslSession())
+                  .map(peer -> "node " + peer.node())
+                  .orElse(AuditRecord.ANONYMOUS),
+              request.connection().remoteAddress().hostAddress(),
+              request,
+              status.code(),
+              details));
     }
     return request
         .response()

@@ -208,7 +208,8 @@ public final class ManagerRole implements AutoCloseable {
                 enrollment,
                 tunnels,
                 environment.api(),
-                environment.rejections()));
+                environment.rejections(),
+                environment.auditLog()));
     server.listen(HostPort.parse(record.get().listenAddress(), 0));
     driver.start();
     manager = Optional.of(new RunningManager(store, access, cipher, startup, keyFiles));

@@ -9,6 +9,7 @@ import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.rest.NetworkProbeView;
+import dev.skep.server.audit.InMemoryAuditLog;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
@@ -73,6 +74,7 @@ final class TestNode implements AutoCloseable {
                 },
                 request -> request.response().end("api"),
                 rejections,
+                new InMemoryAuditLog(),
                 new PrometheusRegistry(),
                 InstantSource.system(),
                 new SecureRandom()));
