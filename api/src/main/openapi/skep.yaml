@@ -3318,6 +3318,7 @@ components:
           enum: [succeeded, relayed, unknown, failed, denied]
         status:
           type: integer
+          format: int32
           description: The HTTP status code of a rejected request, otherwise 0.
         details:
           type: string

@@ -101,7 +101,8 @@ final class SyntheticCluster {
             List.of(),
             VolumeInventory.EMPTY,
             null,
-            false, null);
+            false,
+            null);
     return new Node(
         Metadata.of(nodeId(number), name, labels),
         Node.Role.WORKER,

@@ -1,6 +1,5 @@
 package dev.skep.server;
 
-import dev.skep.server.cluster.membership.RestoreRequest;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
@@ -18,6 +17,7 @@ import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.cluster.membership.RestoreRequest;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.PendingTunnel;
 import dev.skep.server.ops.Authorizer;
@@ -42,7 +42,7 @@ class ServerLayersTest {
           List.of("ops"),
           List.of("engineproxy"),
           List.of("cluster", "leader"),
-          List.of("metrics", "httpclient"));
+          List.of("metrics", "httpclient", "audit"));
 
   private static String[] packages(List<String> names) {
     return names.stream().map(name -> "dev.skep.server." + name + "..").toArray(String[]::new);
@@ -89,7 +89,12 @@ class ServerLayersTest {
   @Test
   void adaptersReachTheClusterOnlyThroughOperations() {
     var parametersAndResults =
-        belongToAnyOf(InitRequest.class, JoinRequest.class, RestoreRequest.class, NodeInfo.class, PendingTunnel.class);
+        belongToAnyOf(
+            InitRequest.class,
+            JoinRequest.class,
+            RestoreRequest.class,
+            NodeInfo.class,
+            PendingTunnel.class);
     noClasses()
         .that()
         .resideInAnyPackage(packages(ADAPTERS))

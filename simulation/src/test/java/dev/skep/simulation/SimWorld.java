@@ -112,7 +112,8 @@ final class SimWorld {
         List.of(),
         VolumeInventory.EMPTY,
         null,
-        true, null);
+        true,
+        null);
   }
 
   private void initialize() {

@@ -7,8 +7,8 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -49,7 +49,8 @@ final class HostAccess {
 
   /** Options are checked too, because they apply to the host's default driver if none is set. */
   private static final Set<String> LOG_OPTIONS =
-      names("compress env env-regex labels labels-regex max-buffer-size max-file max-size mode tag");
+      names(
+          "compress env env-regex labels labels-regex max-buffer-size max-file max-size mode tag");
 
   private static final Set<String> TMPFS_OPTIONS =
       names("exec gid mode noatime nodev noexec nosuid nr_inodes ro rw size uid");

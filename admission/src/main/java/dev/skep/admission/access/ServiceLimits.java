@@ -1,5 +1,6 @@
 package dev.skep.admission.access;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Access.Grant;
 import dev.skep.api.model.ContainerSpec;
@@ -11,7 +12,6 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.Id;
 import dev.skep.api.value.Kind;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,6 +98,7 @@ record ServiceLimits(ClusterState state, Access access, Map<Id, Resource> writte
   }
 
   private static RequiredGrant outside(Grant grant, Kind kind, String name) {
-    return new RequiredGrant(grant, kind.displayName() + " " + name + " is outside your stacks and");
+    return new RequiredGrant(
+        grant, kind.displayName() + " " + name + " is outside your stacks and");
   }
 }

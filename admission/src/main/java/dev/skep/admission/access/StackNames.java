@@ -1,6 +1,5 @@
 package dev.skep.admission.access;
 
-import dev.skep.api.value.NameRules;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -9,6 +8,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.NameRules;
 import java.util.Optional;
 import java.util.stream.Stream;
 

@@ -4,8 +4,8 @@
  * <p>Invariants:
  *
  * <ul>
- *   <li>The decision depends on the resulting transaction and its normalized specs, and never on the
- *       API or operation that produced them.
+ *   <li>The decision depends on the resulting transaction and its normalized specs, and never on
+ *       the API or operation that produced them.
  *   <li>Kinds and mutations that are not listed here are reserved for administrators.
  *   <li>Unlike a policy, a limit also applies to rollbacks and to settings that a service already
  *       has. Whoever changes a privileged service controls its privileges.

@@ -75,7 +75,9 @@ public final class RotationAdmission {
     return isRotating(state) && lagging(state).isEmpty();
   }
 
-  /** Finishes the rotation if it {@linkplain #isComplete is complete}, and otherwise does nothing. */
+  /**
+   * Finishes the rotation if it {@linkplain #isComplete is complete}, and otherwise does nothing.
+   */
   public static AdmittedRequest finishIfComplete(ClusterState state, Request request) {
     return isComplete(state)
         ? finish(state, request)

@@ -1,31 +1,31 @@
 package dev.skep.admission.restore;
 
-import java.util.Comparator;
-import java.util.function.BiFunction;
-import dev.skep.api.model.Volume;
-import dev.skep.admission.decision.Request;
-import dev.skep.api.state.Snapshot;
-import java.time.Instant;
-import dev.skep.admission.volume.MoveAdmission;
-import org.jspecify.annotations.Nullable;
-import dev.skep.api.Id;
-import dev.skep.api.state.Transaction;
-import dev.skep.api.state.Backup;
-import dev.skep.api.state.TransactionOutcome;
-import dev.skep.admission.node.NodeAdmission;
-import dev.skep.admission.node.NewNode;
-import dev.skep.admission.node.ManagerAdmission;
-import dev.skep.api.state.ApplyResult;
-import dev.skep.api.state.LogEntry;
-import java.util.List;
-import dev.skep.api.model.Node;
-import dev.skep.admission.decision.TransactionBuilder;
-import dev.skep.api.state.Revision;
-import dev.skep.api.state.Mutation;
 import dev.skep.admission.decision.AdmittedRequest;
-import java.time.Duration;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.node.ManagerAdmission;
+import dev.skep.admission.node.NewNode;
+import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.volume.MoveAdmission;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ApplyResult;
+import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.LogEntry;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Revision;
+import dev.skep.api.state.Snapshot;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.state.TransactionOutcome;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Derives the first state of a restored cluster from the state in a backup. */
 public final class RestoreAdmission {
@@ -87,7 +87,9 @@ public final class RestoreAdmission {
     return restore.state;
   }
 
-  /** Hostnames need not be unique, so a worker, which may be running, must also match by address. */
+  /**
+   * Hostnames need not be unique, so a worker, which may be running, must also match by address.
+   */
   private static boolean isSameHost(Node node, NewNode manager) {
     String addressPrefix = node.status().address() + ":";
     return node.meta().name().equals(manager.description().hostname())

@@ -1,26 +1,27 @@
 package dev.skep.admission.restore;
 
-import org.junit.jupiter.api.Test;
-import dev.skep.api.model.Volume;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.skep.admission.AdmissionFixture;
-import java.util.Optional;
-import java.time.Instant;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.node.NewNode;
 import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
-import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.skep.api.state.Backup;
-import dev.skep.admission.node.NewNode;
-import dev.skep.admission.decision.ObjectLookup;
-import java.util.List;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.time.Duration;
 import dev.skep.api.state.Samples;
-import static org.assertj.core.api.Assertions.assertThat;
-import dev.skep.admission.decision.Request;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the first state of a restored cluster. */
 class RestoreAdmissionTest {

@@ -50,7 +50,8 @@ final class EngineInfo {
         List.of(),
         null,
         null,
-        true, null);
+        true,
+        null);
   }
 
   /** Rejects a container that uses a feature that the engine would silently ignore. */

@@ -1,6 +1,5 @@
 package dev.skep.api.model;
 
-import java.time.Instant;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Immutable;
@@ -8,6 +7,7 @@ import dev.skep.api.value.Protocol;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.SealedValue;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -172,7 +172,7 @@ public record Node(
           && message.equals(other.message)
           && address.equals(other.address)
           && Objects.equals(heldUntil, other.heldUntil)
- && Objects.equals(reconnectBy, other.reconnectBy);
+          && Objects.equals(reconnectBy, other.reconnectBy);
     }
 
     /**

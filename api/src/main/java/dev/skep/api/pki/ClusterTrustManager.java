@@ -1,14 +1,14 @@
 package dev.skep.api.pki;
 
-import java.util.function.BooleanSupplier;
-import java.util.List;
 import dev.skep.api.Id;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -153,7 +153,8 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
     return Optional.empty();
   }
 
-  private static NodeIdentity verifyManager(X509Certificate[] chain, X509Certificate root, boolean acceptExpired)
+  private static NodeIdentity verifyManager(
+      X509Certificate[] chain, X509Certificate root, boolean acceptExpired)
       throws CertificateException {
     NodeIdentity identity = verify(chain, root, acceptExpired);
     if (!identity.isManager()) {

@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.model.Cluster;
 import java.time.Instant;
+
 /**
  * The content of a backup: everything that a new manager needs to continue a cluster.
  *

@@ -51,7 +51,8 @@ public final class Samples {
             List.of(),
             VolumeInventory.EMPTY,
             null,
-            false, null);
+            false,
+            null);
     return new Node(
         Metadata.of(id(name), name, Map.of()),
         Node.Role.MANAGER,

@@ -26,7 +26,8 @@ class AccessTokenTest {
   void storedIdAndHashNeverChange() {
     AccessToken fixed = new AccessToken(PIN, "s".repeat(25));
 
-    assertThat(fixed.hash()).isEqualTo("67daa9b35f24a20ac41c0322c0d6bb16445b8dd154c17e7697183dcb21ffefbf");
+    assertThat(fixed.hash())
+        .isEqualTo("67daa9b35f24a20ac41c0322c0d6bb16445b8dd154c17e7697183dcb21ffefbf");
     assertThat(fixed.id()).hasToString("a6oomofwnzlqaf7bik4x00rpo");
   }
 

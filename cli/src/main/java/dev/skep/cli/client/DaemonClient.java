@@ -1,6 +1,5 @@
 package dev.skep.cli.client;
 
-import java.io.ByteArrayInputStream;
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 
@@ -10,6 +9,7 @@ import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -272,7 +272,10 @@ public final class DaemonClient {
       channel.disableTimeout();
       HttpResponse response =
           HttpRequestSender.upload(
-              channel, PREFIX + path, "application/octet-stream", new ByteArrayInputStream(content));
+              channel,
+              PREFIX + path,
+              "application/octet-stream",
+              new ByteArrayInputStream(content));
       return RecordMapper.read(response.requireSuccess().json(), type);
     } catch (IOException e) {
       throw connectionFailure(e);
@@ -282,7 +285,8 @@ public final class DaemonClient {
   /** Uploads a stream of any length to a path. */
   public void write(String path, InputStream content) throws IOException {
     try (DaemonChannel channel = connector.connect()) {
-      HttpRequestSender.upload(channel, PREFIX + path, "application/x-tar", content).requireSuccess();
+      HttpRequestSender.upload(channel, PREFIX + path, "application/x-tar", content)
+          .requireSuccess();
     }
   }
 

@@ -51,7 +51,8 @@ final class HttpRequestSender {
   }
 
   /** Uploads a body of any length with chunked transfer encoding. */
-  static HttpResponse upload(DaemonChannel channel, String path, String mediaType, InputStream content)
+  static HttpResponse upload(
+      DaemonChannel channel, String path, String mediaType, InputStream content)
       throws IOException {
     String type = "Content-Type: " + mediaType + "\r\n";
     sendHead(channel, "PUT", path, CLOSE + type + "Transfer-Encoding: chunked");

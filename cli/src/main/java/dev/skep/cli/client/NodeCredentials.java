@@ -33,8 +33,7 @@ import javax.net.ssl.TrustManager;
  * @param chain the node's certificate chain, which ends with the trusted root
  * @param managers the last known list of all managers
  */
-record NodeCredentials(
-    PrivateKey key, List<X509Certificate> chain, List<Manager> managers) {
+record NodeCredentials(PrivateKey key, List<X509Certificate> chain, List<Manager> managers) {
   /** Name of the symbolic link, next to the socket, that points to the credentials directory. */
   private static final String LINK = "identity";
 
@@ -123,13 +122,15 @@ record NodeCredentials(
     KeyStore keys = KeyStore.getInstance("PKCS12");
     char[] password = new char[0];
     keys.load(null, password);
-    // Omit the trusted root, because a key store requires each certificate to sign the previous one.
+    // Omit the trusted root, because a key store requires each certificate to sign the previous
+    // one.
     keys.setKeyEntry(
         "node", key, password, chain.subList(0, chain.size() - 1).toArray(Certificate[]::new));
     KeyManagerFactory keyManagerFactory = KeyManagerFactory.getInstance("PKIX");
     keyManagerFactory.init(keys, password);
     TrustManager trust =
-        ClusterTrustManager.forManagersOf(NodeIdentity.of(certificate()).cluster(), chain.getLast());
+        ClusterTrustManager.forManagersOf(
+            NodeIdentity.of(certificate()).cluster(), chain.getLast());
     String self = certificate().getSubjectX500Principal().getName();
     return managers.stream()
         .filter(manager -> !self.startsWith("CN=" + manager.node() + ","))

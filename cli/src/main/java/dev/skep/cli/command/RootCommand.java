@@ -1,6 +1,5 @@
 package dev.skep.cli.command;
 
-import dev.skep.cli.command.token.TokenCommands;
 import dev.skep.cli.command.backup.BackupCommands;
 import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ClientCommand;
@@ -34,6 +33,7 @@ import dev.skep.cli.command.service.ServiceCommands;
 import dev.skep.cli.command.stack.DeleteCommand;
 import dev.skep.cli.command.stack.RollbackCommands;
 import dev.skep.cli.command.stack.StackCommands;
+import dev.skep.cli.command.token.TokenCommands;
 import dev.skep.cli.command.top.TopCommand;
 import dev.skep.cli.command.volume.VolumeCommands;
 import java.io.PrintWriter;

@@ -16,7 +16,9 @@ public final class RotationProgress {
 
   private RotationProgress() {}
 
-  /** Returns whether the rotation has finished and all nodes that are up trust only the new root. */
+  /**
+   * Returns whether the rotation has finished and all nodes that are up trust only the new root.
+   */
   public static boolean isDone(CaView ca) {
     return !ca.rotationInProgress()
         && ca.trustingReplacedRoot().stream().allMatch(CaView.Member::down);
@@ -40,7 +42,8 @@ public final class RotationProgress {
     if (!ca.lagging().isEmpty()) {
       notices.add("The root CA rotation is waiting for: " + names(ca.lagging()));
       if (ca.lagging().stream().allMatch(CaView.Member::down)) {
-        notices.add("Start or remove these nodes, or run 'skep swarm ca --finish' to exclude them.");
+        notices.add(
+            "Start or remove these nodes, or run 'skep swarm ca --finish' to exclude them.");
       }
     }
     if (!ca.excluded().isEmpty()) {

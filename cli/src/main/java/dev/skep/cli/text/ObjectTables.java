@@ -1,22 +1,22 @@
 package dev.skep.cli.text;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Locale;
-import java.time.Duration;
-import dev.skep.api.wire.rest.TokenView;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.NotificationView;
 import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.RegistryView;
+import dev.skep.api.wire.rest.TokenView;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the tables for policies, notifications, registry credentials, tokens, apply sets and the cluster.
- * Rows keep the daemon's order, which is by name.
+ * Builds the tables for policies, notifications, registry credentials, tokens, apply sets and the
+ * cluster. Rows keep the daemon's order, which is by name.
  */
 public final class ObjectTables {
   private ObjectTables() {}
@@ -77,8 +77,7 @@ public final class ObjectTables {
 
   /** Builds the table of access tokens. */
   public static TextTable tokens(List<TokenView> tokens, Instant now) {
-    TextTable table =
-        TextTable.of("NAME", "ROLE", "STACKS", "GRANTS", "CREATED", "BY", "EXPIRES");
+    TextTable table = TextTable.of("NAME", "ROLE", "STACKS", "GRANTS", "CREATED", "BY", "EXPIRES");
     tokens.forEach(token ->
         table.addRow(
             token.name(),

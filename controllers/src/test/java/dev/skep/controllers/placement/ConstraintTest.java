@@ -41,7 +41,8 @@ class ConstraintTest {
                 List.of(),
                 VolumeInventory.EMPTY,
                 null,
-                false, null));
+                false,
+                null));
   }
 
   @ParameterizedTest(name = "{0}: {1}")

@@ -287,7 +287,8 @@ class NodeFilterTest {
             List.of(),
             VolumeInventory.EMPTY,
             null,
-            false, null));
+            false,
+            null));
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")

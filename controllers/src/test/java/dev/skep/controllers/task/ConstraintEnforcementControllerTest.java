@@ -227,7 +227,8 @@ class ConstraintEnforcementControllerTest {
         List.of(),
         VolumeInventory.EMPTY,
         null,
-        false, null);
+        false,
+        null);
   }
 
   @Test

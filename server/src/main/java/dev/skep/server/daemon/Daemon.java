@@ -239,7 +239,8 @@ final class Daemon implements AutoCloseable {
     }
   }
 
-  private void listen(Vertx vertx, Path socket, Optional<GroupPrincipal> group) throws StartupException {
+  private void listen(Vertx vertx, Path socket, Optional<GroupPrincipal> group)
+      throws StartupException {
     try {
       await(UnixListener.listen(vertx, socket, group, api).toCompletionStage(), LISTEN_TIMEOUT);
     } catch (ExecutionException e) {

@@ -136,7 +136,8 @@ record HostRuntime(
         List.of(),
         VolumeInventory.EMPTY,
         null,
-        false, null);
+        false,
+        null);
   }
 
   /**

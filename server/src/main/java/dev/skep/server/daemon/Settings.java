@@ -1,14 +1,14 @@
 package dev.skep.server.daemon;
 
-import java.nio.file.attribute.GroupPrincipal;
-import java.nio.file.FileSystems;
 import dev.skep.agent.docker.TaskSocket;
 import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.engineproxy.EngineAddress;
 import java.io.IOException;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.GroupPrincipal;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -183,7 +183,9 @@ record Settings(
     }
     try {
       return Optional.of(
-          FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByGroupName(name));
+          FileSystems.getDefault()
+              .getUserPrincipalLookupService()
+              .lookupPrincipalByGroupName(name));
     } catch (IOException e) {
       throw StartupException.usage(
           "socket-group %s does not exist; create it with 'groupadd --system %s'"

@@ -1,7 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import java.util.concurrent.CompletableFuture;
-import io.vertx.core.http.HttpMethod;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.docker.JsonTypes;
 import dev.skep.api.wire.docker.ListFilters;
@@ -19,10 +17,12 @@ import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.ServiceOperations;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -40,11 +40,14 @@ record DockerRequest(
     ServiceJsonCache serviceJsonCache) {
   private static final Set<String> FALSE_VALUES = Set.of("", "0", "no", "false", "none");
 
-  /** Fetches the mapping between cluster networks and the local engine's networks. It is empty for
-   * a client without access to the engine, which sees only cluster IDs.
+  /**
+   * Fetches the mapping between cluster networks and the local engine's networks. It is empty for a
+   * client without access to the engine, which sees only cluster IDs.
    */
-CompletionStage<NetworkIdMap> fetchNetworkIds() {
-return hasEngineAccess() ? NetworkIdMap.fetch(relay, networkIds) : CompletableFuture.completedStage(NetworkIdMap.EMPTY);
+  CompletionStage<NetworkIdMap> fetchNetworkIds() {
+    return hasEngineAccess()
+        ? NetworkIdMap.fetch(relay, networkIds)
+        : CompletableFuture.completedStage(NetworkIdMap.EMPTY);
   }
 
   /** Forwards this request to the local engine, and converts the response. */
@@ -85,9 +88,12 @@ return hasEngineAccess() ? NetworkIdMap.fetch(relay, networkIds) : CompletableFu
   }
 
   /** The engine's endpoints that every client may read, because the Docker CLI needs them. */
- enum Summary { INFO, VERSION }
+  enum Summary {
+    INFO,
+    VERSION
+  }
 
- /** Reads a summary from the local engine, without forwarding any part of the client's URI. */
+  /** Reads a summary from the local engine, without forwarding any part of the client's URI. */
   CompletionStage<BufferedResponse> engineSummary(Summary summary) {
     String version = ApiVersion.of(context.request().path()).map(it -> "/v" + it).orElse("");
     String path = "/" + summary.name().toLowerCase(Locale.ROOT);

@@ -104,8 +104,8 @@ final class NetworkConnectHandlers {
    */
   private static CompletionStage<NetworkIdMap> awaitNetworks(
       DockerRequest request, Set<String> refs) {
-request.requireEngineAccess();
-return awaitNetworks(request, refs, System.nanoTime() + NETWORK_WAIT_TIMEOUT.toNanos());
+    request.requireEngineAccess();
+    return awaitNetworks(request, refs, System.nanoTime() + NETWORK_WAIT_TIMEOUT.toNanos());
   }
 
   private static CompletionStage<NetworkIdMap> awaitNetworks(

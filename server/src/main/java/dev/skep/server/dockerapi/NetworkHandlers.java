@@ -57,8 +57,13 @@ final class NetworkHandlers {
   private static CompletionStage<DockerResponse> list(DockerRequest request) {
     ListFilters filters = request.filters(FILTERS);
     if (!request.hasEngineAccess()) {
-      return state(request).thenApply(state -> DockerResponse.ok(Tree.of(
-          clusterNetworks(request, state, NetworkIdMap.EMPTY).filter(network -> matchesFilters(network, filters)).toList())));
+      return state(request)
+          .thenApply(state ->
+              DockerResponse.ok(
+                  Tree.of(
+                      clusterNetworks(request, state, NetworkIdMap.EMPTY)
+                          .filter(network -> matchesFilters(network, filters))
+                          .toList())));
     }
     // Clients use the unfiltered list to resolve the network IDs in service specs, so they need
     // cluster IDs. Clients that filter usually want to connect a container, so they need engine
@@ -151,7 +156,9 @@ final class NetworkHandlers {
     Optional<Mapping> found =
         find(state.get(), networkIds, ref)
             .map(network -> NetworkResponse.of(ObjectViews.of(state.get(), network)));
-    return isSwarmScope(request) || !request.hasEngineAccess() ? found.or(() -> findPredefined(state.get(), ref)) : found;
+    return isSwarmScope(request) || !request.hasEngineAccess()
+        ? found.or(() -> findPredefined(state.get(), ref))
+        : found;
   }
 
   private static Optional<Mapping> findPredefined(ClusterState state, String name) {
@@ -250,7 +257,8 @@ final class NetworkHandlers {
         .thenCombine(
             request.fetchNetworkIds(),
             (state, networkIds) -> state.flatMap(it -> find(it, networkIds, request.ref())))
-.thenCompose(found -> found.isPresent()
+        .thenCompose(found ->
+            found.isPresent()
                 ? request
                     .ops()
                     .resources()

@@ -1,6 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.server.ops.view.Redaction;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Service;
@@ -21,6 +20,7 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.server.ops.view.ServiceViews;
 import java.util.List;
 import java.util.Optional;
@@ -67,7 +67,8 @@ final class ServiceHandlers {
                 toResponse(
                     state,
                     ObjectLookup.service(state, request.ref()),
-                    request.reader().redaction(), request.isSet("insertDefaults"))),
+                    request.reader().redaction(),
+                    request.isSet("insertDefaults"))),
         DockerRoute.post("/services/create", ServiceHandlers::create).asInline(),
         DockerRoute.post("/services/{ref}/update", ServiceHandlers::update).asInline(),
         DockerRoute.delete(
@@ -82,14 +83,18 @@ final class ServiceHandlers {
 
   private static CompletionStage<DockerResponse> list(DockerRequest request) {
     ListFilters filters = request.filters(FILTERS);
-Redaction redaction = request.reader().redaction();
+    Redaction redaction = request.reader().redaction();
     return request
         .latestState()
         .thenApply(state ->
             DockerResponse.ofJson(() ->
                 request
                     .serviceJsonCache()
-                    .list(state, matchingServices(state, filters), redaction, request.isSet("status"))));
+                    .list(
+                        state,
+                        matchingServices(state, filters),
+                        redaction,
+                        request.isSet("status"))));
   }
 
   private static List<Service> matchingServices(ClusterState state, ListFilters filters) {
@@ -112,7 +117,8 @@ Redaction redaction = request.reader().redaction();
   }
 
   /** Renders a service, optionally with Swarm's default values filled in. */
-  static Mapping toResponse(ClusterState state, Service service, Redaction redaction, boolean insertDefaults) {
+  static Mapping toResponse(
+      ClusterState state, Service service, Redaction redaction, boolean insertDefaults) {
     ServiceView view =
         ServiceViews.of(new ClusterHealth(state, state.time()), service, _ -> Optional.empty());
     UnaryOperator<ServiceSpec> toSwarmSpec = spec -> ReferenceResolver.toSwarm(state, spec);

@@ -1,7 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import java.util.concurrent.ConcurrentHashMap;
-import dev.skep.server.ops.view.Redaction;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Resource;
@@ -9,12 +7,14 @@ import dev.skep.api.model.Service;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.server.ops.view.ServiceViews;
 import java.lang.ref.SoftReference;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,8 +57,10 @@ final class ServiceJsonCache {
    * @param includeStatus whether to include task counts, which change frequently and are not cached
    */
   @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
-  String list(ClusterState state, List<Service> services, Redaction redaction, boolean includeStatus) {
-Snapshot previous = Optional.ofNullable(cache.get(redaction)).map(SoftReference::get).orElse(EMPTY);
+  String list(
+      ClusterState state, List<Service> services, Redaction redaction, boolean includeStatus) {
+    Snapshot previous =
+        Optional.ofNullable(cache.get(redaction)).map(SoftReference::get).orElse(EMPTY);
     List<Resource> networks = state.resources(Kind.NETWORK).toList();
     boolean sameNetworks = networks.equals(previous.networks);
     Map<Id, Entry> updated = new HashMap<>();
@@ -81,13 +83,14 @@ Snapshot previous = Optional.ofNullable(cache.get(redaction)).map(SoftReference:
       }
     }
     if (cache.size() >= MAX_SNAPSHOTS && !cache.containsKey(redaction)) {
- cache.clear();
-}
-cache.put(redaction, new SoftReference<>(new Snapshot(networks, updated)));
+      cache.clear();
+    }
+    cache.put(redaction, new SoftReference<>(new Snapshot(networks, updated)));
     return json.append(']').toString();
   }
 
-  private static Entry entry(ClusterState state, Service service, Redaction redaction, @Nullable Entry cached) {
+  private static Entry entry(
+      ClusterState state, Service service, Redaction redaction, @Nullable Entry cached) {
     List<Optional<Network>> networks = networks(state, service);
     return cached != null && cached.isValidFor(service, networks)
         ? cached

@@ -1,6 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.api.wire.rest.CaView;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -10,6 +9,7 @@ import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.CaView;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.ops.SwarmOperations;
@@ -232,8 +232,7 @@ final class SwarmHandlers {
         ? request
             .ops()
             .ca()
-            .rotate(
-                new CaView.RotateRequest(ca.text("SigningCACert"), ca.text("SigningCAKey"), 0))
+            .rotate(new CaView.RotateRequest(ca.text("SigningCACert"), ca.text("SigningCAKey"), 0))
         : CompletableFuture.completedStage("");
   }
 
@@ -275,7 +274,11 @@ final class SwarmHandlers {
     return request
         .latestState()
         .thenCompose(before ->
-            AutolockHandlers.applyAfter(request, body, () -> request.ops().swarm().update(version, labels, spec -> settings(body, spec)))
+            AutolockHandlers.applyAfter(
+                    request,
+                    body,
+                    () ->
+                        request.ops().swarm().update(version, labels, spec -> settings(body, spec)))
                 .thenCompose(_ -> rotateRootIfRequested(request, body, before.settings())))
         .thenCompose(_ -> rotateTokenIfRequested(request, "rotateWorkerToken", Node.Role.WORKER))
         .thenCompose(_ -> rotateTokenIfRequested(request, "rotateManagerToken", Node.Role.MANAGER))

@@ -1,11 +1,11 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.docker.ClusterResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.ops.ClusterReader;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +27,9 @@ final class SystemHandlers {
 
   /** Handles {@code /version}, which some clients use to negotiate the API version. */
   private static CompletionStage<DockerResponse> version(DockerRequest request) {
-    return editEngineResponse(request.engineSummary(DockerRequest.Summary.VERSION), version -> {
+    return editEngineResponse(
+        request.engineSummary(DockerRequest.Summary.VERSION),
+        version -> {
           ApiVersion advertised = ApiVersion.advertised(version.text("ApiVersion"));
           return version.with("ApiVersion", Tree.of(advertised.toString()));
         });
@@ -35,17 +37,19 @@ final class SystemHandlers {
 
   private static CompletionStage<DockerResponse> info(DockerRequest request) {
     return membership(request)
-        .thenCompose(swarm -> editEngineResponse(request.engineSummary(DockerRequest.Summary.INFO), info -> info.with("Swarm", swarm)));
+        .thenCompose(swarm ->
+            editEngineResponse(
+                request.engineSummary(DockerRequest.Summary.INFO),
+                info -> info.with("Swarm", swarm)));
   }
 
   /** Edits the engine's response, unless it is an error. */
   private static CompletionStage<DockerResponse> editEngineResponse(
       CompletionStage<BufferedResponse> response, UnaryOperator<Mapping> edit) {
-return response
-        .thenApply(reply ->
-            reply.isOk() && DockerResponse.json(reply) instanceof Mapping body
-                ? DockerResponse.ok(edit.apply(body))
-                : DockerResponse.of(reply));
+    return response.thenApply(reply ->
+        reply.isOk() && DockerResponse.json(reply) instanceof Mapping body
+            ? DockerResponse.ok(edit.apply(body))
+            : DockerResponse.of(reply));
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.server.ops.view.Redaction;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
 import dev.skep.api.model.ServiceSpec;
@@ -11,6 +10,7 @@ import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.TaskResponse;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.ops.view.ObjectViews;
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.server.ops.view.TaskViews;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +32,9 @@ final class TaskHandlers {
     return List.of(
         DockerRoute.read("/tasks", TaskHandlers::list),
         DockerRoute.read(
-            "/tasks/{ref}", (state, request) -> toResponse(state, task(state, request.ref()), request.reader().redaction())));
+            "/tasks/{ref}",
+            (state, request) ->
+                toResponse(state, task(state, request.ref()), request.reader().redaction())));
   }
 
   static Task task(ClusterState state, String ref) {
@@ -54,7 +56,7 @@ final class TaskHandlers {
             "node",
             ref -> ObjectLookup.node(state, request.ops().swarm().resolveSelf(ref)).id());
     TaskViews views = new TaskViews(state);
-Redaction redaction = request.reader().redaction();
+    Redaction redaction = request.reader().redaction();
     return Tree.of(
         candidates(state, services, nodes)
             .filter(task -> nodes.isEmpty() || nodes.get().contains(task.node()))
@@ -105,7 +107,8 @@ Redaction redaction = request.reader().redaction();
             .serviceRevision(task.revision())
             .map(revision -> jobIteration(state, task.service(), revision.spec()))
             .orElseGet(OptionalLong::empty),
-        redaction::of, network -> ObjectViews.of(state, network));
+        redaction::of,
+        network -> ObjectViews.of(state, network));
   }
 
   /**

@@ -1,11 +1,7 @@
 package dev.skep.server.http;
 
-import java.util.Optional;
-import io.netty.util.AttributeKey;
-import io.netty.channel.ChannelException;
-import io.netty.channel.Channel;
-import dev.skep.api.model.Token;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.Token;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.cluster.pki.ClusterTls;
@@ -13,10 +9,14 @@ import dev.skep.server.ops.Authorizer;
 import dev.skep.server.ops.OperationException;
 import dev.skep.server.ops.Permission;
 import dev.skep.server.ops.Principal;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.util.AttributeKey;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Optional;
 import jdk.net.ExtendedSocketOptions;
 import jdk.net.UnixDomainPrincipal;
 import org.jspecify.annotations.Nullable;

@@ -62,8 +62,8 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
   /**
    * Creates an authenticator, which all listeners of a daemon share.
    *
-   * @param store returns this manager's store, or throws {@link LifecycleException} or {@link StoreException} if this node is
-   *     not an active manager
+   * @param store returns this manager's store, or throws {@link LifecycleException} or {@link
+   *     StoreException} if this node is not an active manager
    * @param next handles the requests that are not rejected
    * @param clock determines when tokens expire
    * @param nanoTime a monotonic clock, such as {@link System#nanoTime}

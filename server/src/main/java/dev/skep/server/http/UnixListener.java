@@ -1,7 +1,5 @@
 package dev.skep.server.http;
 
-import java.nio.file.attribute.GroupPrincipal;
-import java.util.Optional;
 import dev.skep.server.cluster.tunnel.HalfCloseReadHandle;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -18,8 +16,10 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.GroupPrincipal;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -62,7 +62,10 @@ public final class UnixListener {
    * @param group the socket's group, or empty for the group of this process
    */
   public static Future<HttpServer> listen(
-      Vertx vertx, Path socket, Optional<GroupPrincipal> group, Handler<HttpServerRequest> handler) {
+      Vertx vertx,
+      Path socket,
+      Optional<GroupPrincipal> group,
+      Handler<HttpServerRequest> handler) {
     HttpServerOptions options =
         new HttpServerOptions()
             .setMaxInitialLineLength(MAX_HEADER_BYTES)

@@ -62,7 +62,7 @@ record ApplyOperation(
           throw OperationException.invalidManifest(rejected.problems());
       case ReadResult.Accepted accepted -> {
         AccessReview.checkDeclared(change.principal().access(), accepted.state());
- checkPolicies(accepted);
+        checkPolicies(accepted);
         yield resolveImages(accepted.state()).thenCompose(pinning -> submit(accepted, pinning));
       }
     };

@@ -20,7 +20,9 @@ final class AuditNotes {
   synchronized void addChanges(List<ObjectChange> changes) {
     List<ObjectChange> effective = changes.stream().filter(ObjectChange::isChange).toList();
     for (ObjectChange change : effective.subList(0, Math.min(effective.size(), MAX_OBJECTS))) {
-      add(String.join(" ", change.kind().displayName(), change.name(), change.action().displayName()));
+      add(
+          String.join(
+              " ", change.kind().displayName(), change.name(), change.action().displayName()));
     }
     if (effective.size() > MAX_OBJECTS) {
       add("and " + (effective.size() - MAX_OBJECTS) + " more");

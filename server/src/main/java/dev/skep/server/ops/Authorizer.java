@@ -13,7 +13,8 @@ import dev.skep.server.ops.view.Redaction;
 
 /**
  * Makes all authorization decisions for a principal. Operations can reach the node and the cluster
- * only through this class, so they cannot omit the check. {@link AccessReview} then checks each change of a deployer.
+ * only through this class, so they cannot omit the check. {@link AccessReview} then checks each
+ * change of a deployer.
  */
 public final class Authorizer {
   private final NodeLifecycle lifecycle;

@@ -35,7 +35,8 @@ public final class CaOperations {
               request,
               root.rotation(),
               root.crossCertificate(),
-              Optional.of(Duration.ofSeconds(rotate.certificateExpirySeconds())).filter(expiry -> !expiry.isZero()));
+              Optional.of(Duration.ofSeconds(rotate.certificateExpirySeconds()))
+                  .filter(expiry -> !expiry.isZero()));
         })
         .thenApply(result -> CaViews.of(result.committed().state()));
   }

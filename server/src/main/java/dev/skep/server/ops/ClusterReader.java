@@ -1,6 +1,5 @@
 package dev.skep.server.ops;
 
-import dev.skep.server.ops.view.Redaction;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.Task;
@@ -19,6 +18,7 @@ import dev.skep.server.ops.logs.LogQuery;
 import dev.skep.server.ops.logs.LogSession;
 import dev.skep.server.ops.logs.LogSink;
 import dev.skep.server.ops.view.ObjectViews;
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.server.ops.watch.EventSink;
 import dev.skep.server.ops.watch.ObjectFeed;
 import java.util.concurrent.CompletableFuture;
@@ -32,12 +32,12 @@ import java.util.function.Consumer;
 public final class ClusterReader {
   private final ClusterAccess cluster;
   private final Redaction redaction;
-private final ClusterLogs logs;
+  private final ClusterLogs logs;
   private final ObjectFeed objects;
 
   ClusterReader(ClusterAccess cluster, Redaction redaction, ClusterLogs logs, ObjectFeed objects) {
-this.cluster = cluster;
-this.redaction = redaction;
+    this.cluster = cluster;
+    this.redaction = redaction;
     this.logs = logs;
     this.objects = objects;
   }
@@ -68,7 +68,9 @@ this.redaction = redaction;
 
   /** Returns the view of a config, including its content if the principal manages its stack. */
   public PayloadView.Config view(Config config) {
-    return redaction.reveals(config.meta().labels()) ? ObjectViews.of(config, cluster) : new PayloadView.Config(ObjectViews.of(config), "");
+    return redaction.reveals(config.meta().labels())
+        ? ObjectViews.of(config, cluster)
+        : new PayloadView.Config(ObjectViews.of(config), "");
   }
 
   /** Returns the view of a policy, including the services that violate it. */

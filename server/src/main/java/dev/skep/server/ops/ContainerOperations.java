@@ -37,7 +37,8 @@ public final class ContainerOperations {
 
   /** Creates an exec instance in a task's container. */
   public CompletionStage<ExecView> createExec(String task, ExecRequest request) {
-    TaskContainer container = audited(task, "exec " + AuditRules.describeCommand(request.command()));
+    TaskContainer container =
+        audited(task, "exec " + AuditRules.describeCommand(request.command()));
     return engineOf(container)
         .thenCompose(engine -> EngineExecClient.createExec(engine, container.id(), request));
   }

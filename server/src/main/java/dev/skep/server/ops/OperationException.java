@@ -136,7 +136,7 @@ public final class OperationException extends RuntimeException {
     Reason reason =
         switch (rejection) {
           case Rejection.Denied _ -> Reason.DENIED;
- case Rejection.NotFound _ -> Reason.NOT_FOUND;
+          case Rejection.NotFound _ -> Reason.NOT_FOUND;
           case Rejection.Ambiguous _ -> Reason.AMBIGUOUS;
           case Rejection.AlreadyExists _ -> Reason.ALREADY_EXISTS;
           case Rejection.NetworkExists _ -> Reason.NETWORK_EXISTS;

@@ -106,8 +106,10 @@ record PayloadStaging(ClusterAccess cluster, String actor) {
 
   /** Stores the content of one secret or config. */
   CompletionStage<PayloadVersion> stage(Kind kind, String name, Bytes content) {
-    return cluster.stage(actor, content).thenApply(staged ->
-        new PayloadVersion(digest(kind, name, content), staged.blob(), staged.sizeBytes()));
+    return cluster
+        .stage(actor, content)
+        .thenApply(staged ->
+            new PayloadVersion(digest(kind, name, content), staged.blob(), staged.sizeBytes()));
   }
 
   /**

@@ -55,7 +55,9 @@ public final class ResourceOperations {
                     new NewPayload(
                         kind, body.name(), body.labels(), body.templateDriver(), version));
     PayloadStaging staging = new PayloadStaging(change.cluster(), change.actor());
-PayloadVersion unstaged = new PayloadVersion(staging.digest(kind, body.name(), content), new Id(0, 0), content.length());
+    PayloadVersion unstaged =
+        new PayloadVersion(
+            staging.digest(kind, body.name(), content), new Id(0, 0), content.length());
     return change
         .commitOrPreview(true, create.apply(unstaged), List.of())
         .thenCompose(_ -> staging.stage(kind, body.name(), content))
@@ -77,11 +79,11 @@ PayloadVersion unstaged = new PayloadVersion(staging.digest(kind, body.name(), c
       Map<String, String> labels) {
     ChangeRequest change = authorizer.changeStacks();
     PayloadStaging staging = new PayloadStaging(change.cluster(), change.actor());
-Optional<String> digest = content.map(bytes -> staging.digest(kind, name, bytes));
+    Optional<String> digest = content.map(bytes -> staging.digest(kind, name, bytes));
     return change.submit((state, request) -> {
       Payload payload = ObjectLookup.named(state, kind, Payload.class, ref);
       change.requireManaged(payload);
-OperationException.requireVersion(payload, version);
+      OperationException.requireVersion(payload, version);
       if (!name.equals(payload.meta().name())
           || !digest.stream().allMatch(payload.versions().getLast().digest()::equals)) {
         throw Rejection.invalid("only updates to Labels are allowed");

@@ -68,7 +68,8 @@ public final class ServiceOperations {
   public CompletionStage<ChangeReport> update(
       String ref, ServiceView.UpdateRequest body, boolean force) {
     ChangeRequest change = authorizer.changeStacks().withForce(force);
- return withImage(change,
+    return withImage(
+        change,
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve("", body.flags()),
         pinning -> {
@@ -78,8 +79,9 @@ public final class ServiceOperations {
                       buildSpec(() -> ServiceChange.update(current, body.flags())),
                       Optional.of(current));
           return (state, request) -> {
- change.requireManaged(ObjectLookup.service(state, ref));
- return ServiceAdmission.update(state, request, ref, edit); };
+            change.requireManaged(ObjectLookup.service(state, ref));
+            return ServiceAdmission.update(state, request, ref, edit);
+          };
         });
   }
 
@@ -197,7 +199,10 @@ public final class ServiceOperations {
    */
   public CompletionStage<Id> createFromSpec(
       ImageAuth auth, Function<ClusterState, ServiceSpec> spec) {
-    return submit(authorizer.changeStacks(), auth, (state, request) -> ServiceAdmission.create(state, request, spec.apply(state)))
+    return submit(
+            authorizer.changeStacks(),
+            auth,
+            (state, request) -> ServiceAdmission.create(state, request, spec.apply(state)))
         .thenApply(result -> ChangeRequest.createdId(result, Kind.SERVICE));
   }
 
@@ -213,10 +218,13 @@ public final class ServiceOperations {
       ImageAuth auth,
       Optional<Function<ClusterState, ServiceEdit>> edit) {
     ChangeRequest change = authorizer.changeStacks();
- return submit(change, auth, ImpactReview.withEligibilityCheck((state, request) -> {
+    return submit(
+            change,
+            auth,
+            ImpactReview.withEligibilityCheck((state, request) -> {
               Service service = ObjectLookup.service(state, ref);
               change.requireManaged(service);
- OperationException.requireVersion(service, version);
+              OperationException.requireVersion(service, version);
               String id = service.id().toString();
               return edit.isPresent()
                   ? ServiceAdmission.updateOrTouch(state, request, id, edit.get().apply(state))
@@ -225,7 +233,8 @@ public final class ServiceOperations {
         .thenApply(result -> ImpactReview.harms(result.admitted()));
   }
 
-  private static CompletionStage<SubmitResult> submit(ChangeRequest change, ImageAuth auth, AdmissionFunction admission) {
+  private static CompletionStage<SubmitResult> submit(
+      ChangeRequest change, ImageAuth auth, AdmissionFunction admission) {
     RequestLogins logins = RequestLogins.empty();
     try {
       logins.add(ImageName.of(auth.image()).registry(), auth.credentials());

@@ -30,8 +30,7 @@ public final class StackOperations {
 
   /** Applies the Compose files of a stack in one transaction. */
   public CompletionStage<ChangeReport> apply(String stack, ApplyRequest files, boolean force) {
-    return ApplyOperation.execute(
-        authorizer.changeStack(stack).withForce(force), images, files);
+    return ApplyOperation.execute(authorizer.changeStack(stack).withForce(force), images, files);
   }
 
   /** Applies the manifests of an apply set in one transaction. */
@@ -44,7 +43,8 @@ public final class StackOperations {
   public CompletionStage<ChangeReport> rollback(
       String stack, StackView.RollbackRequest body, boolean force) {
     OptionalLong revision = body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
-    return authorizer.changeStack(stack)
+    return authorizer
+        .changeStack(stack)
         .withForce(force)
         .commitOrPreview(
             body.dryRun(),
@@ -58,7 +58,8 @@ public final class StackOperations {
    * @param purge whether to prevent the stack from being restored, even if it was removed earlier
    */
   public CompletionStage<ChangeReport> remove(String stack, boolean purge) {
-    return authorizer.changeStack(stack)
+    return authorizer
+        .changeStack(stack)
         .commit((state, request) ->
             purge
                 ? StackAdmission.purge(state, request, stack)

@@ -1,22 +1,22 @@
 package dev.skep.server.ops;
 
-import dev.skep.server.cluster.membership.RestoreRequest;
-import dev.skep.api.state.Backup;
-import dev.skep.server.cluster.membership.LifecycleException;
-import dev.skep.api.wire.rest.RestoreView;
 import dev.skep.admission.node.ClusterAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.IdentityView;
 import dev.skep.api.wire.rest.JoinToken;
+import dev.skep.api.wire.rest.RestoreView;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
+import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.cluster.membership.RestoreRequest;
 import dev.skep.server.ops.view.InfoViews;
 import dev.skep.server.ops.view.NodeViews;
 import java.util.Map;

@@ -1,27 +1,27 @@
 package dev.skep.server.rest;
 
-import java.nio.ByteBuffer;
-import java.util.concurrent.CompletionException;
-import org.slf4j.LoggerFactory;
-import dev.skep.api.wire.codec.BackupCodec;
-import dev.skep.api.state.Backup;
-import java.io.OutputStream;
-import java.util.concurrent.CompletionStage;
-import java.util.ArrayList;
-import io.vertx.core.http.HttpServerResponse;
-import java.security.GeneralSecurityException;
-import io.vertx.core.http.HttpServerRequest;
-import java.util.List;
-import java.io.IOException;
-import org.slf4j.Logger;
-import java.util.concurrent.TimeUnit;
-import java.time.Duration;
 import com.exceptionfactory.jagged.RecipientStanzaWriter;
 import com.exceptionfactory.jagged.framework.stream.StandardEncryptingChannelFactory;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaWriterFactory;
+import dev.skep.api.state.Backup;
+import dev.skep.api.wire.codec.BackupCodec;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.WritableByteChannel;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Streams a backup to a client. It is encrypted with age before it leaves this process. */
 final class BackupDownload {

@@ -1,17 +1,17 @@
 package dev.skep.server.rest;
 
-import dev.skep.api.wire.codec.ApiCodec;
-import io.vertx.ext.web.RoutingContext;
-import dev.skep.server.cluster.membership.InitRequest;
-import dev.skep.server.http.HttpExchanges;
-import dev.skep.server.cluster.membership.RestoreRequest;
-import io.vertx.core.http.HttpServerRequest;
 import dev.skep.api.state.Backup;
-import java.time.Duration;
-import io.netty.handler.codec.http.HttpResponseStatus;
+import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.codec.BackupCodec;
-import io.vertx.core.buffer.Buffer;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.cluster.membership.RestoreRequest;
+import dev.skep.server.http.HttpExchanges;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.RoutingContext;
+import java.time.Duration;
 
 /** Receives the decrypted content of a backup, and restores the cluster from it. */
 final class BackupUpload {

@@ -63,10 +63,16 @@ final class ObjectRoutes {
         new Read(
             "/notifications",
             (state, context) ->
-                ObjectViews.all(state, Kind.NOTIFICATION, Notification.class, found -> ObjectViews.of(found, context.redaction()))),
+                ObjectViews.all(
+                    state,
+                    Kind.NOTIFICATION,
+                    Notification.class,
+                    found -> ObjectViews.of(found, context.redaction()))),
         new Read(
             "/notifications/{ref}",
-            (state, context) -> ObjectViews.of(ObjectLookup.notification(state, context.ref()), context.redaction())),
+            (state, context) ->
+                ObjectViews.of(
+                    ObjectLookup.notification(state, context.ref()), context.redaction())),
         new Read("/registries", (state, context) -> ObjectViews.logins(state)),
         new Command(
             POST,

@@ -1,6 +1,5 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.ops.view.Redaction;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Service;
@@ -11,6 +10,7 @@ import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.store.atomix.ManagerAlarm;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;

@@ -44,7 +44,10 @@ final class ServiceRoutes {
             "/services/{ref}",
             (state, context) ->
                 ServiceViews.detail(
-                    context.health(state), service(state, context), context.redaction(), context.changeOutcome())),
+                    context.health(state),
+                    service(state, context),
+                    context.redaction(),
+                    context.changeOutcome())),
         new Read(
             "/services/{ref}/tasks",
             (state, context) ->

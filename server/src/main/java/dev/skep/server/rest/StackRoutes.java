@@ -33,8 +33,12 @@ final class StackRoutes {
         new Read("/removed-stacks", (state, context) -> StackViews.removed(state)),
         new Read(
             "/stacks/{name}",
-            (state, context) -> StackViews.detail(context.health(state), stack(state, context), context.redaction())),
- new Command(POST, "/stacks/{name}",
+            (state, context) ->
+                StackViews.detail(
+                    context.health(state), stack(state, context), context.redaction())),
+        new Command(
+            POST,
+            "/stacks/{name}",
             MAX_APPLY_BYTES,
             context ->
                 context

@@ -1,29 +1,29 @@
 package dev.skep.server.rest;
 
 import static io.vertx.core.http.HttpMethod.DELETE;
-import dev.skep.server.rest.ApiRoute.Read;
-import dev.skep.server.ops.view.CaViews;
-import dev.skep.api.wire.rest.CaView;
-import dev.skep.api.wire.rest.SwarmReconnectRequest;
-import dev.skep.server.rest.ApiRoute.Stream;
-import static io.vertx.core.http.HttpMethod.PUT;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
+import static io.vertx.core.http.HttpMethod.PUT;
 
 import dev.skep.api.model.Cluster;
 import dev.skep.api.value.UnlockKey;
+import dev.skep.api.wire.rest.CaView;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.SwarmInitRequest;
 import dev.skep.api.wire.rest.SwarmJoinRequest;
 import dev.skep.api.wire.rest.SwarmLeaveRequest;
+import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.SwarmUpdateRequest;
 import dev.skep.api.wire.rest.UnlockKeyView;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.ops.AutolockOperations;
+import dev.skep.server.ops.view.CaViews;
 import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.rest.ApiRoute.Command;
+import dev.skep.server.rest.ApiRoute.Read;
+import dev.skep.server.rest.ApiRoute.Stream;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -160,10 +160,14 @@ final class AccessFixture implements AutoCloseable {
         Map.of("name", "stack.yml", "path", "/app/stack.yml", "text", manifest, "named", true);
     return ApiCodec.encode(
         Map.of(
-            "files", List.of(file),
-            "directory", "/app",
-            "environment", Map.of("SECRET", "canary-secret"),
-            "dryRun", dryRun));
+            "files",
+            List.of(file),
+            "directory",
+            "/app",
+            "environment",
+            Map.of("SECRET", "canary-secret"),
+            "dryRun",
+            dryRun));
   }
 
   /** Waits until a task of a service's current revision runs, and returns its ID. */

@@ -108,9 +108,9 @@ class DeployerLimitsTest {
           bind-mounts | volumes: ['./data:/data'] | ``
           bind-mounts | volumes: ['/var/run/docker.sock:/var/run/docker.sock'] | ``
           bind-mounts | volumes: [{type: bind, source: /run/skep, target: /run/skep}] | ``
-          bind-mounts | volumes: ['v:/v'] | volumes: {v: {driver_opts: {type: none, o: bind, device: /}}}
-          bind-mounts | volumes: ['v:/v'] | volumes: {v: {driver_opts: {type: ext4, device: /dev/sda1}}}
-          bind-mounts | volumes: ['v:/v'] | volumes: {v: {driver: local-persist}}
+          bind-mounts | volumes: ['vol:/v'] | volumes: {vol: {driver_opts: {type: none, o: bind, device: /}}}
+          bind-mounts | volumes: ['vol:/v'] | volumes: {vol: {driver_opts: {type: ext4, device: /dev/sda1}}}
+          bind-mounts | volumes: ['vol:/v'] | volumes: {vol: {driver: local-persist}}
           privileged | privileged: true | ``
           privileged | pre_start: [{command: sh, privileged: true}] | ``
           privileged | cap_add: [SYS_ADMIN] | ``
@@ -154,15 +154,15 @@ class DeployerLimitsTest {
           external-secrets | secrets: [s] | secrets: {s: {external: true, name: shop_db_key}}
           external-secrets | configs: [billing_settings] | configs: {billing_settings: {external: true}}
           external-volumes | volumes: ['billing_data:/v'] | volumes: {billing_data: {external: true}}
-          external-volumes | volumes: ['v:/v'] | volumes: {v: {name: billing_data}}
-          external-volumes | volumes: ['v:/v'] | volumes: {v: {name: data}}
-          external-volumes | volumes: ['v:/v'] | volumes: {v: {name: shopping_data}}
+          external-volumes | volumes: ['vol:/v'] | volumes: {vol: {name: billing_data}}
+          external-volumes | volumes: ['vol:/v'] | volumes: {vol: {name: data}}
+          external-volumes | volumes: ['vol:/v'] | volumes: {vol: {name: shopping_data}}
           external-volumes | volumes: ['db_data:/v'] | volumes: {db_data: {}}
           external-volumes | volumes: ['db_future:/v'] | volumes: {db_future: {}}
           external-volumes | volumes: ['old_data:/v'] | volumes: {old_data: {}}
-          external-volumes | volumes: ['v:/v'] | volumes: {v: {name: '{{.Node.Hostname}}_data'}}
-          external-volumes | volumes: ['v:/v'], deploy: {labels: {v: billing_data}} | volumes: {v: {name: '{{.Service.Labels.v}}'}}
-          external-volumes | volumes: ['v:/v'], deploy: {labels: {v: b_data}} | volumes: {v: {name: 'shop_d{{.Service.Labels.v}}'}}
+          external-volumes | volumes: ['vol:/v'] | volumes: {vol: {name: '{{.Node.Hostname}}_data'}}
+          external-volumes | volumes: ['vol:/v'], deploy: {labels: {v: billing_data}} | volumes: {vol: {name: '{{.Service.Labels.v}}'}}
+          external-volumes | volumes: ['vol:/v'], deploy: {labels: {v: b_data}} | volumes: {vol: {name: 'shop_d{{.Service.Labels.v}}'}}
           """)
   void composeSettingNeedsItsGrant(String grant, String service, String topLevel) {
     assertDenied(SHOP_DEPLOYER, APPLY, files(compose(service, topLevel), false), grant);
@@ -176,8 +176,8 @@ class DeployerLimitsTest {
       textBlock =
           """
           volumes: ['app_data:/v', /anonymous] | volumes: {app_data: {driver: local}}
-          volumes: ['v:/v'] | volumes: {v: {name: '{{.Service.Name}}-{{.Task.Slot}}'}}
-          volumes: ['v:/v'] | volumes: {v: {external: true, name: shop-eu_data}}
+          volumes: ['vol:/v'] | volumes: {vol: {name: '{{.Service.Name}}-{{.Task.Slot}}'}}
+          volumes: ['vol:/v'] | volumes: {vol: {external: true, name: shop-eu_data}}
           secrets: [s] | secrets: {s: {environment: SECRET, name: shop_key_v2}}
           cap_drop: [ALL], cap_add: [NET_BIND_SERVICE], security_opt: ['no-new-privileges:true'] | ``
           ports: ['80:80', '8443:443', '9000'], sysctls: {net.core.somaxconn: 1024} | ``
@@ -196,7 +196,7 @@ class DeployerLimitsTest {
           """
           bind-mounts | "Mounts":[{"Type":"bind","Source":"/","Target":"/h"}]
           bind-mounts | "mounts":[{"type":"bind","source":"/","target":"/h"}]
-          bind-mounts | "Mounts":[{"Source":"/","Target":"/h"}]
+          external-volumes | "Mounts":[{"Source":"/","Target":"/h"}]
           bind-mounts | "Mounts":[{"Type":"volume","Target":"/h","VolumeOptions":{"DriverConfig":{"Options":{"type":"none","o":"bind","device":"/"}}}}]
           privileged | "CapabilityAdd":["CAP_SYS_ADMIN"]
           privileged | "Privileges":{"Seccomp":{"Mode":"unconfined"}}
@@ -208,7 +208,8 @@ class DeployerLimitsTest {
     String spec =
         """
         {"Name":"shop_new","Labels":{"com.docker.stack.namespace":"shop"},"TaskTemplate":
-        {"ContainerSpec":{"Image":"a:1",%s},"Networks":[{"Target":"shop_default"}]}}""";
+        {"ContainerSpec":{"Image":"a:1",%s},"Networks":[{"Target":"shop_default"}]}}\
+        """;
 
     assertNeeds(grant, "POST /services/create", spec.formatted(setting));
     cluster.require(SHOP_DEPLOYER, "DELETE /services/shop_new", "");
@@ -271,7 +272,8 @@ class DeployerLimitsTest {
     String body =
         """
         {"Name":"shop_a","Labels":{"com.docker.stack.namespace":"shop"},
-        "TaskTemplate":{"ContainerSpec":{"Image":"a:1"}}}""";
+        "TaskTemplate":{"ContainerSpec":{"Image":"a:1"}}}\
+        """;
 
     assertDenied(SHOP_DEPLOYER, "POST /services/create", body, "bridge");
   }

@@ -127,7 +127,8 @@ class RouteAccessTest {
       String spare =
           """
           {"name":"shop-tools_spare","content":"YQ==",\
-          "labels":{"com.docker.stack.namespace":"shop-tools"}}""";
+          "labels":{"com.docker.stack.namespace":"shop-tools"}}\
+          """;
       for (String kind : List.of("networks", "secrets", "configs")) {
         cluster.send(Access.ADMIN, "POST /skep/v1/" + kind, spare);
       }

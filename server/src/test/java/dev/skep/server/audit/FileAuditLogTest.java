@@ -60,7 +60,10 @@ class FileAuditLogTest {
       timers.removeLast().run();
     }
 
-    assertThat(read(AuditQuery.ALL)).hasSizeLessThan(500).first().returns("alice", AuditRecord::user);
+    assertThat(read(AuditQuery.ALL))
+        .hasSizeLessThan(500)
+        .first()
+        .returns("alice", AuditRecord::user);
     try (Stream<Path> files = Files.list(directory)) {
       assertThat(files).hasSizeLessThanOrEqualTo(5);
     }

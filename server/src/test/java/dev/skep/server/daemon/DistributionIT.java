@@ -72,7 +72,7 @@ class DistributionIT {
           .allSatisfy(log -> assertThat(log).doesNotContainPattern(JVM_MESSAGE));
 
       // Other tests run the CLI in-process, so check the real process and its exit code here.
-      String socket = "--socket=" + manager.api.socket();
+      String socket = "--socket=" + manager.socket;
       Path cliClassLog = cliClassLog(unpacked, "service", "ls", socket);
       assertThat(cacheHitRatio(cliClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
       assertThat(loaded(cliClassLog, "com.networknt.")).isEmpty();

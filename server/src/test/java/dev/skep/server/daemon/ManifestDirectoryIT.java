@@ -174,8 +174,7 @@ class ManifestDirectoryIT {
 
   private int skep(String... arguments) {
     lastResult =
-        new InProcessCli(files, Map.of("SKEP_SOCKET", manager.api.socket().toString()))
-            .run(arguments);
+        new InProcessCli(files, Map.of("SKEP_SOCKET", manager.socket.toString())).run(arguments);
     return lastResult.exitCode();
   }
 

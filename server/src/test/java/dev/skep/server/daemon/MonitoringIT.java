@@ -128,7 +128,7 @@ class MonitoringIT {
 
     assertThat(metrics).contains("skep_service_replicas_running{");
     assertThat(promtool(metrics, "check", "metrics")).isBlank();
-    assertThat(UnixSocketHttp.get(DAEMONS.getFirst().api.socket(), "/metrics"))
+    assertThat(UnixSocketHttp.get(DAEMONS.getFirst().socket, "/metrics"))
         .as("metrics served on the Unix socket")
         .startsWith("HTTP/1.0 200")
         .contains("skep_store_has_leader 1");

@@ -156,7 +156,7 @@ public final class ScaleBenchmark implements AutoCloseable {
   }
 
   private ExecResult run(SkepdProcess manager, String... arguments) {
-    return new InProcessCli(directory, Map.of("SKEP_SOCKET", manager.api.socket().toString()))
+    return new InProcessCli(directory, Map.of("SKEP_SOCKET", manager.socket.toString()))
         .run(arguments);
   }
 

@@ -94,7 +94,7 @@ class SkepdIT {
         .contains("is using the data directory " + daemon.data());
     assertThat(socketInUse)
         .startsWith("1 ")
-        .contains("another process is listening on " + daemon.api.socket());
+        .contains("another process is listening on " + daemon.socket);
   }
 
   @Test

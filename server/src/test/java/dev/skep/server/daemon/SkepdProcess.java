@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 final class SkepdProcess implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 90;
 
+  final Path socket;
   final DaemonClient api;
   final String listen;
   private final List<String> executable;
@@ -49,7 +50,8 @@ final class SkepdProcess implements AutoCloseable {
       this.listen = "127.0.0.1:" + first.getLocalPort();
       this.raft = "127.0.0.1:" + second.getLocalPort();
     }
-    this.api = new DaemonClient(directory.resolve("s"));
+    this.socket = directory.resolve("s");
+    this.api = new DaemonClient(socket);
     this.process = launch();
   }
 
@@ -75,7 +77,7 @@ final class SkepdProcess implements AutoCloseable {
             "--data-dir",
             data.toString(),
             "--socket",
-            api.socket().toString(),
+            socket.toString(),
             "--listen-addr",
             listen,
             "--raft-addr",

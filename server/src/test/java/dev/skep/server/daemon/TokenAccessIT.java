@@ -185,8 +185,7 @@ class TokenAccessIT {
                 .containsPattern("token:audited +127.0.0.1 .* service web updated")
                 .containsPattern("anonymous .* denied \\(401\\) +GET /skep/v1/wrong-token")
                 .doesNotContain(AccessToken.parse(token).secret()));
-    assertThat(follower.run("audit --user token:audited -o json"))
-        .containsOnlyOnce("\"request\"");
+    assertThat(follower.run("audit --user token:audited -o json")).containsOnlyOnce("\"request\"");
   }
 
   @Test

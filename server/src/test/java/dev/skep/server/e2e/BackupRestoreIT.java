@@ -1,19 +1,20 @@
 package dev.skep.server.e2e;
 
-import org.junit.jupiter.api.Test;
-import dev.skep.testbed.Host;
-import java.nio.file.Path;
-import java.io.IOException;
-import java.nio.file.Files;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Tag;
-import java.util.List;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import static org.assertj.core.api.Assertions.assertThat;
 import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.countNodes;
 import static dev.skep.server.e2e.RealCluster.skep;
 import static dev.skep.server.e2e.RealCluster.skepWithInput;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.testbed.Host;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Destroys the only manager, and restores the cluster on a host with another address. */
 @Tag("soak")
@@ -73,7 +74,8 @@ class BackupRestoreIT {
         "the third host to be removed",
         () -> skep(old, "node", "rm", "--force", replacement.name()).succeeded());
     skep(old, "node", "demote", worker.name()).orThrow();
-    cluster.await("the demotion", () -> !Files.exists(worker.directory().resolve("skep/member/cluster.key")));
+    cluster.await(
+        "the demotion", () -> !Files.exists(worker.directory().resolve("skep/member/cluster.key")));
     skepWithInput("the password", old, "secret", "create", "password", "-").orThrow();
     Path stack =
         Files.writeString(

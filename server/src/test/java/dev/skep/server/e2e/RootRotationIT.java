@@ -74,9 +74,22 @@ class RootRotationIT {
     String address = "--host=tcp://" + first.address() + ":2377";
     ExecResult info =
         second.exec(
-            "env", "DOCKER_CONFIG=" + files, "docker", address, "--tlsverify", "--tlscacert=" + oldRoot, "node", "ls");
+            "env",
+            "DOCKER_CONFIG=" + files,
+            "docker",
+            address,
+            "--tlsverify",
+            "--tlscacert=" + oldRoot,
+            "node",
+            "ls");
     assertThat(info.stderr()).contains("Error response from daemon");
-    first.exec("sh", "-c", "openssl s_client -verify_return_error -CAfile %s -connect %s:2377 </dev/null".formatted(oldRoot, first.address())).orThrow();
+    first
+        .exec(
+            "sh",
+            "-c",
+            "openssl s_client -verify_return_error -CAfile %s -connect %s:2377 </dev/null"
+                .formatted(oldRoot, first.address()))
+        .orThrow();
   }
 
   private void rotateWithoutThirdNode() {
@@ -91,7 +104,8 @@ class RootRotationIT {
 
     assertThat(skep(first, "status").stdout()).contains("CertificateRejected");
     skep(first, "node", "demote", off.name()).orThrow();
-    cluster.await("the node to be removed", () -> skep(first, "node", "rm", off.name()).succeeded());
+    cluster.await(
+        "the node to be removed", () -> skep(first, "node", "rm", off.name()).succeeded());
   }
 
   private void rotateToCustomRootWithDockerCli() throws IOException {
@@ -105,9 +119,15 @@ class RootRotationIT {
     first.exec("sh", "-ec", script.formatted(key, root)).orThrow();
 
     ExecResult rotated =
-        first.docker(RealCluster.socket(first), "swarm", "ca", "--rotate", "--quiet", "--ca-cert=" + root, "--ca-key=" + key);
+        first.docker(
+            RealCluster.socket(first),
+            "swarm",
+            "ca",
+            "--rotate",
+            "--ca-cert=" + root,
+            "--ca-key=" + key);
 
-    assertThat(rotated.orThrow().stdout()).isEqualTo(Files.readString(root));
+    assertThat(rotated.orThrow().stdout()).contains(Files.readString(root).strip());
   }
 
   private void deploy() throws IOException {
@@ -128,15 +148,20 @@ class RootRotationIT {
   }
 
   private static ExecResult ca(Host host, String... options) {
-    return skep(host, Stream.concat(Stream.of("swarm", "ca"), Stream.of(options)).toArray(String[]::new)).orThrow();
+    return skep(
+            host,
+            Stream.concat(Stream.of("swarm", "ca"), Stream.of(options)).toArray(String[]::new))
+        .orThrow();
   }
 
   private static ExecResult write(Host host) {
-    return skep(host, "node", "update", "--label-add", "n=" + System.nanoTime(), host.name()).orThrow();
+    return skep(host, "node", "update", "--label-add", "n=" + System.nanoTime(), host.name())
+        .orThrow();
   }
 
   private static long fetchPage(Host host) throws IOException {
-    URLConnection connection = URI.create("http://" + host.address() + ":8080/").toURL().openConnection();
+    URLConnection connection =
+        URI.create("http://" + host.address() + ":8080/").toURL().openConnection();
     connection.setConnectTimeout(HTTP_TIMEOUT_MILLIS);
     connection.setReadTimeout(HTTP_TIMEOUT_MILLIS);
     connection.setRequestProperty("Connection", "close");

@@ -54,10 +54,7 @@ class UnixListenerTest {
             request ->
                 request
                     .response()
-                    .end(
-                        "{\"a\":\""
-                            + Authentication.principalOf(request).name()
-                            + "\"}"))
+                    .end("{\"a\":\"" + Authentication.principalOf(request).name() + "\"}"))
         .await();
     assertThat(new DaemonClient(socket).get("/any").at("a").text())
         .isEqualTo(System.getProperty("user.name"));

@@ -1,9 +1,5 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.cluster.pki.Pem;
-import dev.skep.server.cluster.pki.ClusterCa;
-import dev.skep.server.cluster.membership.RestoreRequest;
-import dev.skep.api.state.Backup;
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.agent.usage.UsageMeter;
@@ -13,6 +9,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.Backup;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
@@ -36,8 +33,11 @@ import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.cluster.membership.RestoreRequest;
+import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.UnreachableException;
@@ -75,6 +75,7 @@ import org.jspecify.annotations.Nullable;
  * single thread.
  */
 public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
+  @SuppressWarnings("TimeInStaticInitializer") // The root is valid for years.
   private static final ClusterCa CA = ClusterCa.create(Instant.now(), new SecureRandom());
 
   /** An image whose containers fail immediately. */
@@ -229,7 +230,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         List.of(),
         VolumeInventory.EMPTY,
         null,
-        false, null);
+        false,
+        null);
   }
 
   @Override
@@ -244,7 +246,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
               "advertise address must be a non-zero IP address or network interface"));
     }
     SealedValue key = envelope.encrypt("key");
-    Cluster.Trust trust = new Cluster.Trust(Pem.of(CA.root()), envelope.encrypt(Pem.of(CA.key())), key, key);
+    Cluster.Trust trust =
+        new Cluster.Trust(Pem.of(CA.root()), envelope.encrypt(Pem.of(CA.key())), key, key);
     NewNode first = node(SELF, selfHostname, Node.Role.MANAGER, request.availability());
     return access
         .submit(

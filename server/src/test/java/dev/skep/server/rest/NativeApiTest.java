@@ -69,7 +69,7 @@ class NativeApiTest {
     HttpClientAgent client = vertx.createHttpClient();
     RequestOptions options =
         new RequestOptions()
-            .setServer(SocketAddress.domainSocketAddress(daemon.socket().toString()))
+            .setServer(SocketAddress.domainSocketAddress(files.resolve("skep.sock").toString()))
             .setHost("skepd")
             .setMethod(method)
             .setURI(path);

@@ -1,29 +1,29 @@
 package dev.skep.store.atomix;
 
-import dev.skep.store.atomix.raft.StartMode;
-import dev.skep.api.state.Snapshot;
-import java.util.concurrent.CompletableFuture;
 import dev.skep.api.Id;
-import dev.skep.api.state.Transaction;
-import dev.skep.api.wire.codec.StoreCodec;
-import dev.skep.api.util.Futures;
-import dev.skep.store.atomix.raft.RaftListener;
-import dev.skep.store.atomix.raft.LeaderView;
-import dev.skep.api.value.Kind;
-import java.util.concurrent.ExecutionException;
 import dev.skep.api.model.Resource;
-import java.io.ByteArrayOutputStream;
-import dev.skep.store.atomix.raft.RaftNode;
-import dev.skep.api.state.LogEntry;
-import java.util.List;
-import java.util.concurrent.TimeoutException;
-import dev.skep.api.state.Mutation;
-import java.util.Set;
-import java.io.IOException;
-import java.util.concurrent.TimeUnit;
-import java.time.Duration;
-import dev.skep.store.atomix.transport.PeerTransport;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.LogEntry;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Snapshot;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.util.Futures;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.codec.StoreCodec;
+import dev.skep.store.atomix.raft.LeaderView;
+import dev.skep.store.atomix.raft.RaftListener;
+import dev.skep.store.atomix.raft.RaftNode;
+import dev.skep.store.atomix.raft.StartMode;
+import dev.skep.store.atomix.transport.PeerTransport;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Gatherers;
 
 /**
@@ -58,7 +58,10 @@ public final class StoreImport {
       await(raft.propose(snapshotWithoutBlobs(state)));
       // Secrets and configs can exceed the size limit of a command, so they follow in batches.
       for (List<Resource> blobs :
-          state.resources(Kind.BLOB).gather(Gatherers.windowFixed(BLOBS_PER_TRANSACTION)).toList()) {
+          state
+              .resources(Kind.BLOB)
+              .gather(Gatherers.windowFixed(BLOBS_PER_TRANSACTION))
+              .toList()) {
         Id id = Id.derive(settings.self(), "import/" + blobs.getFirst().id());
         Transaction puts =
             Transaction.of(id, blobs.stream().<Mutation>map(Mutation.Put::new).toList());

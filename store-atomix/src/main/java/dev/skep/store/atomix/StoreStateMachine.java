@@ -1,7 +1,5 @@
 package dev.skep.store.atomix;
 
-import java.io.ByteArrayInputStream;
-import java.io.UncheckedIOException;
 import dev.skep.api.Id;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.Change;
@@ -15,8 +13,10 @@ import dev.skep.api.store.WatchHub;
 import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.store.atomix.snapshot.ReplicatedStateMachine;
 import dev.skep.store.atomix.snapshot.files.StateSnapshot;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.Executor;
 

@@ -1,20 +1,20 @@
 package dev.skep.api.wire.codec;
 
-import dev.skep.api.state.UnknownFeatureException;
 import dev.skep.api.state.Backup;
-import java.io.IOException;
-import java.io.OutputStream;
-import java.time.Instant;
+import dev.skep.api.state.UnknownFeatureException;
 import java.io.ByteArrayInputStream;
-import java.io.InputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Instant;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Encodes the content of a backup file. The result contains the cluster key, so it must be encrypted
- * before it is stored.
+ * Encodes the content of a backup file. The result contains the cluster key, so it must be
+ * encrypted before it is stored.
  *
  * <p>The content is compressed with gzip. It consists of the format name, the skep version, the
  * creation time and the cluster key, followed by a {@linkplain StoreCodec#writeSnapshot snapshot}.

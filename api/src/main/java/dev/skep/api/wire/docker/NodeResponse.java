@@ -53,7 +53,10 @@ public final class NodeResponse {
             .putIfNotEmpty(
                 "Engine.Plugins",
                 Tree.of(host.plugins().stream().map(NodeResponse::plugin).toList()));
-    return (trustRoot.isEmpty() ? json : json.put("TLSInfo", TlsInfo.of(trustRoot, detail.issuer()))).build();
+    return (trustRoot.isEmpty()
+            ? json
+            : json.put("TLSInfo", TlsInfo.of(trustRoot, detail.issuer())))
+        .build();
   }
 
   private static Tree generic(Map<String, Long> amounts) {

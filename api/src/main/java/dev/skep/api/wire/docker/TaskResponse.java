@@ -1,6 +1,5 @@
 package dev.skep.api.wire.docker;
 
-import java.util.function.UnaryOperator;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** Builds the response of the Docker API's {@code tasks/ID} endpoint. */
 public final class TaskResponse {
@@ -28,14 +28,16 @@ public final class TaskResponse {
    * @param jobIteration the iteration of the job that the task belongs to, or empty if its service
    *     is not a job
    * @param redaction hides the values that the client may not see
- * @param networks returns the view of a network that the task is attached to
+   * @param networks returns the view of a network that the task is attached to
    */
   public static Mapping of(
       ClusterState state,
       Task task,
-      OptionalLong jobIteration, UnaryOperator<ServiceSpec> redaction,
+      OptionalLong jobIteration,
+      UnaryOperator<ServiceSpec> redaction,
       Function<Network, NetworkView> networks) {
-    Optional<ServiceSpec> spec = state.serviceRevision(task.revision()).map(ServiceRevision::spec).map(redaction);
+    Optional<ServiceSpec> spec =
+        state.serviceRevision(task.revision()).map(ServiceRevision::spec).map(redaction);
     JsonObjectBuilder json =
         ObjectResponse.of(
                 task.id().toString(),

@@ -4,11 +4,6 @@ import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
-import java.io.ByteArrayInputStream;
-import java.nio.charset.StandardCharsets;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.util.Base64;
 
 /**
@@ -27,7 +22,8 @@ public final class TlsInfo {
     JsonObjectBuilder info = new JsonObjectBuilder().put("TrustRoot", Tree.of(root));
     CertificateChains.parse(issuer)
         .ifPresent(certificate ->
-            info.put("CertIssuerSubject", base64(certificate.getSubjectX500Principal().getEncoded()))
+            info.put(
+                    "CertIssuerSubject", base64(certificate.getSubjectX500Principal().getEncoded()))
                 .put("CertIssuerPublicKey", base64(certificate.getPublicKey().getEncoded())));
     return info.build();
   }

@@ -1,9 +1,7 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
-import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's root CA and the progress of its rotation.
@@ -44,8 +42,7 @@ public record CaView(
    * @param key the PEM-encoded private key of that certificate, or empty to generate one
    * @param certificateExpirySeconds the new validity period of node certificates, or 0 to keep it
    */
-  public record RotateRequest(
-      String certificate, String key, long certificateExpirySeconds) {
+  public record RotateRequest(String certificate, String key, long certificateExpirySeconds) {
     public RotateRequest {
       certificate = Immutable.string(certificate);
       key = Immutable.string(key);

@@ -84,8 +84,8 @@ public record NodeView(
    * A node with the additional details returned by inspect.
    *
    * @param node the node summary
-   * @param trustRoot the PEM-encoded root certificate that the node trusts, or empty if the
-   *     cluster no longer has it
+   * @param trustRoot the PEM-encoded root certificate that the node trusts, or empty if the cluster
+   *     no longer has it
    * @param issuer the PEM-encoded certificate of the root that signed the node's certificate, or
    *     empty if the cluster no longer has it
    */

@@ -1,7 +1,8 @@
 package dev.skep.api.wire.rest;
 
-import java.util.List;
 import dev.skep.api.value.Immutable;
+import java.util.List;
+
 /**
  * The result of restoring a cluster from a backup.
  *
@@ -10,8 +11,7 @@ import dev.skep.api.value.Immutable;
  * @param awaitedNodes the hostnames of the workers whose tasks are not replaced until the reconnect
  *     timeout expires
  */
-public record RestoreView(
-    String nodeId, String address, List<String> awaitedNodes) {
+public record RestoreView(String nodeId, String address, List<String> awaitedNodes) {
   public RestoreView {
     awaitedNodes = Immutable.list(awaitedNodes);
   }

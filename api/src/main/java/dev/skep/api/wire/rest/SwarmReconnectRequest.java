@@ -1,6 +1,7 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
+
 /**
  * A request to connect this node to a manager whose address it does not know.
  *

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.cluster;
 
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.CaView;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -75,14 +75,18 @@ final class CaCommand extends ClientCommand {
   public Integer call() throws InterruptedException {
     checkOptions();
     if (recover) {
-      CaView.Recovery recovery = daemon().post("/swarm/ca/recover", Map.of(), CaView.Recovery.class);
-      println("This node accepts expired node certificates for " + recovery.minutes() + " minutes.");
+      CaView.Recovery recovery =
+          RecordMapper.read(daemon().post("/swarm/ca/recover"), CaView.Recovery.class);
+      println(
+          "This node accepts expired node certificates for " + recovery.minutes() + " minutes.");
       println("Run this command on each manager. The nodes then renew their certificates.");
     } else if (rotate) {
-      CaView.RotateRequest request = new CaView.RotateRequest(read(certificate), read(key), expiry == null ? 0 : Math.max(1, expiry.toSeconds()));
+      CaView.RotateRequest request =
+          new CaView.RotateRequest(
+              read(certificate), read(key), expiry == null ? 0 : Math.max(1, expiry.toSeconds()));
       follow(daemon().post("/swarm/ca/rotate", request, CaView.class));
     } else if (finish) {
-      follow(daemon().post("/swarm/ca/finish", Map.of(), CaView.class));
+      follow(RecordMapper.read(daemon().post("/swarm/ca/finish"), CaView.class));
     } else {
       CaView ca = daemon().get("/swarm/ca", CaView.class);
       println(ca.certificate().strip());
@@ -105,7 +109,8 @@ final class CaCommand extends ClientCommand {
       throw CliException.failed("external CAs are not supported; omit --external-ca");
     }
     if (!certificate.isEmpty() && key.isEmpty()) {
-      throw CliException.failed("the --ca-cert flag requires that a --ca-key flag be provided as well");
+      throw CliException.failed(
+          "the --ca-cert flag requires that a --ca-key flag be provided as well");
     }
   }
 

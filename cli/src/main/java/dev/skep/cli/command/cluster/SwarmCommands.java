@@ -1,17 +1,17 @@
 package dev.skep.cli.command.cluster;
 
-import dev.skep.api.wire.rest.SwarmReconnectRequest;
-import dev.skep.cli.command.base.NodeOptions;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.SwarmInitRequest;
 import dev.skep.api.wire.rest.SwarmJoinRequest;
 import dev.skep.api.wire.rest.SwarmLeaveRequest;
+import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.SwarmUpdateRequest;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.NodeOptions;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -29,7 +29,7 @@ public final class ContextCommands extends CommandGroup {
     commands.put("rm", Rm::new);
   }
 
-  private abstract static class ContextCommand extends Subcommand implements Callable<Integer> {
+  abstract static class ContextCommand extends Subcommand implements Callable<Integer> {
     ContextStore store() {
       return new ContextStore(invocation().environment());
     }

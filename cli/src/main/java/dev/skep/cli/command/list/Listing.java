@@ -1,6 +1,5 @@
 package dev.skep.cli.command.list;
 
-import dev.skep.api.wire.rest.TokenView;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
@@ -15,6 +14,7 @@ import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.api.wire.rest.TaskView;
+import dev.skep.api.wire.rest.TokenView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.text.HistoryTable;

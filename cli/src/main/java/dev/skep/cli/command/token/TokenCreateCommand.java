@@ -92,8 +92,7 @@ final class TokenCreateCommand extends ClientCommand {
                 + " and SKEP_HOST to "
                 + hosts);
     if (file != null) {
-      invocation()
-          .printNotice("To use the Docker CLI, run: docker context import skep " + file);
+      invocation().printNotice("To use the Docker CLI, run: docker context import skep " + file);
     }
     return ok();
   }

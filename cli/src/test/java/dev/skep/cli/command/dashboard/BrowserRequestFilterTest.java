@@ -90,7 +90,8 @@ class BrowserRequestFilterTest {
     String cookie = sessionCookie();
     assertThat(decide("GET /", LOCAL_HOST_HEADER + cookie))
         .isEqualTo(
-            new Decision.Forward(new Session(now.plus(SessionStore.SESSION_TTL), Optional.empty())));
+            new Decision.Forward(
+                new Session(now.plus(SessionStore.SESSION_TTL), Optional.empty())));
     now = now.plus(SessionStore.SESSION_TTL).minus(Duration.ofSeconds(1));
     assertThat(status("GET /skep/v1/nodes", LOCAL_HOST_HEADER + cookie)).isZero();
     now = now.plus(Duration.ofSeconds(1));

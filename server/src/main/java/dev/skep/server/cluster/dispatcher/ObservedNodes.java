@@ -80,7 +80,9 @@ final class ObservedNodes {
   /** Replaces a node's description, except for the parts that are recorded separately. */
   void recordDescription(Id node, Node.Description description) {
     updateDescription(
-        node, old -> description.withVolumes(old.volumes()).withNetwork(old.network()).withTls(old.tls()));
+        node,
+        old ->
+            description.withVolumes(old.volumes()).withNetwork(old.network()).withTls(old.tls()));
   }
 
   /**

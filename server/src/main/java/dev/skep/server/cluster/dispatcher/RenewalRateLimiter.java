@@ -1,16 +1,15 @@
 package dev.skep.server.cluster.dispatcher;
 
-import dev.skep.api.pki.ClusterRoots;
-import dev.skep.api.model.Cluster;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Optional;
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.ClusterRoots;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.ClusterState;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**

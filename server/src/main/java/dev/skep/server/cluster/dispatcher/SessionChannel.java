@@ -1,9 +1,9 @@
 package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.model.Node;
-import java.util.Optional;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage;
+import java.util.Optional;
 
 /** The manager's end of a connection to a node. All methods are thread-safe and non-blocking. */
 public interface SessionChannel {

@@ -13,8 +13,8 @@ public enum SessionCloseCode {
   /** This manager is not the leader and has already sent a redirect. */
   REDIRECTED(4000),
   /**
-   * The node's role or the cluster's root differs from the one in its certificate. The node must renew the certificate
-   * and reconnect.
+   * The node's role or the cluster's root differs from the one in its certificate. The node must
+   * renew the certificate and reconnect.
    */
   RENEW(4001),
   /** The node is no longer a member of the cluster. */

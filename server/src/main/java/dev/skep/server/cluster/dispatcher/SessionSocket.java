@@ -1,16 +1,17 @@
 package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.model.Node;
-import java.util.Optional;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.codec.SessionCodec;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.ServerWebSocket;
+import java.util.Optional;
 
 /** A WebSocket connection from a node to this manager. */
-public record SessionSocket(NodeIdentity peer, Optional<Node.Tls> roots, ServerWebSocket socket) implements SessionChannel {
+public record SessionSocket(NodeIdentity peer, Optional<Node.Tls> roots, ServerWebSocket socket)
+    implements SessionChannel {
   /** The URL path at which managers serve sessions. */
   public static final String PATH = "/skep/v1/session";
 
@@ -39,7 +40,8 @@ public record SessionSocket(NodeIdentity peer, Optional<Node.Tls> roots, ServerW
   }
 
   /** Hands a node's connection to the dispatcher. Called on the connection's event loop. */
-  public static void serve(NodeIdentity peer, Optional<Node.Tls> roots, ServerWebSocket socket, Dispatcher dispatcher) {
+  public static void serve(
+      NodeIdentity peer, Optional<Node.Tls> roots, ServerWebSocket socket, Dispatcher dispatcher) {
     socket.setWriteQueueMaxSize(MAX_QUEUED_BYTES);
     SessionConnection connection = dispatcher.onConnected(new SessionSocket(peer, roots, socket));
     MessageReader reader = new MessageReader("node " + peer.node());

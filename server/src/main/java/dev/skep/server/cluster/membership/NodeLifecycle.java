@@ -1,16 +1,16 @@
 package dev.skep.server.cluster.membership;
 
-import java.time.Duration;
-import dev.skep.api.state.Backup;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.state.Backup;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
+import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /**

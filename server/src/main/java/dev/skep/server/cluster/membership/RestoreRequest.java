@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.membership;
 
 import java.time.Duration;
+
 /**
  * A request to start a cluster from a backup.
  *

@@ -1,10 +1,5 @@
 package dev.skep.server.cluster.pki;
 
-import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
-import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
-import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
-import org.bouncycastle.asn1.ASN1OctetString;
-import java.util.stream.Stream;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.pki.CaPin;
 import dev.skep.api.pki.NodeIdentity;
@@ -24,7 +19,10 @@ import java.util.Date;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
@@ -32,8 +30,10 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -187,10 +187,7 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
                   key)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
               .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
-              .addExtension(
-                  Extension.extendedKeyUsage,
-                  false,
-                  usages(identity))
+              .addExtension(Extension.extendedKeyUsage, false, usages(identity))
               .addExtension(
                   Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(keyId(root)))
               .addExtension(Extension.subjectAlternativeName, false, names(identity, addresses));
@@ -239,10 +236,7 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
     return new BigInteger(1, bytes).add(BigInteger.ONE);
   }
 
-  /**
-   * Returns a description that contains the pin of the root and omits the private
-   * key.
-   */
+  /** Returns a description that contains the pin of the root and omits the private key. */
   @Override
   public String toString() {
     return "ClusterCa[" + CaPin.of(root) + "]";

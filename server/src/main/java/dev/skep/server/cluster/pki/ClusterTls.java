@@ -1,15 +1,11 @@
 package dev.skep.server.cluster.pki;
 
-import java.util.stream.Stream;
-import java.util.List;
-import java.time.Duration;
-import java.security.PublicKey;
-import dev.skep.api.pki.RootReplacedException;
-import dev.skep.api.pki.CertificateChains;
-import dev.skep.api.pki.CaPin;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.CaPin;
+import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.pki.NodeIdentity;
+import dev.skep.api.pki.RootReplacedException;
 import dev.skep.store.atomix.transport.CipherSuites;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.HttpServerOptions;
@@ -19,12 +15,15 @@ import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.TCPSSLOptions;
 import io.vertx.core.net.TrustOptions;
 import java.security.GeneralSecurityException;
-import java.security.cert.Certificate;
+import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -118,7 +117,8 @@ public final class ClusterTls {
 
   /**
    * Configures server options for TLS. Client certificates are optional because an enrolling node
-   * does not have one yet. Use {@link #peerIdentity} to authorize a node, and {@link UserRequests} for a user.
+   * does not have one yet. Use {@link #peerIdentity} to authorize a node, and {@link UserRequests}
+   * for a user.
    */
   public HttpServerOptions configureServer(HttpServerOptions options) {
     // Handshakes run on worker threads. After an election, hundreds of them would otherwise block

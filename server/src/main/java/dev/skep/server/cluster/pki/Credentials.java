@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.pki;
 
-import java.util.stream.Stream;
 import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.pki.NodeIdentity;
 import java.security.PrivateKey;
@@ -9,6 +8,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A node's TLS credentials. The key and the certificates are stored in a single file so that they
@@ -22,7 +22,11 @@ import java.util.List;
  *     {@linkplain CertificateChains chain}
  */
 public record Credentials(
-    PrivateKey key, X509Certificate certificate, X509Certificate root, NodeIdentity identity, List<X509Certificate> crossCertificates) {
+    PrivateKey key,
+    X509Certificate certificate,
+    X509Certificate root,
+    NodeIdentity identity,
+    List<X509Certificate> crossCertificates) {
   private static final double EARLIEST_RENEWAL = 0.5;
   private static final double LATEST_RENEWAL = 0.8;
 

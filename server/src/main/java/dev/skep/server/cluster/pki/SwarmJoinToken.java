@@ -1,10 +1,8 @@
 package dev.skep.server.cluster.pki;
 
-import dev.skep.api.pki.CaPin;
 import dev.skep.api.Id;
-import java.math.BigInteger;
+import dev.skep.api.pki.CaPin;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.cert.X509Certificate;
 import java.util.random.RandomGenerator;
@@ -15,7 +13,8 @@ import java.util.regex.Pattern;
  * The token that a new node needs to join the cluster. It uses Docker Swarm's format, {@code
  * SWMTKN-1-<50 characters>-<25 characters>}, with both parts in base 36.
  *
- * @param rootDigest the {@linkplain CaPin digest} of the root's public key, which identifies the cluster
+ * @param rootDigest the {@linkplain CaPin digest} of the root's public key, which identifies the
+ *     cluster
  * @param secret the secret part, which determines the node's role
  */
 public record SwarmJoinToken(String rootDigest, String secret) {

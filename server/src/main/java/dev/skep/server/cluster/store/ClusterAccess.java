@@ -1,17 +1,17 @@
 package dev.skep.server.cluster.store;
 
-import dev.skep.server.cluster.pki.NewRoot;
-import dev.skep.api.model.Cluster;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.policy.PolicyReview;
 import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Blob;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.SealedValue;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.server.cluster.pki.NewRoot;
 import dev.skep.server.cluster.policy.PolicySchemas;
 import java.time.InstantSource;
 import java.util.concurrent.CompletionStage;

@@ -1,12 +1,12 @@
 package dev.skep.server.cluster.store;
 
-import dev.skep.api.model.Stack;
-import dev.skep.api.model.Access;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.registry.StagedLogins;
 import dev.skep.api.Bytes;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PayloadVersion;
@@ -92,15 +92,16 @@ public final class RequestLogins {
    *
    * @param access the rights of the requester, who can use only the credentials of its own services
    */
-  public Function<ImageName, Optional<Bytes>> withClusterFallback(ClusterAccess cluster, Access access) {
+  public Function<ImageName, Optional<Bytes>> withClusterFallback(
+      ClusterAccess cluster, Access access) {
     ClusterState state = cluster.store().state();
     List<RegistryLogin> clusterLogins = state.cluster().map(Cluster::logins).orElse(List.of());
     List<RegistryLogin> serviceLogins =
         state
             .services()
             .filter(service -> !service.logins().isEmpty())
-.filter(service -> access.manages(Stack.nameIn(service.meta().labels())))
-.map(Service::logins)
+            .filter(service -> access.manages(Stack.nameIn(service.meta().labels())))
+            .map(Service::logins)
             .flatMap(List::stream)
             .sorted(Comparator.comparing(RegistryLogin::storedAt))
             .toList();

@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.tunnel;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import dev.skep.api.Id;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
@@ -23,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -159,7 +159,8 @@ public final class NodeTunnels implements AutoCloseable {
   private void retryOrFail(String token, String message) {
     @Nullable PendingRequest pending = pendingRequests.get(token);
     if (pending != null && pending.retries().incrementAndGet() <= MAX_RETRIES) {
-      CompletableFuture.delayedExecutor(RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+      CompletableFuture.delayedExecutor(
+              RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
           .execute(() -> send(token));
     } else {
       fail(token, message);

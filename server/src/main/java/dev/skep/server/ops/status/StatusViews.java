@@ -54,7 +54,12 @@ public final class StatusViews {
             .map(health::of);
     Quorum quorum = quorum(state, hasQuorum, alarms);
     List<Problem> problems =
-        Stream.of(quorumProblem(health, quorum, alarms), nodes, checks.problems(), RotationProblems.of(state), services)
+        Stream.of(
+                quorumProblem(health, quorum, alarms),
+                nodes,
+                checks.problems(),
+                RotationProblems.of(state),
+                services)
             .flatMap(List::stream)
             .filter(problem -> !problem.health().is(HealthView.HEALTHY))
             .sorted(WORST_FIRST)

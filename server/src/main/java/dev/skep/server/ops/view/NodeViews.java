@@ -1,9 +1,9 @@
 package dev.skep.server.ops.view;
 
-import dev.skep.api.pki.ClusterRoots;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.ClusterRoots;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.HostView;
 import dev.skep.api.wire.rest.NodeView;

@@ -149,7 +149,7 @@ public final class ObjectViews {
 
   /** Returns the view of a notification, including its delivery status. */
   public static NotificationView of(Notification notification, Redaction redaction) {
-Notification.Spec spec = redaction.of(notification.spec());
+    Notification.Spec spec = redaction.of(notification.spec());
     return new NotificationView(
         notification.id().toString(),
         notification.meta().name(),

@@ -61,13 +61,22 @@ public final class ServiceViews {
         .toList();
   }
 
-  public static ServiceView.Detail detail(ClusterHealth health, Service service, Redaction redaction, Function<Service, Optional<ChangeOutcome>> outcome) {
+  public static ServiceView.Detail detail(
+      ClusterHealth health,
+      Service service,
+      Redaction redaction,
+      Function<Service, Optional<ChangeOutcome>> outcome) {
     ClusterState state = health.state();
     ServiceView view = of(health, service, outcome);
     return new ServiceView.Detail(
         view,
         toSwarmResponse(
-            state, service, view, redaction, ServiceCodec::withDefaults, ServiceCodec::withDefaults),
+            state,
+            service,
+            view,
+            redaction,
+            ServiceCodec::withDefaults,
+            ServiceCodec::withDefaults),
         addresses(state, service));
   }
 
@@ -80,7 +89,9 @@ public final class ServiceViews {
   public static Mapping toSwarmResponse(
       ClusterState state,
       Service service,
-      ServiceView view, Redaction redaction, UnaryOperator<ServiceSpec> specMapper,
+      ServiceView view,
+      Redaction redaction,
+      UnaryOperator<ServiceSpec> specMapper,
       UnaryOperator<ServiceSpec> previousSpecMapper) {
     return ServiceResponse.of(
         view,

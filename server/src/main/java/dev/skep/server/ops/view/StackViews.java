@@ -52,9 +52,12 @@ public final class StackViews {
   }
 
   /** Returns a stack with its manifest, in which any value can come from a variable. */
-public static StackView.Detail detail(ClusterHealth health, Stack stack, Redaction redaction) {
- String manifest = redaction.access().manages(stack.meta().name()) ? YamlWriter.write(JsonReader.read(stack.manifest())) : "# Only administrators and the deployers of this stack can read its manifest.\n";
- return new StackView.Detail(of(health, stack), manifest);
+  public static StackView.Detail detail(ClusterHealth health, Stack stack, Redaction redaction) {
+    String manifest =
+        redaction.access().manages(stack.meta().name())
+            ? YamlWriter.write(JsonReader.read(stack.manifest()))
+            : "# Only administrators and the deployers of this stack can read its manifest.\n";
+    return new StackView.Detail(of(health, stack), manifest);
   }
 
   /** Returns a stack's revision history, oldest first. */

@@ -1,7 +1,7 @@
 package dev.skep.server.cluster.dispatcher;
 
-import dev.skep.api.model.Node;
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage;

@@ -30,7 +30,9 @@ class ObservedNodesTest {
 
   private void open() {
     observed.onSessionOpened(
-        new Hello(NODE, Node.Description.unknown("n"), null), new FakeChannel(NODE, Node.Role.WORKER), LEASE);
+        new Hello(NODE, Node.Description.unknown("n"), null),
+        new FakeChannel(NODE, Node.Role.WORKER),
+        LEASE);
   }
 
   @Test
@@ -132,9 +134,9 @@ class ObservedNodesTest {
     ObservedNodes nodes = new ObservedNodes(() -> time[0]);
     Hello hello = new Hello(NODE, Node.Description.unknown("n"), null);
 
-    nodes.onSessionOpened(hello, "10.0.0.1", LEASE);
+    nodes.onSessionOpened(hello, new FakeChannel(NODE, Node.Role.WORKER), LEASE);
     time[0] = time[0].plusSeconds(5);
-    nodes.onSessionOpened(hello, "10.0.0.1", LEASE);
+    nodes.onSessionOpened(hello, new FakeChannel(NODE, Node.Role.WORKER), LEASE);
 
     assertThat(nodes.observations().lastArrival()).isEqualTo(Instant.ofEpochSecond(100));
   }

@@ -31,7 +31,7 @@ class ClusterCaTest {
 
     root.checkValidity(Date.from(Instant.parse("2046-05-31T00:00:00Z")));
     assertThat(root.getNotAfter()).isBefore(Instant.parse("2046-06-02T00:00:00Z"));
-    assertThat(root.getBasicConstraints()).isZero();
+    assertThat(root.getBasicConstraints()).as("no path length limit").isEqualTo(Integer.MAX_VALUE);
   }
 
   @Test

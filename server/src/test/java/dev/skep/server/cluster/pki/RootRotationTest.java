@@ -46,7 +46,10 @@ class RootRotationTest {
   RootRotationTest() {
     Cluster sample = Samples.cluster();
     Cluster.Trust trust =
-        sample.trust().withCaCertificate(Pem.of(first.root())).withCaKey(cipher.encrypt(Pem.of(first.key())));
+        sample
+            .trust()
+            .withCaCertificate(Pem.of(first.root()))
+            .withCaKey(cipher.encrypt(Pem.of(first.key())));
     commit(new Mutation.Put(sample.withTrust(trust)));
     add("m1", Node.Role.MANAGER);
   }
@@ -75,7 +78,8 @@ class RootRotationTest {
   @Test
   void forcedFinishExcludesOnlyNodesThatAreDown() {
     add("w1", Node.Role.WORKER);
-    assertThatThrownBy(() -> submit(RotationAdmission::finish)).hasMessageContaining("no root rotation");
+    assertThatThrownBy(() -> submit(RotationAdmission::finish))
+        .hasMessageContaining("no root rotation");
     start();
     renew("m1");
 
@@ -96,7 +100,8 @@ class RootRotationTest {
     renew("m1");
     markDown("m2");
 
-    assertThatThrownBy(() -> submit(RotationAdmission::finish)).hasMessageContaining("quorum without m2");
+    assertThatThrownBy(() -> submit(RotationAdmission::finish))
+        .hasMessageContaining("quorum without m2");
   }
 
   @Test
@@ -133,7 +138,11 @@ class RootRotationTest {
     List<X509Certificate> borrowed = new ArrayList<>(current.chain());
     borrowed.set(0, old.certificate());
     List<X509Certificate> reversed =
-        List.of(old.certificate(), first.root(), first.crossSign(current.root(), random), current.root());
+        List.of(
+            old.certificate(),
+            first.root(),
+            first.crossSign(current.root(), random),
+            current.root());
 
     for (List<X509Certificate> chain : List.of(old.chain(), borrowed, reversed)) {
       assertThatThrownBy(() -> verify(current.root(), chain)).hasMessageContaining("not signed by");
@@ -143,10 +152,11 @@ class RootRotationTest {
   @Test
   void nodeCertificateCannotActAsIntermediate() throws Exception {
     Credentials node = issue();
-    Credentials forged = issue(new ClusterCa(node.certificate(), node.key()), List.of(node.certificate()));
+    Credentials forged =
+        issue(new ClusterCa(node.certificate(), node.key()), List.of(node.certificate()));
 
-    assertThatThrownBy(
-            () -> verify(first.root(), List.of(forged.certificate(), node.certificate(), first.root())))
+    assertThatThrownBy(() ->
+            verify(first.root(), List.of(forged.certificate(), node.certificate(), first.root())))
         .hasMessageContaining("not signed by");
   }
 
@@ -208,19 +218,22 @@ class RootRotationTest {
 
   private static void verify(X509Certificate root, List<X509Certificate> chain)
       throws CertificateException {
-    ClusterTrustManager.of(_ -> root).checkServerTrusted(chain.toArray(X509Certificate[]::new), "EC");
+    ClusterTrustManager.of(_ -> root)
+        .checkServerTrusted(chain.toArray(X509Certificate[]::new), "EC");
   }
 
   private Credentials issue() throws CertificateException {
     return issue(ClusterCa.signing(trust(), cipher), ClusterCa.issuerChain(trust()));
   }
 
-  private Credentials issue(ClusterCa ca, List<X509Certificate> issuers) throws CertificateException {
+  private Credentials issue(ClusterCa ca, List<X509Certificate> issuers)
+      throws CertificateException {
     KeyPair pair = EcKeys.generate();
     NodeIdentity identity = new NodeIdentity(LEADER, Samples.cluster().id(), Node.Role.MANAGER);
     List<X509Certificate> chain = new ArrayList<>(issuers);
     chain.addFirst(
-        ca.issueCertificate(pair.getPublic(), identity, List.of(), Instant.now(), Duration.ofDays(1), random));
+        ca.issueCertificate(
+            pair.getPublic(), identity, List.of(), Instant.now(), Duration.ofDays(1), random));
     return Credentials.of(pair.getPrivate(), chain);
   }
 
@@ -231,7 +244,8 @@ class RootRotationTest {
   private void start() {
     NewRoot root = newRoot("", "");
     submit((state, request) ->
-        RotationAdmission.start(state, request, root.rotation(), root.crossCertificate(), Optional.empty()));
+        RotationAdmission.start(
+            state, request, root.rotation(), root.crossCertificate(), Optional.empty()));
   }
 
   private void rotate() {
@@ -270,7 +284,10 @@ class RootRotationTest {
 
   private void submit(BiFunction<ClusterState, Request, AdmittedRequest> admission) {
     Request request = new Request(Id.random(random), Instant.now(), "test");
-    store.commit(admission.apply(store.state(), request).transaction()).toCompletableFuture().join();
+    store
+        .commit(admission.apply(store.state(), request).transaction())
+        .toCompletableFuture()
+        .join();
   }
 
   private void commit(Mutation mutation) {

@@ -3,13 +3,13 @@ package dev.skep.server.cluster.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.api.model.Access;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
@@ -104,7 +104,9 @@ class ClusterAccessTest {
     assertThat(store.state().service(web.id()).orElseThrow().logins()).hasSize(1);
 
     assertThat(
-            RequestLogins.empty().withClusterFallback(access, Access.ADMIN).apply(ImageName.of("reg:5000/app:1")))
+            RequestLogins.empty()
+                .withClusterFallback(access, Access.ADMIN)
+                .apply(ImageName.of("reg:5000/app:1")))
         .isEmpty();
   }
 

@@ -118,8 +118,7 @@ final class Replay {
     ExecResult result = docker(capture.host(), command, unlocks ? unlockKey : capture.stdin());
     int exitCode = waits && result.exitCode() == TIMED_OUT ? capture.exitCode() : result.exitCode();
     String printed = result.stdout().replace(files.toString(), CAPTURED_FILES_DIRECTORY);
-    return new CaptureComparator.Outcome(
-        exitCode, printed, result.stderr(), tap.drainExchanges());
+    return new CaptureComparator.Outcome(exitCode, printed, result.stderr(), tap.drainExchanges());
   }
 
   /** Runs the docker CLI against a host. */

@@ -82,7 +82,7 @@ final class TlsReceiver implements AutoCloseable {
 
   private static SSLContext context(String name, Instant issuedAt) {
     KeyPair pair = EcKeys.generate();
-    NodeIdentity identity = new NodeIdentity(new Id(0, 1), new Id(0, 2), Node.Role.WORKER);
+    NodeIdentity identity = new NodeIdentity(new Id(0, 1), new Id(0, 2), Node.Role.MANAGER);
     Certificate certificate =
         PRIVATE_CA.issueCertificate(
             pair.getPublic(), identity, List.of(name), issuedAt, Duration.ofDays(1), RANDOM);

@@ -1,9 +1,9 @@
 package dev.skep.server.cluster.dispatcher.client;
 
-import java.util.Comparator;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package dev.skep.server.cluster.dispatcher.client;
 
-import dev.skep.api.pki.RootReplacedException;
 import dev.skep.api.Id;
 import dev.skep.api.pki.ClusterTrustManager;
+import dev.skep.api.pki.RootReplacedException;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;

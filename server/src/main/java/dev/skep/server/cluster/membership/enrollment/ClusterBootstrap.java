@@ -85,11 +85,11 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
     HostPort listen = listenAddresses.getFirst();
     HostPort advertised = addresses.advertiseAddress(request.advertiseAddress(), listen.port());
     return MemberAddresses.record(
-            advertised,
-            !request.advertiseAddress().isBlank(),
-            listen,
-            listenAddresses.getLast(),
-            addresses.dataPathAddress(request.dataPathAddress()));
+        advertised,
+        !request.advertiseAddress().isBlank(),
+        listen,
+        listenAddresses.getLast(),
+        addresses.dataPathAddress(request.dataPathAddress()));
   }
 
   private void checkEncryption(InitRequest request) {

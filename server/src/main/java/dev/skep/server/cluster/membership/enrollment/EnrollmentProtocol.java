@@ -1,9 +1,5 @@
 package dev.skep.server.cluster.membership.enrollment;
 
-import java.security.cert.CertificateException;
-import java.security.PrivateKey;
-import dev.skep.server.cluster.pki.Pem;
-import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.value.UnlockKey;
@@ -12,6 +8,10 @@ import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.ManagerKeys;
 import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
 import dev.skep.server.cluster.pki.ClusterKey;
+import dev.skep.server.cluster.pki.Credentials;
+import dev.skep.server.cluster.pki.Pem;
+import java.security.PrivateKey;
+import java.security.cert.CertificateException;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -103,7 +103,8 @@ public final class EnrollmentProtocol {
    *     manager addresses and repeat the request
    * @param node the node's ID
    * @param certificate the node's certificate in PEM format
-   * @param root the rest of the node's certificate chain in PEM format, ending with the trusted root
+   * @param root the rest of the node's certificate chain in PEM format, ending with the trusted
+   *     root
    * @param clusterKey the encoded cluster key; empty for workers
    * @param unlockKey the unlock key; empty for workers, and if autolock is off
    * @param managers the managers' session addresses

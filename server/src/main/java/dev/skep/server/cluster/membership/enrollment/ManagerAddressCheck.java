@@ -58,8 +58,8 @@ public final class ManagerAddressCheck {
   }
 
   /**
-   * Returns whether a node responds at an address. The response is not authenticated, so use it only
-   * to reject an action. May block for a few seconds.
+   * Returns whether a node responds at an address. The response is not authenticated, so use it
+   * only to reject an action. May block for a few seconds.
    */
   public static boolean respondsAt(Id node, String address) {
     return node.equals(findNodeAt(address));

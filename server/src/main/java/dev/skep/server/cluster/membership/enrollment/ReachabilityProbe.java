@@ -1,17 +1,15 @@
 package dev.skep.server.cluster.membership.enrollment;
 
-import dev.skep.server.cluster.pki.ClusterCa;
-import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.Id;
-import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.ClusterState;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
-import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.SigningRequest;
 import java.io.IOException;
 import java.net.InetSocketAddress;

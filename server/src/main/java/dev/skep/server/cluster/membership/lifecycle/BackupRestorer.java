@@ -1,42 +1,41 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
-import dev.skep.server.cluster.membership.ManagerKeys;
-import java.util.Optional;
-import java.security.cert.X509Certificate;
-import dev.skep.server.cluster.dispatcher.InitialMessages;
-import java.time.Instant;
-import dev.skep.server.cluster.membership.enrollment.ClusterBootstrap;
-import java.util.concurrent.CompletableFuture;
-import dev.skep.api.Id;
 import dev.skep.admission.decision.Rejection;
-import dev.skep.admission.restore.RestoreAdmission;
-import dev.skep.server.cluster.pki.ClusterKey;
-import dev.skep.store.atomix.StoreImport;
-import dev.skep.server.cluster.membership.RestoreRequest;
-import dev.skep.api.state.Backup;
+import dev.skep.admission.decision.Request;
 import dev.skep.admission.node.NewNode;
-import dev.skep.server.cluster.membership.MemberFiles;
-import dev.skep.server.cluster.membership.LifecycleException;
-import dev.skep.server.cluster.pki.SigningRequest;
-import dev.skep.api.model.Node;
-import java.util.List;
-import dev.skep.server.cluster.pki.Pem;
-import dev.skep.server.cluster.pki.EcKeys;
-import dev.skep.server.cluster.pki.ClusterCa;
-import dev.skep.server.cluster.membership.NodeEnvironment;
-import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.admission.restore.RestoreAdmission;
+import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
-import dev.skep.server.cluster.membership.MemberRecord;
-import dev.skep.server.cluster.membership.enrollment.ManagerAddressCheck;
-import java.io.IOException;
-import dev.skep.server.cluster.pki.Credentials;
+import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
-import dev.skep.admission.decision.Request;
+import dev.skep.server.cluster.dispatcher.InitialMessages;
+import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
+import dev.skep.server.cluster.membership.ManagerKeys;
+import dev.skep.server.cluster.membership.MemberFiles;
+import dev.skep.server.cluster.membership.MemberRecord;
+import dev.skep.server.cluster.membership.NodeEnvironment;
+import dev.skep.server.cluster.membership.RestoreRequest;
+import dev.skep.server.cluster.membership.enrollment.ClusterBootstrap;
+import dev.skep.server.cluster.membership.enrollment.ManagerAddressCheck;
+import dev.skep.server.cluster.pki.ClusterCa;
+import dev.skep.server.cluster.pki.ClusterKey;
+import dev.skep.server.cluster.pki.Credentials;
+import dev.skep.server.cluster.pki.EcKeys;
+import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.server.cluster.pki.SigningRequest;
+import dev.skep.store.atomix.StoreImport;
+import java.io.IOException;
 import java.security.KeyPair;
 import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Creates the membership files of a manager from a backup. All methods block.
@@ -92,7 +91,10 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
                     Thread::startVirtualThread))
             .toList();
     List<String> running =
-        probes.stream().flatMap(probe -> probe.join().stream()).map(ManagerAddress::address).toList();
+        probes.stream()
+            .flatMap(probe -> probe.join().stream())
+            .map(ManagerAddress::address)
+            .toList();
     if (!running.isEmpty()) {
       throw new LifecycleException(
           Reason.ALREADY_MEMBER,
@@ -137,6 +139,11 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
             cluster.spec().certificateExpiry(),
             random);
     List<X509Certificate> issuers = ClusterCa.issuerChain(cluster.trust());
-    return new Credentials(pair.getPrivate(), certificate, issuers.getLast(), identity, issuers.subList(0, issuers.size() - 1));
+    return new Credentials(
+        pair.getPrivate(),
+        certificate,
+        issuers.getLast(),
+        identity,
+        issuers.subList(0, issuers.size() - 1));
   }
 }

@@ -1,7 +1,5 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
-import java.net.InetAddress;
-import java.nio.file.Path;
 import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.Id;
 import dev.skep.server.cluster.membership.Await;
@@ -12,7 +10,9 @@ import dev.skep.store.atomix.StoreSettings;
 import dev.skep.store.atomix.transport.PeerTransport;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.util.List;
@@ -43,12 +43,10 @@ final class ForceNewCluster {
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             peer -> Optional.empty(),
             () -> {
-              throw new GeneralSecurityException(
-                  "peer connections are disabled during a recovery");
+              throw new GeneralSecurityException("peer connections are disabled during a recovery");
             },
             chain -> {
-              throw new CertificateException(
-                  "peer connections are disabled during a recovery");
+              throw new CertificateException("peer connections are disabled during a recovery");
             },
             RejectionLogger.create());
     return StoreSettings.defaults(self, directory, noPeers);

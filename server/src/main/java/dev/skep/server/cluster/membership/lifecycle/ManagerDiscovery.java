@@ -1,22 +1,22 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
-import dev.skep.server.cluster.dispatcher.client.KnownManagers;
-import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
-import java.time.Instant;
-import dev.skep.server.cluster.pki.ClusterTls;
-import dev.skep.server.cluster.membership.MemberRecordFile;
-import dev.skep.server.cluster.membership.MemberFiles;
-import dev.skep.server.cluster.dispatcher.HostPort;
-import dev.skep.server.cluster.membership.LifecycleException;
-import java.util.List;
-import dev.skep.server.cluster.pki.EcKeys;
-import dev.skep.server.cluster.membership.enrollment.ClusterJoiner;
-import dev.skep.server.cluster.membership.NodeEnvironment;
-import java.io.IOException;
-import dev.skep.server.cluster.pki.Credentials;
-import java.time.Duration;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.cluster.dispatcher.client.KnownManagers;
+import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
+import dev.skep.server.cluster.membership.MemberFiles;
+import dev.skep.server.cluster.membership.MemberRecordFile;
+import dev.skep.server.cluster.membership.NodeEnvironment;
+import dev.skep.server.cluster.membership.enrollment.ClusterJoiner;
+import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
+import dev.skep.server.cluster.pki.ClusterTls;
+import dev.skep.server.cluster.pki.Credentials;
+import dev.skep.server.cluster.pki.EcKeys;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 
 /** Asks a manager that a member does not know yet for the addresses of all managers. */
 record ManagerDiscovery(NodeEnvironment environment, MemberFiles files) {
@@ -26,9 +26,9 @@ record ManagerDiscovery(NodeEnvironment environment, MemberFiles files) {
       "run 'skep swarm leave --force' on this node and join the swarm again";
 
   /**
-   * Returns the managers of the cluster at an address, and changes nothing on this node. This method
-   * blocks. It requests a certificate and discards it, which proves that the manager belongs to this
-   * node's cluster and accepts this node.
+   * Returns the managers of the cluster at an address, and changes nothing on this node. This
+   * method blocks. It requests a certificate and discards it, which proves that the manager belongs
+   * to this node's cluster and accepts this node.
    *
    * @param force whether to continue if this node is a manager
    * @throws LifecycleException if the node cannot or must not reconnect to that address

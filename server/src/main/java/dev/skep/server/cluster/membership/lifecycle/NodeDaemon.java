@@ -1,15 +1,14 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
-import dev.skep.server.cluster.membership.RestoreRequest;
-import dev.skep.api.state.Backup;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
+import dev.skep.api.state.Backup;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
 import dev.skep.api.value.UnlockKey;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.audit.AuditLog;
@@ -23,6 +22,7 @@ import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.cluster.membership.RestoreRequest;
 import dev.skep.server.cluster.membership.enrollment.ClusterBootstrap;
 import dev.skep.server.cluster.membership.enrollment.ClusterJoiner;
 import dev.skep.server.cluster.membership.enrollment.JoinTokens;
@@ -183,14 +183,14 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   }
 
   private void startFirstManager(Duration timeout) throws IOException {
-      try {
-        Await.on(startMember().ready(), timeout);
-      } catch (RuntimeException e) {
-        // The cluster was never available, so remove it. The user can then correct the request and
-        // retry.
-        removeMembership();
-        throw e;
-      }
+    try {
+      Await.on(startMember().ready(), timeout);
+    } catch (RuntimeException e) {
+      // The cluster was never available, so remove it. The user can then correct the request and
+      // retry.
+      removeMembership();
+      throw e;
+    }
   }
 
   private Id forceNewCluster(Member currentMember) throws IOException {
@@ -238,21 +238,23 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
 
   @Override
   public CompletionStage<Void> reconnect(String address, boolean force) {
-    return transition(() -> {
-          Member previous = currentMember();
-          List<ManagerAddress> managers =
-              new ManagerDiscovery(environment, files).discover(address, force);
-          // Close the member first, because its session could overwrite the new addresses.
-          previous.close();
-          try {
-            files.save(files.record().withManagers(managers));
-          } finally {
-            startMember();
-          }
-          currentMember().refreshRole();
-          return currentMember();
-        })
-        .thenAcceptAsync(restarted -> Await.on(restarted.sessionEstablished(), JOIN_TIMEOUT), executor);
+    return transition(
+            () -> {
+              Member previous = currentMember();
+              List<ManagerAddress> managers =
+                  new ManagerDiscovery(environment, files).discover(address, force);
+              // Close the member first, because its session could overwrite the new addresses.
+              previous.close();
+              try {
+                files.save(files.record().withManagers(managers));
+              } finally {
+                startMember();
+              }
+              currentMember().refreshRole();
+              return currentMember();
+            })
+        .thenAcceptAsync(
+            restarted -> Await.on(restarted.sessionEstablished(), JOIN_TIMEOUT), executor);
   }
 
   @Override

@@ -1,7 +1,7 @@
 package dev.skep.server.cluster.membership.manager;
 
-import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.pki.ClusterTls;
+import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import dev.skep.store.atomix.transport.UnauthenticatedConnections;
 import io.vertx.core.Vertx;
@@ -9,9 +9,9 @@ import io.vertx.core.http.HttpConnection;
 import java.time.Duration;
 
 /**
- * Limits a manager's connections from clients without a node certificate, such as joining nodes, until they present a valid access token. Each
- * connection must send a complete request within a short time, and the number of such connections
- * is limited.
+ * Limits a manager's connections from clients without a node certificate, such as joining nodes,
+ * until they present a valid access token. Each connection must send a complete request within a
+ * short time, and the number of such connections is limited.
  */
 final class AnonymousConnections {
   /**

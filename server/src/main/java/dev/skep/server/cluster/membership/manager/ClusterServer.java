@@ -1,7 +1,5 @@
 package dev.skep.server.cluster.membership.manager;
 
-import org.jspecify.annotations.Nullable;
-import javax.net.ssl.SSLSession;
 import static io.netty.handler.codec.http.HttpResponseStatus.BAD_REQUEST;
 import static io.netty.handler.codec.http.HttpResponseStatus.FORBIDDEN;
 import static io.netty.handler.codec.http.HttpResponseStatus.INTERNAL_SERVER_ERROR;
@@ -50,6 +48,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -123,7 +123,8 @@ final class ClusterServer implements AutoCloseable {
    * Creates the server.
    *
    * @param ready returns whether the cluster state is loaded; all requests are rejected until then
-   * @param api the handler for API requests, which must verify the credentials of {@linkplain UserRequests users}
+   * @param api the handler for API requests, which must verify the credentials of {@linkplain
+   *     UserRequests users}
    * @param rejections logs rejected requests
    */
   ClusterServer(

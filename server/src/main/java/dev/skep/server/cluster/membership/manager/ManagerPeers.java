@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.membership.manager;
 
-import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
@@ -13,6 +12,7 @@ import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.MemberRecord;
 import dev.skep.server.cluster.membership.MemberRecordFile;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentService;
+import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.store.atomix.transport.AddressBook;
 import dev.skep.store.atomix.transport.PeerVerifier;
 import java.net.InetSocketAddress;

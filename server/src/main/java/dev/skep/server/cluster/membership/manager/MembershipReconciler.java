@@ -1,7 +1,7 @@
 package dev.skep.server.cluster.membership.manager;
 
-import dev.skep.admission.node.RotationAdmission;
 import dev.skep.admission.node.ManagerAdmission;
+import dev.skep.admission.node.RotationAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs on the leader and reconciles the Raft membership with the managers in the cluster state. It
- * also records changes in each manager's reachability, and finishes root rotations. Reconciliation is periodic, so a new leader
- * completes any change that its predecessor left unfinished.
+ * also records changes in each manager's reachability, and finishes root rotations. Reconciliation
+ * is periodic, so a new leader completes any change that its predecessor left unfinished.
  */
 final class MembershipReconciler implements AutoCloseable {
   /**

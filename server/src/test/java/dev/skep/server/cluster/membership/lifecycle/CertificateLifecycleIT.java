@@ -83,12 +83,21 @@ class CertificateLifecycleIT {
     Credentials renewed = credentials("m1");
     assertThat(credentials("w1").root()).isEqualTo(renewed.root()).isNotEqualTo(old.root());
     // This client trusts the new root, so only the manager can reject the connection.
-    Credentials stolen = new Credentials(old.key(), old.certificate(), renewed.root(), old.identity(), renewed.crossCertificates());
+    Credentials stolen =
+        new Credentials(
+            old.key(),
+            old.certificate(),
+            renewed.root(),
+            old.identity(),
+            renewed.crossCertificates());
     assertThat(status(new ClusterTls(() -> stolen).context(), manager)).isEqualTo("closed");
     assertThat(status(new ClusterTls(() -> renewed).context(), manager)).isEqualTo("200");
     TestNode late = start("w2");
-    assertThatThrownBy(() -> TestNode.await(late.daemon.join(
-            JoinRequest.of(manager.listen.toString(), token).withAdvertiseAddress(late.listen.toString()))))
+    assertThatThrownBy(() ->
+            TestNode.await(
+                late.daemon.join(
+                    JoinRequest.of(manager.listen.toString(), token)
+                        .withAdvertiseAddress(late.listen.toString()))))
         .hasMessageContaining("a valid join token is required");
   }
 
@@ -99,7 +108,8 @@ class CertificateLifecycleIT {
     node("w2").close();
     AtomicBoolean done = new AtomicBoolean();
     CompletableFuture<Integer> writes =
-        CompletableFuture.supplyAsync(() -> writeUntil(node("m2"), done), Thread::startVirtualThread);
+        CompletableFuture.supplyAsync(
+            () -> writeUntil(node("m2"), done), Thread::startVirtualThread);
 
     rotate(leader);
     eventually().until(() -> view(leader).lagging().stream().allMatch(CaView.Member::down));
@@ -167,7 +177,8 @@ class CertificateLifecycleIT {
     node("m2").close();
     TestNode survivor = node("m1");
     InitRequest defaults = InitRequest.defaults();
-    InitRequest force = new InitRequest("", "", "", true, defaults.availability(), defaults.spec());
+    InitRequest force =
+        new InitRequest("", "", "", true, defaults.availability(), defaults.spec(), false);
     assertThatThrownBy(() -> TestNode.await(survivor.daemon.init(force)))
         .hasMessageContaining("skep swarm ca --recover");
 
@@ -205,7 +216,8 @@ class CertificateLifecycleIT {
     for (int i = 1; i <= workers; i++) {
       start("w" + i).join(first, Role.WORKER);
     }
-    eventually().until(() -> state(first).nodes().allMatch(node -> node.description().tls() != null));
+    eventually()
+        .until(() -> state(first).nodes().allMatch(node -> node.description().tls() != null));
     return first;
   }
 
@@ -242,20 +254,30 @@ class CertificateLifecycleIT {
   }
 
   private void awaitRecovered() {
-    eventually().until(() -> nodes.values().stream().allMatch(node -> node.info().error().isEmpty()));
+    eventually()
+        .until(() -> nodes.values().stream().allMatch(node -> node.info().error().isEmpty()));
     eventually().until(() -> node("m1").info().controlAvailable());
-    eventually().until(() -> state(node("m1")).nodes().allMatch(node -> node.status().state() == Node.State.READY));
+    eventually()
+        .until(() ->
+            state(node("m1")).nodes().allMatch(node -> node.status().state() == Node.State.READY));
   }
 
   private static void rotate(TestNode manager) {
-    submit(manager, (state, request) -> {
-      NewRoot root = manager.daemon.cluster().newRoot(state.cluster().orElseThrow().trust(), "", "");
-      return RotationAdmission.start(state, request, root.rotation(), root.crossCertificate(), Optional.empty());
-    });
+    submit(
+        manager,
+        (state, request) -> {
+          NewRoot root =
+              manager.daemon.cluster().newRoot(state.cluster().orElseThrow().trust(), "", "");
+          return RotationAdmission.start(
+              state, request, root.rotation(), root.crossCertificate(), Optional.empty());
+        });
   }
 
   private static void awaitRotated(TestNode manager) {
-    eventually().until(() -> view(manager), ca -> !ca.rotationInProgress() && ca.trustingReplacedRoot().isEmpty());
+    eventually()
+        .until(
+            () -> view(manager),
+            ca -> !ca.rotationInProgress() && ca.trustingReplacedRoot().isEmpty());
   }
 
   /** Writes and reads continuously, and returns the number of writes. Any failure is thrown. */
@@ -263,19 +285,27 @@ class CertificateLifecycleIT {
     int writes = 0;
     while (!done.get()) {
       Map<String, String> labels = Map.of("write", String.valueOf(++writes));
-      submit(manager, (state, request) ->
-          ClusterAdmission.update(state, request, cluster -> cluster.withMeta(cluster.meta().withLabels(labels))));
+      submit(
+          manager,
+          (state, request) ->
+              ClusterAdmission.update(
+                  state, request, cluster -> cluster.withMeta(cluster.meta().withLabels(labels))));
       TestNode.await(manager.daemon.cluster().store().latest());
     }
     return writes;
   }
 
   private static List<String> nodesThatWentDown(TestNode manager) {
-    return state(manager).nodes().filter(node -> !node.status().downTimes().isEmpty()).map(node -> node.meta().name()).toList();
+    return state(manager)
+        .nodes()
+        .filter(node -> !node.status().downTimes().isEmpty())
+        .map(node -> node.meta().name())
+        .toList();
   }
 
   private static Socket connect(SSLContext tls, TestNode manager) throws IOException {
-    Socket socket = tls.getSocketFactory().createSocket(manager.listen.host(), manager.listen.port());
+    Socket socket =
+        tls.getSocketFactory().createSocket(manager.listen.host(), manager.listen.port());
     socket.setSoTimeout(60_000);
     return socket;
   }
@@ -293,7 +323,9 @@ class CertificateLifecycleIT {
     String request = "HEAD /skep/v1/nodes HTTP/1.1\r\nHost: skep\r\n\r\n";
     socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
     String line =
-        new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII)).readLine();
+        new BufferedReader(
+                new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII))
+            .readLine();
     return line == null ? "closed" : line.substring("HTTP/1.1 ".length(), "HTTP/1.1 200".length());
   }
 

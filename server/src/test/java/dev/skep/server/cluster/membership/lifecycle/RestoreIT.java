@@ -1,34 +1,34 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
-import org.junit.jupiter.api.Test;
-import dev.skep.api.Bytes;
-import dev.skep.server.cluster.pki.ClusterKey;
-import dev.skep.api.wire.codec.StoreCodec;
-import java.security.SecureRandom;
-import dev.skep.server.cluster.membership.RestoreRequest;
-import org.junit.jupiter.api.Tag;
-import dev.skep.api.state.Backup;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.net.ServerSocket;
-import dev.skep.api.model.Node;
-import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import dev.skep.api.value.PayloadVersion;
-import java.io.IOException;
-import dev.skep.server.cluster.membership.InitRequest;
-import org.junit.jupiter.api.io.TempDir;
-import java.time.Duration;
-import java.net.InetSocketAddress;
+import static dev.skep.server.cluster.membership.lifecycle.TestNode.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
-import static dev.skep.server.cluster.membership.lifecycle.TestNode.await;
 
+import dev.skep.api.Bytes;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
+import dev.skep.api.state.Backup;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.codec.StoreCodec;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.cluster.membership.RestoreRequest;
+import dev.skep.server.cluster.pki.ClusterKey;
 import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests restores with real stores and real TLS over loopback. */
 class RestoreIT {
@@ -105,7 +105,8 @@ class RestoreIT {
     second.join(restored, Role.MANAGER);
 
     for (PayloadVersion secret : secrets) {
-      assertThat((long) second.daemon.cluster().decrypt(secret).length()).isEqualTo(secret.sizeBytes());
+      assertThat((long) second.daemon.cluster().decrypt(secret).length())
+          .isEqualTo(secret.sizeBytes());
     }
     eventually().until(() -> digest(second).equals(digest(restored)));
   }
