@@ -50,6 +50,14 @@ public record AccessToken(String caPin, String secret) {
                 + " and 76 more characters; check that you copied the whole token");
   }
 
+  /**
+   * Removes the tokens from a text, such as a message that quotes a misplaced argument. A truncated
+   * token is removed too.
+   */
+  public static String redact(String text) {
+    return text.contains(PREFIX) ? text.replaceAll(PREFIX + "[0-9a-z-]+", PREFIX + "***") : text;
+  }
+
   /** Returns the full token, including the secret, in the form that users copy. */
   public String text() {
     return PREFIX + caPin + "-" + secret;

@@ -1,5 +1,6 @@
 package dev.skep.server.audit;
 
+import dev.skep.api.value.AccessToken;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.AuditRecord;
 import io.netty.handler.codec.http.QueryStringDecoder;
@@ -48,7 +49,8 @@ public final class AuditRules {
   /** Returns a request's method, decoded path and safe query parameters. */
   public static String describeRequest(String method, String uri) {
     String query = safeQuery(uri);
-    return method + " " + decode(uri.split("\\?", 2)[0]) + (query.isEmpty() ? "" : "?" + query);
+    return AccessToken.redact(
+        method + " " + decode(uri.split("\\?", 2)[0]) + (query.isEmpty() ? "" : "?" + query));
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.base;
 
+import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonException;
 import java.util.concurrent.Callable;
@@ -66,7 +67,7 @@ public final class ErrorHandler {
 
   private static void print(Invocation invocation, String message) {
     if (!message.isEmpty()) {
-      invocation.err().println("Error: " + message);
+      invocation.err().println("Error: " + AccessToken.redact(message));
     }
     invocation.err().flush();
   }

@@ -1,5 +1,7 @@
 package dev.skep.cli.command.token;
 
+import dev.skep.api.value.AccessToken;
+import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.list.ListCommand;
@@ -34,6 +36,10 @@ public final class TokenCommands extends CommandGroup {
 
     @Override
     public Integer call() {
+      if (names.stream().anyMatch(name -> !AccessToken.redact(name).equals(name))) {
+        throw CliException.usage(
+            "specify the token's name, not the token itself; 'skep token ls' lists the names");
+      }
       return removeAll(names, Listing.TOKENS::path);
     }
   }
