@@ -28,6 +28,14 @@ public record RawHttp(Socket socket) implements AutoCloseable {
     return this;
   }
 
+  /**
+   * Returns a header for {@link #send} that ends the request and starts a second one in the same
+   * packet. The headers after it belong to the second request.
+   */
+  public static String pipelined(String request) {
+    return "Content-Length: 0\r\n\r\n" + request + " HTTP/1.1\r\nHost: skep";
+  }
+
   /** Reads the next response. */
   public Response read() throws IOException {
     InputStream in = socket.getInputStream();

@@ -1,5 +1,6 @@
 package dev.skep.server.http;
 
+import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import dev.skep.server.ops.watch.EncodedChangeBatch;
 import dev.skep.server.ops.watch.EventSink;
 import dev.skep.server.ops.watch.SseEncoder;
@@ -74,11 +75,6 @@ public final class EventStreams {
     });
   }
 
-  /** Closes the channel without flushing pending data, because the client is not reading it. */
-  private static void closeImmediately(Channel channel) {
-    channel.eventLoop().execute(() -> channel.pipeline().firstContext().close());
-  }
-
   /** Writes events to a chunked HTTP response. */
   private record ResponseSink(HttpServerResponse response, Channel channel) implements EventSink {
     @Override
@@ -112,7 +108,7 @@ public final class EventStreams {
 
     @Override
     public void abort() {
-      closeImmediately(channel);
+      channel.eventLoop().execute(() -> ConnectionGuard.abort(channel));
     }
 
     @Override
@@ -160,7 +156,7 @@ public final class EventStreams {
 
     @Override
     public void abort() {
-      closeImmediately(channel);
+      channel.eventLoop().execute(() -> ConnectionGuard.abort(channel));
     }
 
     @Override

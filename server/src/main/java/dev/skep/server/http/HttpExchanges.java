@@ -1,9 +1,9 @@
 package dev.skep.server.http;
 
+import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import io.netty.channel.Channel;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
-import io.vertx.core.http.impl.HttpServerConnection;
 
 /** Utilities for requests and responses. */
 public final class HttpExchanges {
@@ -11,7 +11,7 @@ public final class HttpExchanges {
 
   /** Returns the Netty channel of a request's connection. */
   public static Channel channel(HttpServerRequest request) {
-    return ((HttpServerConnection) request.connection()).channelHandlerContext().channel();
+    return ConnectionGuard.channelOf(request.connection());
   }
 
   /**

@@ -19,19 +19,16 @@ import dev.skep.server.cluster.pki.UserCredential.Invalid;
 import dev.skep.server.cluster.pki.UserCredential.Valid;
 import dev.skep.server.cluster.pki.UserCredential.Verdict;
 import dev.skep.server.cluster.pki.UserRequests;
+import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import dev.skep.server.ops.OperationException;
 import dev.skep.store.atomix.transport.RejectionLogger;
-import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.util.AttributeKey;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
-import java.time.Duration;
 import java.time.InstantSource;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -42,12 +39,6 @@ import java.util.function.Supplier;
  * <p>Credentials are looked up in the cluster state for every request, and never cached.
  */
 public final class TokenAuthenticator implements Handler<HttpServerRequest> {
-  /** How long a rejected client can take to finish its request and read the response. */
-  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
-
-  private static final AttributeKey<Boolean> REJECTED =
-      AttributeKey.valueOf(TokenAuthenticator.class, "rejected");
-
   private final Supplier<Store> store;
   private final Handler<HttpServerRequest> next;
   private final RejectionLogger rejections;
@@ -86,13 +77,11 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
 
   @Override
   public void handle(HttpServerRequest request) {
-    Channel channel = HttpExchanges.channel(request);
-    if (channel.hasAttr(REJECTED) || !channel.isOpen()) {
-      // This request was pipelined. Ignoring it makes each guess cost a TLS handshake.
+    if (!ConnectionGuard.admits(request)) {
       return;
     }
     if (!UserRequests.hasCredential(request)) {
-      connections.unbind(channel);
+      connections.unbind(HttpExchanges.channel(request));
       next.handle(request);
       return;
     }
@@ -202,23 +191,11 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
   /** Sends an error that both APIs' clients can read, and closes the connection. */
   private void reject(
       HttpServerRequest request, HttpResponseStatus status, String code, String message) {
-    Channel channel = HttpExchanges.channel(request);
-    channel.attr(REJECTED).set(true);
     rejections.record(String.valueOf(request.remoteAddress()), message);
     String address = Authentication.principalOf(request).address();
     auditLog.append(
         AuditRules.rejection(AuditRecord.ANONYMOUS, address, request, status.code(), message));
-    // Discard the body first. Otherwise, a client that is still sending would miss the response.
-    Future<Void> received = request.isEnded() ? Future.succeededFuture() : request.end();
-    request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
-    HttpExchanges.sendJson(
-        request.response(), status.code(), ApiCodec.encode(ErrorResponse.of(code, message)));
-    received.onComplete(_ -> request.connection().close());
-    var timeout =
-        channel
-            .eventLoop()
-            .schedule(
-                () -> TokenConnections.abort(channel), CLOSE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    channel.closeFuture().addListener(_ -> timeout.cancel(false));
+    ConnectionGuard.reject(
+        request, status.code(), ApiCodec.encode(ErrorResponse.of(code, message)));
   }
 }

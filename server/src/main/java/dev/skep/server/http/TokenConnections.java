@@ -2,9 +2,9 @@ package dev.skep.server.http;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Token;
+import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
-import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.AttributeKey;
 import java.time.Duration;
 import java.util.Map;
@@ -93,19 +93,8 @@ final class TokenConnections {
       valid = isValid.test(token);
     } finally {
       if (!valid) {
-        abort(channel);
+        ConnectionGuard.abort(channel);
       }
-    }
-  }
-
-  /**
-   * Closes a connection immediately. An orderly close first sends the pending output, so a client
-   * that stops reading could keep the connection open and continue to write.
-   */
-  static void abort(Channel channel) {
-    @Nullable ChannelHandlerContext first = channel.pipeline().firstContext();
-    if (first != null) {
-      first.close();
     }
   }
 }

@@ -36,6 +36,8 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -132,8 +134,13 @@ class TokenAccessIT {
 
   private static RawHttp send(Manager manager, String token, String request, String body)
       throws Exception {
-    return connect(manager.settings().listen(), AccessToken.parse(token).caPin())
-        .send(request, body, "Authorization: Bearer " + token);
+    RawHttp client = connect(manager.settings().listen(), AccessToken.parse(token).caPin());
+    // A connection has one identity at a time, so a manager must not select HTTP/2.
+    SSLSocket socket = (SSLSocket) client.socket();
+    SSLParameters parameters = socket.getSSLParameters();
+    parameters.setApplicationProtocols(new String[] {"h2", "http/1.1"});
+    socket.setSSLParameters(parameters);
+    return client.send(request, body, "Authorization: Bearer " + token);
   }
 
   private static Response call(Manager manager, String token, String request, String body)
@@ -260,6 +267,48 @@ class TokenAccessIT {
           .isInstanceOf(SSLException.class)
           .hasMessageContaining("certificate_unknown");
     }
+  }
+
+  /** Simulated nodes have no engine, so the daemon that should start the exec instance fails. */
+  @Test
+  void deployerCannotSendRequestsOverTheRelayOfAFailedExec() throws Exception {
+    Files.writeString(files.resolve("a/shop.yml"), "services: {web: {image: 'nginx:1'}}");
+    leader.run("apply -f shop.yml --stack shop");
+    String token = leader.run("token create shop --role deployer --stack shop");
+    await().until(() -> leader.run("service ps shop_web").matches("(?s).*Running +Running.*"));
+    String task = leader.run("service ps -q shop_web");
+
+    try (RawHttp client = connect(leader.settings().listen(), AccessToken.parse(token).caPin())) {
+      String start = "POST /skep/v1/tasks/" + task + "/exec/1/start";
+      client.send(start, "", "Authorization: Bearer " + token, "Upgrade: tcp");
+      assertThat(client.read().body()).contains("no Docker Engine");
+
+      client.send("GET /skep/v1/whoami", "", "Connection: close");
+      assertThat(client.awaitClose()).isEmpty();
+    }
+  }
+
+  @Test
+  void connectionWithoutCredentialsGetsOnlyOneResponse() throws Exception {
+    String pin = AccessToken.parse(create("unused", "viewer").token()).caPin();
+    try (RawHttp client = connect(leader.settings().listen(), pin)) {
+      client.send("GET /info", "", RawHttp.pipelined("GET /info"), "Connection: close");
+
+      assertThat(client.read().body()).contains("authentication is required");
+      assertThat(client.awaitClose()).isEmpty();
+    }
+  }
+
+  @Test
+  void tokenInPlaceOfItsNameIsNeitherPrintedNorAudited() {
+    String token = create("leaked", "viewer").token();
+    String secret = AccessToken.parse(token).secret();
+
+    for (String command : List.of("token revoke ", "token ls ", "service rm ")) {
+      assertThat(leader.skep(command + token).stderr()).isNotEmpty().doesNotContain(secret);
+    }
+    await().until(() -> leader.run("audit").contains("/services/SKEPTKN"));
+    assertThat(leader.run("audit -o json")).doesNotContain(secret);
   }
 
   @Test

@@ -1,6 +1,8 @@
 package dev.skep.server.http;
 
+import static dev.skep.server.RawHttp.pipelined;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
@@ -36,6 +38,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests bearer tokens over plain HTTP. {@code TokenAccessIT} covers TLS and real managers. */
 class TokenAuthenticatorTest {
@@ -88,6 +92,8 @@ class TokenAuthenticatorTest {
         // More than the socket buffers hold, so the write stays pending.
         request.toNetSocket().onSuccess(it -> it.write(Buffer.buffer(new byte[16 << 20])));
       }
+      case "/websocket" -> request.toWebSocket();
+      case "/large" -> request.response().end(Buffer.buffer(new byte[16 << 20]));
       case "/echo" -> request.body().onSuccess(request.response()::end);
       case "/header" -> request.response().end("" + request.getHeader("Authorization"));
       default -> request.response().end(principal.name() + " " + principal.access().role());
@@ -185,12 +191,57 @@ class TokenAuthenticatorTest {
   @Test
   void connectionAllowsOnlyOneGuess() throws IOException {
     try (RawHttp client = connect()) {
-      String pipelined = "Content-Length: 0\r\n\r\nGET / HTTP/1.1\r\nHost: skep";
-      client.send("GET /", "", bearer(generate()), pipelined, bearer(token));
+      client.send("GET /", "", bearer(generate()), pipelined("GET /"), bearer(token));
 
       assertThat(client.read().status()).isEqualTo(401);
       assertThat(client.awaitClose()).isEmpty();
       assertThat(served).isEmpty();
+    }
+  }
+
+  /** A manager relays a client's bytes to a daemon's socket after such a request. */
+  @ParameterizedTest
+  @ValueSource(strings = {"Connection: close", "Connection: Upgrade, close\r\nUpgrade: tcp"})
+  void noRequestIsServedAfterARelayedOne(String headers) throws IOException {
+    try (RawHttp client = connect()) {
+      client.send("POST /first", "", headers, pipelined("GET /second"), "Connection: close");
+
+      client.awaitClose();
+      assertThat(served).containsExactly("/first");
+    }
+  }
+
+  @Test
+  void revocationClosesAWebSocket() throws IOException {
+    try (RawHttp client = connect()) {
+      client.send(
+          "GET /websocket",
+          "",
+          bearer(token),
+          "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13",
+          "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==");
+      assertThat(client.read().status()).isEqualTo(101);
+      revoke();
+
+      assertThat(client.awaitClose()).isEmpty();
+    }
+  }
+
+  @Test
+  void responsesDoNotAccumulateForAClientThatDoesNotRead() throws IOException {
+    try (RawHttp client = connect()) {
+      client.send(
+          "GET /large",
+          "",
+          bearer(token),
+          pipelined("GET /second"),
+          bearer(token),
+          "Connection: close");
+      await().until(() -> !served.isEmpty());
+      // The only event loop has handled both requests when it responds to another client.
+      get(bearer(token));
+
+      assertThat(served).containsExactly("/large", "/");
     }
   }
 

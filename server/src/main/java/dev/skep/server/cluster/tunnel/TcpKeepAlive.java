@@ -10,14 +10,18 @@ import jdk.net.ExtendedSocketOptions;
  * Enables TCP keepalive so that an idle connection is closed about 30 seconds after its peer
  * becomes unreachable. By default, Linux sends the first probe only after two hours.
  */
-final class TcpKeepAlive {
+public final class TcpKeepAlive {
   private static final int IDLE_SECONDS = 15;
   private static final int INTERVAL_SECONDS = 5;
   private static final int MAX_PROBES = 3;
 
   private TcpKeepAlive() {}
 
-  static void enable(Channel channel) {
+  /** Enables keepalive on a TCP connection. It has no effect on a closed one. */
+  public static void enable(Channel channel) {
+    if (!channel.isOpen()) {
+      return;
+    }
     channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
     Map.of(
             ExtendedSocketOptions.TCP_KEEPIDLE, IDLE_SECONDS,

@@ -4,6 +4,9 @@
  * through the leader. The node connects to the manager's port and presents the token, and each side
  * then joins that connection to its local endpoint.
  *
+ * <p>{@link dev.skep.server.cluster.tunnel.ConnectionGuard} ensures that a daemon never mistakes
+ * relayed bytes for a request.
+ *
  * <p>Invariants:
  *
  * <ul>

@@ -2,6 +2,7 @@ package dev.skep.server.cluster.membership.manager;
 
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.UserRequests;
+import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import dev.skep.store.atomix.transport.UnauthenticatedConnections;
 import io.vertx.core.Vertx;
@@ -82,7 +83,7 @@ final class AnonymousConnections {
   private void reject(HttpConnection connection, String reason) {
     if (!UserRequests.isAuthenticated(connection)) {
       rejections.record(String.valueOf(connection.remoteAddress()), reason);
-      connection.close();
+      ConnectionGuard.abort(ConnectionGuard.channelOf(connection));
     }
   }
 }

@@ -29,13 +29,16 @@ import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol.Response
 import dev.skep.server.cluster.membership.enrollment.EnrollmentService;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.UserRequests;
+import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.server.cluster.tunnel.TcpKeepAlive;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
@@ -162,7 +165,7 @@ final class ClusterServer implements AutoCloseable {
     this.server =
         vertx
             .createHttpServer(tls.configureServer(SessionSocket.applyLimits(options)))
-            .connectionHandler(anonymousConnections::onConnected)
+            .connectionHandler(this::onConnected)
             .requestHandler(this::route);
   }
 
@@ -186,7 +189,16 @@ final class ClusterServer implements AutoCloseable {
     }
   }
 
+  private void onConnected(HttpConnection connection) {
+    // Streams such as exec have no idle timeout, and must end when their client disappears.
+    TcpKeepAlive.enable(ConnectionGuard.channelOf(connection));
+    anonymousConnections.onConnected(connection);
+  }
+
   private void route(HttpServerRequest request) {
+    if (!ConnectionGuard.admits(request)) {
+      return;
+    }
     if (UserRequests.hasCredential(request) && !NODE_PATHS.contains(request.path())) {
       api.handle(request);
       return;
@@ -203,8 +215,7 @@ final class ClusterServer implements AutoCloseable {
             ? tls.renewingPeer(session)
             : ClusterTls.peerIdentity(session);
     if (claimed.isPresent() && rootsOf(request).isEmpty()) {
-      reject(request, FORBIDDEN, Reason.NOT_MEMBER, "the root CA of the certificate was replaced")
-          .onComplete(_ -> request.connection().close());
+      reject(request, FORBIDDEN, Reason.NOT_MEMBER, "the root CA of the certificate was replaced");
       return;
     }
     Optional<NodeIdentity> peer = claimed.filter(this::isMember);
@@ -375,10 +386,8 @@ final class ClusterServer implements AutoCloseable {
               status.code(),
               details));
     }
-    return request
-        .response()
-        .setStatusCode(status.code())
-        .end(ApiCodec.encode(new EnrollmentProtocol.ErrorResponse(reason, message, dockerMessage)));
+    var body = new EnrollmentProtocol.ErrorResponse(reason, message, dockerMessage);
+    return ConnectionGuard.reject(request, status.code(), ApiCodec.encode(body));
   }
 
   /** Stops listening and closes all connections. Blocks until the server has stopped. */
