@@ -19,6 +19,11 @@ interface Connector {
     return false;
   }
 
+  /** Returns false if the next request must not reuse a connection, but call {@link #connect}. */
+  default boolean allowsReuse() {
+    return true;
+  }
+
   /** Closes any connection that was kept for reuse, and any SSH tunnel. */
   default void disconnect() {}
 

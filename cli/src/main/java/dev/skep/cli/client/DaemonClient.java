@@ -6,7 +6,6 @@ import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.DaemonInfo;
-import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
 import java.io.ByteArrayInputStream;
@@ -18,9 +17,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Client for the native API of skepd. All methods throw {@link DaemonException} on failure. */
 public final class DaemonClient {
@@ -33,20 +29,12 @@ public final class DaemonClient {
    */
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
-  /**
-   * Maximum number of request attempts while a newly started manager is loading its state. The
-   * total wait equals the time that other requests wait for a leader election.
-   */
-  private static final int MAX_LOADING_ATTEMPTS = 80;
-
-  private static final Duration LOADING_RETRY_DELAY = Duration.ofMillis(100);
-
   /** Timeout for requests that a manager serves from memory, such as a health check. */
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
   private final DaemonTarget target;
   private final Connector connector;
-  private final Runnable retryDelay;
+  private final RequestExecutor requests;
 
   /** Creates a client for a daemon on this machine. */
   public DaemonClient(Path socket) {
@@ -55,7 +43,7 @@ public final class DaemonClient {
 
   /** Creates a client that connects on its first request. Call {@link #disconnect} after use. */
   public DaemonClient(DaemonTarget target) {
-    this(target, DaemonClient::sleepBeforeRetry);
+    this(target, RequestExecutor::sleepBeforeRetry);
   }
 
   /**
@@ -70,7 +58,7 @@ public final class DaemonClient {
   private DaemonClient(DaemonTarget target, Connector connector, Runnable retryDelay) {
     this.target = target;
     this.connector = connector;
-    this.retryDelay = retryDelay;
+    this.requests = new RequestExecutor(connector, retryDelay);
   }
 
   /**
@@ -87,14 +75,16 @@ public final class DaemonClient {
     Path socket = target.localSocket().get();
     DaemonClient local =
         new DaemonClient(
-            target, new UnixSocketConnector(socket, SHORT_TIMEOUT), DaemonClient::sleepBeforeRetry);
+            target,
+            new UnixSocketConnector(socket, SHORT_TIMEOUT),
+            RequestExecutor::sleepBeforeRetry);
     Connector failover =
         new FailoverConnector(
             connector,
             local::isControlAvailable,
             () -> TlsConnector.forOtherManagers(socket, REQUEST_TIMEOUT),
             clock);
-    return new DaemonClient(target, failover, retryDelay);
+    return new DaemonClient(target, failover, requests.retryDelay());
   }
 
   /**
@@ -102,7 +92,7 @@ public final class DaemonClient {
    * is called.
    */
   public DaemonClient withKeepAlive() {
-    return new DaemonClient(target, new KeepAliveConnector(connector), retryDelay);
+    return new DaemonClient(target, new KeepAliveConnector(connector), requests.retryDelay());
   }
 
   /**
@@ -124,10 +114,6 @@ public final class DaemonClient {
     } catch (DaemonException e) {
       return false;
     }
-  }
-
-  private static void sleepBeforeRetry() {
-    LockSupport.parkNanos(LOADING_RETRY_DELAY.toNanos());
   }
 
   /** Describes the daemon in use, for example {@code skepd at /run/skep/skep.sock}. */
@@ -157,7 +143,7 @@ public final class DaemonClient {
 
   /** Sends a GET request and returns the JSON response. */
   public Tree get(String path) {
-    return request("GET", path, null);
+    return requests.json("GET", path, null);
   }
 
   /** Sends a GET request and maps the response to a record. */
@@ -172,12 +158,12 @@ public final class DaemonClient {
 
   /** Sends a POST request without a body. */
   public Tree post(String path) {
-    return request("POST", path, null);
+    return requests.json("POST", path, null);
   }
 
   /** Sends a POST request with a record as its JSON body. */
   public Tree post(String path, Record body) {
-    return request("POST", path, body);
+    return requests.json("POST", path, body);
   }
 
   /** Sends a POST request with a record as its JSON body and maps the response to a record. */
@@ -187,17 +173,17 @@ public final class DaemonClient {
 
   /** Sends a PATCH request with a record as its JSON body. */
   public Tree patch(String path, Record body) {
-    return request("PATCH", path, body);
+    return requests.json("PATCH", path, body);
   }
 
   /** Sends a DELETE request. */
   public Tree delete(String path) {
-    return request("DELETE", path, null);
+    return requests.json("DELETE", path, null);
   }
 
   /** Opens a stream of server-sent events. */
   public EventStream events(String path) {
-    return retryWhileLoading(() -> open(channel -> new EventStream(requestStream(channel, path))));
+    return requests.retryWhileLoading(() -> new EventStream(open("GET", path)));
   }
 
   /**
@@ -206,7 +192,7 @@ public final class DaemonClient {
    * @param body the JSON body of the request
    */
   public HijackedConnection hijack(String path, Tree body) {
-    return open(channel -> {
+    return requests.open(channel -> {
       HttpResponse response =
           HttpRequestSender.upgrade(channel, PREFIX + path, body).requireSuccess();
       channel.disableTimeout();
@@ -219,7 +205,7 @@ public final class DaemonClient {
    * line and headers, is passed through unparsed.
    */
   public HijackedConnection hijack(byte[] head) {
-    return open(channel -> {
+    return requests.open(channel -> {
       channel.send(head);
       channel.disableTimeout();
       return new HijackedConnection(channel, channel);
@@ -239,47 +225,35 @@ public final class DaemonClient {
    * @throws DaemonException if the daemon is temporarily unable to check
    */
   public boolean exists(String path) {
-    try (DaemonChannel channel = connector.connect()) {
-      int status = HttpRequestSender.request(channel, "HEAD", PREFIX + path, null).status();
-      if (status == HTTP_UNAVAILABLE) {
-        throw DaemonException.unreachable(
-            connector.describeTarget()
-                + " cannot check the path right now; try again in a few seconds");
-      }
-      return status < HTTP_BAD_REQUEST;
-    } catch (IOException e) {
-      throw connectionFailure(e);
+    int status =
+        requests.call(
+            channel -> HttpRequestSender.request(channel, "HEAD", PREFIX + path, null).status());
+    if (status == HTTP_UNAVAILABLE) {
+      throw DaemonException.unreachable(
+          describeTarget() + " cannot check the path right now; try again in a few seconds");
     }
+    return status < HTTP_BAD_REQUEST;
   }
 
   /** Sends a GET request and returns the raw response body. The caller must close the stream. */
   public InputStream read(String path) {
-    return open(channel -> requestStream(channel, path).body());
+    return open("GET", path).body();
   }
 
   /** Sends a POST request and returns the raw response body. The caller must close the stream. */
   public InputStream download(String path) {
-    return retryWhileLoading(() ->
-        open(channel ->
-            HttpRequestSender.request(channel, "POST", PREFIX + path, null)
-                .requireSuccess()
-                .body()));
+    return requests.retryWhileLoading(() -> open("POST", path).body());
   }
 
   /** Sends a PUT request with a binary body, and waits without a timeout for the response. */
   public <T extends Record> T upload(String path, byte[] content, Class<T> type) {
-    try (DaemonChannel channel = connector.connect()) {
+    return requests.call(channel -> {
       channel.disableTimeout();
+      InputStream body = new ByteArrayInputStream(content);
       HttpResponse response =
-          HttpRequestSender.upload(
-              channel,
-              PREFIX + path,
-              "application/octet-stream",
-              new ByteArrayInputStream(content));
+          HttpRequestSender.upload(channel, PREFIX + path, "application/octet-stream", body);
       return RecordMapper.read(response.requireSuccess().json(), type);
-    } catch (IOException e) {
-      throw connectionFailure(e);
-    }
+    });
   }
 
   /** Uploads a stream of any length to a path. */
@@ -290,79 +264,9 @@ public final class DaemonClient {
     }
   }
 
-  private Tree request(String method, String path, @Nullable Record body) {
-    return retryWhileLoading(() -> send(method, path, body));
-  }
-
-  /**
-   * Retries a request while the manager is still loading. This is safe for any request, because a
-   * loading manager has not acted on it.
-   */
-  private <T> T retryWhileLoading(Supplier<T> call) {
-    for (int attempt = 1; attempt < MAX_LOADING_ATTEMPTS; attempt++) {
-      try {
-        return call.get();
-      } catch (DaemonException e) {
-        if (!e.hasCode(ErrorResponse.LOADING)) {
-          throw e;
-        }
-        retryDelay.run();
-      }
-    }
-    return call.get();
-  }
-
-  private static HttpResponse requestStream(DaemonChannel channel, String path) throws IOException {
-    return HttpRequestSender.request(channel, "GET", PREFIX + path, null).requireSuccess();
-  }
-
-  private interface StreamOpener<T> {
-    T open(DaemonChannel channel) throws IOException;
-  }
-
-  /** Opens a stream that takes ownership of a new connection. Closes the connection on failure. */
-  private <T> T open(StreamOpener<T> opener) {
-    DaemonChannel channel = connector.connect();
-    try {
-      return opener.open(channel);
-    } catch (IOException e) {
-      channel.disconnect();
-      throw connectionFailure(e);
-    } catch (DaemonException e) {
-      channel.disconnect();
-      throw e;
-    }
-  }
-
-  private Tree send(String method, String path, @Nullable Record body) {
-    DaemonChannel channel = connector.connect();
-    boolean kept = false;
-    try {
-      HttpResponse response =
-          HttpRequestSender.requestKeepAlive(
-              channel, method, PREFIX + path, body == null ? null : RecordMapper.write(body));
-      Tree json = response.requireSuccess().json();
-      kept = response.isKeepAlive() && connector.offerForReuse(channel);
-      return json;
-    } catch (IOException e) {
-      DaemonException failure = connectionFailure(e);
-      throw method.equals("GET")
-          ? failure
-          : failure.withMessage(
-              failure.getMessage() + "; the change may have been applied; check before retrying");
-    } catch (IllegalArgumentException e) {
-      throw DaemonException.unreachable(
-          connector.describeTarget() + " sent an invalid response: " + e.getMessage());
-    } finally {
-      if (!kept) {
-        channel.disconnect();
-      }
-    }
-  }
-
-  private DaemonException connectionFailure(IOException e) {
-    return DaemonException.unreachable(
-        "connection to " + connector.describeTarget() + " failed: " + e.getMessage());
+  private HttpResponse open(String method, String path) {
+    return requests.open(channel ->
+        HttpRequestSender.request(channel, method, PREFIX + path, null).requireSuccess());
   }
 
   /**

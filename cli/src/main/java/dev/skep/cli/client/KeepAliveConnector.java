@@ -15,7 +15,7 @@ final class KeepAliveConnector implements Connector {
   @Override
   public DaemonChannel connect() {
     @Nullable DaemonChannel channel = idleChannel.getAndSet(null);
-    if (channel != null && channel.isIdle()) {
+    if (channel != null && delegate.allowsReuse() && channel.isIdle()) {
       return channel;
     }
     close(channel);

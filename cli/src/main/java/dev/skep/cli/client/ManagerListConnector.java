@@ -45,8 +45,18 @@ final class ManagerListConnector implements Connector {
     }
   }
 
+  /** A manager that has lost the leader keeps its connections open, and serves stale reads. */
+  @Override
+  public synchronized boolean allowsReuse() {
+    return !isHealthCheckDue();
+  }
+
+  private boolean isHealthCheckDue() {
+    return !clock.instant().isBefore(nextCheck);
+  }
+
   private synchronized Connector select(boolean force) {
-    if (force || !clock.instant().isBefore(nextCheck)) {
+    if (force || isHealthCheckDue()) {
       current = findManager();
       nextCheck = clock.instant().plus(HEALTH_CHECK_INTERVAL);
     }

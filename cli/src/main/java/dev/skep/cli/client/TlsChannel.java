@@ -9,6 +9,7 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import jdk.net.ExtendedSocketOptions;
 
 /** A TLS connection to a manager on another host. */
 final class TlsChannel extends DaemonChannel {
@@ -40,11 +41,11 @@ final class TlsChannel extends DaemonChannel {
   /**
    * Connects and verifies the peer's certificate.
    *
-   * @param connectTimeout the timeout for connecting and for each step of the handshake
+   * @param handshakeTimeout the timeout for each step of the handshake
    * @param readTimeout the read timeout after the handshake
    */
   static TlsChannel connect(
-      SSLContext tls, RemoteManager manager, Duration connectTimeout, Duration readTimeout)
+      SSLContext tls, RemoteManager manager, Duration handshakeTimeout, Duration readTimeout)
       throws IOException {
     String address = manager.address();
     int colon = address.lastIndexOf(':');
@@ -52,10 +53,11 @@ final class TlsChannel extends DaemonChannel {
     int port = Integer.parseInt(address.substring(colon + 1));
     Socket connection = new Socket();
     try {
-      connection.connect(new InetSocketAddress(host, port), (int) connectTimeout.toMillis());
-      connection.setSoTimeout((int) connectTimeout.toMillis());
+      connection.connect(
+          new InetSocketAddress(host, port), (int) RemoteManager.CONNECT_TIMEOUT.toMillis());
+      connection.setSoTimeout((int) handshakeTimeout.toMillis());
       connection.setTcpNoDelay(true);
-      connection.setKeepAlive(true);
+      enableKeepAlive(connection);
       SSLSocket sslSocket =
           (SSLSocket) tls.getSocketFactory().createSocket(connection, host, port, true);
       sslSocket.setEnabledCipherSuites(CIPHER_SUITES);
@@ -66,6 +68,14 @@ final class TlsChannel extends DaemonChannel {
       connection.close();
       throw e;
     }
+  }
+
+  /** Ends a stream without a read timeout, such as exec, 30 s after its manager disappears. */
+  private static void enableKeepAlive(Socket connection) throws IOException {
+    connection.setKeepAlive(true);
+    connection.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, 15);
+    connection.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, 5);
+    connection.setOption(ExtendedSocketOptions.TCP_KEEPCOUNT, 3);
   }
 
   @Override

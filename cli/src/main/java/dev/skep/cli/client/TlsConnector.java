@@ -23,6 +23,11 @@ import javax.net.ssl.TrustManager;
  * @param timeout the read timeout
  */
 record TlsConnector(RemoteManager manager, Duration timeout) implements Connector {
+  /**
+   * Handshake timeout for a token's client, which often knows only one manager. After an election,
+   * its handshake can wait behind those of all nodes. Managers allow the same time.
+   */
+  private static final Duration TOKEN_HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * Returns a connector that verifies the manager against the token's CA pin before it sends the
@@ -80,7 +85,11 @@ record TlsConnector(RemoteManager manager, Duration timeout) implements Connecto
           manager.keys().map(KeyManagerFactory::getKeyManagers).orElse(null),
           new TrustManager[] {manager.trust()},
           null);
-      return TlsChannel.connect(tls, manager, RemoteManager.CONNECT_TIMEOUT, timeout);
+      // Shell completion has a shorter timeout than either.
+      Duration limit =
+          manager.token().isPresent() ? TOKEN_HANDSHAKE_TIMEOUT : RemoteManager.CONNECT_TIMEOUT;
+      return TlsChannel.connect(
+          tls, manager, limit.compareTo(timeout) < 0 ? limit : timeout, timeout);
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       String reason = e instanceof UnknownHostException ? "unknown host" : e.getMessage();
       throw DaemonException.unreachable("cannot connect to " + describeTarget() + ": " + reason);

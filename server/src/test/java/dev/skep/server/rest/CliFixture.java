@@ -27,7 +27,8 @@ import java.util.concurrent.CompletionStage;
 final class CliFixture implements AutoCloseable {
   private final Path directory;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
-  private final InMemoryManager manager = new InMemoryManager();
+  private final InMemoryManager manager;
+  private final Router router;
   private final FakeLogsEngine containers = new FakeLogsEngine();
 
   /**
@@ -43,7 +44,12 @@ final class CliFixture implements AutoCloseable {
   }
 
   CliFixture(Path directory, ImageLookup images) {
+    this(directory, images, new InMemoryManager());
+  }
+
+  CliFixture(Path directory, ImageLookup images, InMemoryManager manager) {
     this.directory = directory;
+    this.manager = manager;
     Router engine = Router.router(vertx);
     containers.addTo(engine);
     Path address = directory.resolve("engine.sock");
@@ -53,8 +59,7 @@ final class CliFixture implements AutoCloseable {
             vertx,
             _ -> CompletableFuture.completedStage(EngineAddress.parse("unix://" + address)),
             InstantSource.system());
-    Router router =
-        new NativeApi(vertx, manager.operations(vertx, images, logs, this::daemon)).router();
+    router = new NativeApi(vertx, manager.operations(vertx, images, logs, this::daemon)).router();
     UnixListener.listen(vertx, socket(), router).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
   }
@@ -73,6 +78,15 @@ final class CliFixture implements AutoCloseable {
 
   InMemoryManager manager() {
     return manager;
+  }
+
+  Vertx vertx() {
+    return vertx;
+  }
+
+  /** Returns the API's routes, for tests that serve them on another listener. */
+  Router router() {
+    return router;
   }
 
   private Path socket() {

@@ -1,0 +1,43 @@
+package dev.skep.cli.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ManagerListConnectorTest {
+  private Instant now = Instant.EPOCH;
+
+  private static ScriptedDaemon manager(Path directory, String name) throws IOException {
+    ScriptedDaemon manager = new ScriptedDaemon(directory.resolve(name));
+    manager.responsesPerConnection = 10;
+    return manager.json("GET /cluster", 200, "{}").json("GET /name", 200, "\"" + name + "\"");
+  }
+
+  private static Connector connectorFor(ScriptedDaemon manager) {
+    return new UnixSocketConnector(manager.socket(), Duration.ofMinutes(1));
+  }
+
+  @Test
+  void pollingOnOneConnectionLeavesAManagerThatLostTheLeader(@TempDir Path directory)
+      throws IOException {
+    try (ScriptedDaemon first = manager(directory, "first");
+        ScriptedDaemon second = manager(directory, "second")) {
+      List<Connector> managers = List.of(connectorFor(first), connectorFor(second));
+      Connector connector = new KeepAliveConnector(new ManagerListConnector(managers, () -> now));
+      RequestExecutor requests = new RequestExecutor(connector, () -> {});
+      assertThat(requests.json("GET", "/name", null).text()).isEqualTo("first");
+
+      first.json("GET /cluster", 503, "{\"code\":\"no-quorum\",\"message\":\"no quorum\"}");
+      now = now.plusSeconds(1);
+
+      assertThat(requests.json("GET", "/name", null).text()).isEqualTo("second");
+      connector.disconnect();
+    }
+  }
+}

@@ -1,0 +1,279 @@
+package dev.skep.server.rest;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Access;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Node.Role;
+import dev.skep.api.model.Token;
+import dev.skep.api.pki.CaPin;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.AccessToken;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.SessionMessage.ConnectEngine;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
+import dev.skep.cli.command.RootCommand;
+import dev.skep.cli.command.base.Invocation;
+import dev.skep.server.InProcessCli;
+import dev.skep.server.RawHttp;
+import dev.skep.server.cluster.pki.ClusterTls;
+import dev.skep.server.cluster.pki.TestCertificateAuthority;
+import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.server.cluster.tunnel.ReverseTunnelConnector;
+import dev.skep.server.dashboard.DashboardCommandRunner;
+import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.http.TokenAuthenticator;
+import dev.skep.server.ops.images.ImageLookup;
+import dev.skep.store.atomix.transport.RejectionLogger;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.internal.VertxInternal;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.StandardProtocolFamily;
+import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the long-running commands over TLS with a token. Two listeners for one in-memory manager
+ * act as two managers.
+ */
+@Timeout(180)
+class CliRemoteStreamsTest {
+  private static final TestCertificateAuthority AUTHORITY =
+      new TestCertificateAuthority(new Id(1, 1));
+  private static final ClusterTls TLS = AUTHORITY.tls(InMemoryManager.SELF, Role.MANAGER);
+
+  private final AccessToken token =
+      AccessToken.generate(CaPin.of(TLS.credentials().root()), new SecureRandom());
+  private final NodeTunnels tunnels = new NodeTunnels(this::connectWorker, new SecureRandom());
+  private final Path directory;
+  private final CliFixture cli;
+  private final HttpServer first;
+  private final HttpServer second;
+  private final ReverseTunnelConnector worker;
+  private final Map<String, String> environment;
+
+  CliRemoteStreamsTest(@TempDir Path directory) {
+    this.directory = directory;
+    cli = new CliFixture(directory, ImageLookup.none(), new InMemoryManager(tunnels));
+    first = listen();
+    second = listen();
+    EngineAddress container = EngineAddress.parse("unix://" + directory.resolve("container"));
+    worker =
+        new ReverseTunnelConnector(
+            ((VertxInternal) cli.vertx()).nettyEventLoopGroup(),
+            AUTHORITY.tls(InMemoryManager.OTHER, Role.WORKER),
+            (_, loop) -> container.connect(loop));
+    String hosts = "https://" + addressOf(first) + ",https://" + addressOf(second);
+    environment = Map.of("SKEP_HOST", hosts, "SKEP_TOKEN", token.text());
+  }
+
+  @BeforeEach
+  void deploy() {
+    Metadata meta = Metadata.of(token.id(), "ann", Map.of());
+    cli.manager()
+        .commit(new Mutation.Put(new Token(meta, Access.ADMIN, token.hash(), "", "", null)));
+    cli.runOk("service", "create", "-d", "--name=web", "--constraint=node.role==worker", "web:1");
+    Polling.until(() ->
+        cli.manager().store().state().tasks().anyMatch(task -> task.state() == TaskState.RUNNING));
+  }
+
+  @AfterEach
+  void stop() {
+    worker.close();
+    tunnels.close();
+    cli.close();
+  }
+
+  private HttpServer listen() {
+    TokenAuthenticator api =
+        new TokenAuthenticator(
+            cli.manager()::store,
+            cli.router(),
+            new RejectionLogger(Runnable::run, _ -> {}),
+            cli.manager().auditLog(),
+            InstantSource.system(),
+            System::nanoTime);
+    return cli.vertx()
+        .createHttpServer(TLS.configureServer(new HttpServerOptions()))
+        .requestHandler(request -> {
+          if (NodeTunnels.PATH.equals(request.path())) {
+            var peer = ClusterTls.peerIdentity(request.connection().sslSession());
+            tunnels.onConnection(peer.orElseThrow(), request);
+          } else {
+            api.handle(request);
+          }
+        })
+        .listen(0, "127.0.0.1")
+        .await();
+  }
+
+  private static String addressOf(HttpServer server) {
+    return "127.0.0.1:" + server.actualPort();
+  }
+
+  private boolean connectWorker(TunnelRequest request) {
+    ManagerAddress manager = new ManagerAddress(InMemoryManager.SELF, addressOf(second));
+    worker.connect(new ConnectEngine(request.token(), manager));
+    return true;
+  }
+
+  private void log(int second, String line) {
+    Id task = cli.manager().store().state().tasks().findFirst().orElseThrow().id();
+    cli.containers().write(task.toString(), 1, second, line);
+  }
+
+  private void revoke() {
+    cli.runOk("token", "revoke", "ann");
+  }
+
+  private static Socket connect(int port) throws IOException {
+    return new Socket(InetAddress.ofLiteral("127.0.0.1"), port);
+  }
+
+  /** A command that runs in the background, with both of its output streams in one buffer. */
+  private final class RunningCommand implements AutoCloseable {
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+    private final FutureTask<Integer> exitCode;
+
+    RunningCommand(String line) {
+      PrintStream stream = new PrintStream(output, true, UTF_8);
+      Invocation invocation =
+          new Invocation(
+              InputStream.nullInputStream(),
+              stream,
+              stream,
+              false,
+              environment,
+              directory,
+              InstantSource.system(),
+              delay -> Thread.sleep(delay.dividedBy(20)),
+              _ -> () -> {});
+      exitCode = new FutureTask<>(() -> RootCommand.run(invocation, line.split(" ")));
+      Thread.ofPlatform().daemon().start(exitCode);
+    }
+
+    String awaitOutput(String text) {
+      Polling.until(() -> exitCode.isDone() || output.toString(UTF_8).contains(text));
+      assertThat(output.toString(UTF_8)).contains(text);
+      return output.toString(UTF_8);
+    }
+
+    @Override
+    public void close() {
+      exitCode.cancel(true);
+    }
+  }
+
+  @Test
+  void watchAndLogsFailOverWithoutGapsAndEndOnRevocation() throws Exception {
+    log(1, "before");
+    try (RunningCommand watch = new RunningCommand("watch --after " + cli.revision());
+        RunningCommand logs = new RunningCommand("logs -f --raw web")) {
+      cli.runOk("token", "create", "before", "--role=viewer");
+      watch.awaitOutput("before");
+      logs.awaitOutput("before");
+
+      first.close().await();
+      cli.runOk("token", "create", "after", "--role=viewer");
+      log(2, "after");
+      assertThat(watch.awaitOutput("after")).containsOnlyOnce("before");
+      assertThat(logs.awaitOutput("after")).containsOnlyOnce("before");
+
+      revoke();
+      assertThat(watch.exitCode.get()).isOne();
+      assertThat(logs.exitCode.get()).isOne();
+      watch.awaitOutput("revoked");
+      logs.awaitOutput("revoked");
+    }
+  }
+
+  @Test
+  void portForwardFailsOverAndRevocationClosesBothEnds() throws IOException {
+    try (ServerSocketChannel container = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        RunningCommand forward = new RunningCommand("port-forward web 0:80")) {
+      container.bind(UnixDomainSocketAddress.of(directory.resolve("container")));
+      String printed = forward.awaitOutput(" to port 80");
+      int port = Integer.parseInt(printed.replaceFirst("(?s).*127.0.0.1:(\\d+).*", "$1"));
+      first.close().await();
+
+      try (Socket client = connect(port);
+          SocketChannel server = container.accept()) {
+        client.getOutputStream().write("ping".getBytes(UTF_8));
+        client.shutdownOutput();
+        assertThat(Channels.newInputStream(server).readAllBytes()).asString().isEqualTo("ping");
+        Channels.newOutputStream(server).write("pong".getBytes(UTF_8));
+        server.shutdownOutput();
+        assertThat(client.getInputStream()).hasContent("pong");
+      }
+
+      try (Socket client = connect(port);
+          SocketChannel server = container.accept()) {
+        Channels.newOutputStream(server).write('x');
+        assertThat(client.getInputStream().read()).isEqualTo('x');
+        revoke();
+        assertThat(new RawHttp(client).awaitClose()).isEmpty();
+        assertThat(Channels.newInputStream(server).readAllBytes()).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void topShowsTheUsageFromTheManagerThatResponds() {
+    first.close().await();
+
+    assertThat(new InProcessCli(directory, environment).run("top").orThrow().stdout())
+        .contains("node-1", "web");
+  }
+
+  @Test
+  void dashboardStreamReconnectsToAnotherManagerAndEndsOnRevocation() throws IOException {
+    URI link = URI.create(new DashboardCommandRunner(environment).link());
+    String cookie;
+    try (RawHttp browser = browse(link, link.getPath() + "?" + link.getQuery(), "a=b")) {
+      cookie = browser.read().head().replaceFirst("(?is).*set-cookie: ([^;]+).*", "$1");
+    }
+
+    try (RawHttp stream = browse(link, "/skep/v1/watch", cookie)) {
+      assertThat(stream.read().status()).isEqualTo(200);
+      first.close().await();
+      stream.awaitClose();
+    }
+    try (RawHttp stream = browse(link, "/skep/v1/watch", cookie)) {
+      assertThat(stream.read().status()).isEqualTo(200);
+      revoke();
+      stream.awaitClose();
+    }
+    try (RawHttp stream = browse(link, "/skep/v1/watch", cookie)) {
+      assertThat(stream.read().body()).contains("revoked");
+    }
+  }
+
+  private static RawHttp browse(URI dashboard, String target, String cookie) throws IOException {
+    Socket socket = connect(dashboard.getPort());
+    String request = "GET %s HTTP/1.1\r\nHost: localhost\r\nCookie: %s\r\n\r\n";
+    socket.getOutputStream().write(request.formatted(target, cookie).getBytes(UTF_8));
+    return new RawHttp(socket);
+  }
+}
