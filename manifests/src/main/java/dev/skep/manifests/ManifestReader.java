@@ -212,6 +212,11 @@ public final class ManifestReader {
         .findFirst();
   }
 
+  /** Returns the value of {@code x-context} in a file, or empty if it has none or is invalid. */
+  public static Optional<String> findContext(Source source, Environment environment) {
+    return StackName.findContext(source, environment);
+  }
+
   private ReadResult rejected() {
     return new ReadResult.Rejected(sortedProblems(), recorder.inputs(), sources());
   }

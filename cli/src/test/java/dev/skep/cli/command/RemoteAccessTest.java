@@ -168,6 +168,24 @@ class RemoteAccessTest {
     assertThat(skep("__complete --context o").out()).isEqualTo("other\n");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"apply -f", "diff -f", "delete -f", "stack deploy shop -c"})
+  void fileForAnotherContextNeedsAnExplicitSelection(String command) throws IOException {
+    String stack = "name: shop\nx-context: %s\nservices: {web: {image: web}}";
+    Files.writeString(home.resolve("prod.yml"), stack.formatted("prod"));
+    Files.writeString(home.resolve("both.yml"), stack.formatted("both"));
+    useBothManagers();
+
+    assertThat(skep(command + " prod.yml").err())
+        .contains("prod.yml sets x-context to 'prod', but the current context is 'both'");
+    assertThat(first.requests()).isEmpty();
+
+    skep(command + " both.yml");
+    assertThat(first.requests()).isNotEmpty();
+    skep("-H " + url(second) + " " + command + " prod.yml");
+    assertThat(second.requests()).isNotEmpty();
+  }
+
   @Test
   void rejectsEmptyOrConflictingSelection() {
     useBothManagers();

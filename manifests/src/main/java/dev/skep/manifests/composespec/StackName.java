@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Handles the top-level {@code name} key, with which a Compose file declares its stack name. */
+/** Handles the top-level keys with which a Compose file declares its stack name and context. */
 public final class StackName {
   private static final String KEY = "name";
 
@@ -29,16 +29,24 @@ public final class StackName {
    * @param variables the variables to interpolate
    */
   public static Optional<String> find(Source file, Environment variables) {
-    if (!file.text().contains(KEY) || !CANDIDATE.matcher(file.text()).find()) {
-      return Optional.empty();
-    }
+    return file.text().contains(KEY) && CANDIDATE.matcher(file.text()).find()
+        ? findTopLevel(file, KEY, variables)
+        : Optional.empty();
+  }
+
+  /** Like {@link #find}, but returns the context that the key {@code x-context} declares. */
+  public static Optional<String> findContext(Source file, Environment variables) {
+    return findTopLevel(file, "x-context", variables);
+  }
+
+  private static Optional<String> findTopLevel(Source file, String key, Environment variables) {
     Problems ignored = new Problems();
     Interpolation interpolation = new Interpolation(Dialect.COMPOSE_SPEC, ignored);
     return new YamlReader(ignored)
         .readWithOverrides(file.name(), file.text())
-        .flatMap(document -> document.mapping().get(KEY))
-        .filter(name -> name instanceof Scalar)
-        .map(name -> interpolation.apply(Tree.of(Map.of(KEY, name)), variables).text(KEY));
+        .flatMap(document -> document.mapping().get(key))
+        .filter(value -> value instanceof Scalar)
+        .map(value -> interpolation.apply(Tree.of(Map.of(key, value)), variables).text(key));
   }
 
   /**

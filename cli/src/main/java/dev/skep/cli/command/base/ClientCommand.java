@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -46,6 +47,15 @@ public abstract class ClientCommand extends Subcommand implements Callable<Integ
       daemon = invocation().daemon(options).withKeepAlive();
     }
     return daemon;
+  }
+
+  /** Returns the current context, unless an option or environment variable selects the daemon. */
+  public Optional<String> implicitContext() {
+    Map<String, String> environment = invocation().environment();
+    boolean explicit = context != null || host != null || socket != null;
+    return explicit || ConnectionOptions.overridingVariable(environment).isPresent()
+        ? Optional.empty()
+        : Optional.of(new ContextStore(environment).current());
   }
 
   private static void putIfSet(Map<String, String> options, String name, @Nullable String value) {

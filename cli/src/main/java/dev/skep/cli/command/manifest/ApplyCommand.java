@@ -60,6 +60,7 @@ public final class ApplyCommand extends ClientCommand {
           "--no-prune applies only to the Compose files of a single stack; an apply set is pruned"
               + " only with --prune");
     }
+    ContextCheck.check(this, manifest);
     ManifestUpload upload = new ManifestUpload(invocation(), manifest, parseOptions, images);
     DaemonClient daemon = daemon();
     ChangeReport changes =

@@ -53,6 +53,7 @@ public final class DiffCommand extends ClientCommand {
   @Override
   public Integer call() {
     try {
+      ContextCheck.check(this, manifest);
       boolean pruned = manifest.isApplySet(invocation()) ? prune : !noPrune;
       Tree plan =
           new ManifestUpload(invocation(), manifest, parseOptions, images)

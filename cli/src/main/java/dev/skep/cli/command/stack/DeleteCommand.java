@@ -5,6 +5,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.manifest.ChangeFormatter;
+import dev.skep.cli.command.manifest.ContextCheck;
 import dev.skep.cli.command.manifest.ManifestFiles;
 import dev.skep.cli.command.manifest.ManifestUpload;
 import java.util.ArrayList;
@@ -30,6 +31,9 @@ public final class DeleteCommand extends ClientCommand {
   public Integer call() {
     if (manifest.isEmpty() == stacks.isEmpty()) {
       throw CliException.usage("specify either stack names or files with -f");
+    }
+    if (!manifest.isEmpty()) {
+      ContextCheck.check(this, manifest);
     }
     if (!manifest.isEmpty() && manifest.isApplySet(invocation())) {
       ChangeReport changes =

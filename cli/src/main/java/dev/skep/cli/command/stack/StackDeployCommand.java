@@ -10,6 +10,7 @@ import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.command.manifest.ChangeFormatter;
+import dev.skep.cli.command.manifest.ContextCheck;
 import dev.skep.cli.command.manifest.ManifestFiles;
 import dev.skep.cli.command.manifest.ManifestUpload;
 import dev.skep.cli.command.manifest.ParseOptions;
@@ -82,6 +83,7 @@ final class StackDeployCommand extends ClientCommand {
         });
     ManifestFiles manifest = ManifestFiles.ofStack(stack, files);
     manifest.requireSingleStack(invocation(), "-c");
+    ContextCheck.check(this, manifest);
     ManifestUpload upload = new ManifestUpload(invocation(), manifest, new ParseOptions(), images);
     DaemonClient daemon = daemon();
     ChangeReport changes =
