@@ -51,8 +51,8 @@ public record AccessToken(String caPin, String secret) {
   }
 
   /**
-   * Removes the tokens from a text, such as a message that quotes a misplaced argument. A truncated
-   * token is removed too.
+   * Removes the tokens from a string, such as an error that quotes a misplaced argument. A
+   * truncated token is removed too.
    */
   public static String redact(String text) {
     return text.contains(PREFIX) ? text.replaceAll(PREFIX + "[0-9a-z-]+", PREFIX + "***") : text;
