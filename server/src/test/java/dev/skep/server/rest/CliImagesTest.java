@@ -136,6 +136,7 @@ class CliImagesTest {
   @Test
   void showsTagInListingsAndDigestInInspect() {
     apply();
+    Polling.until(() -> !cli.runOk("service", "ps", "-q", "s_web").isBlank());
 
     assertThat(cli.runOk("service", "ls")).contains(APP + " ").doesNotContain("sha256");
     assertThat(cli.runOk("service", "ps", "s_web")).contains(APP + " ").doesNotContain("sha256");

@@ -24,9 +24,9 @@ import java.util.stream.Stream;
 public final class Prerequisites {
   private static final Duration INSTALL_TIMEOUT = Duration.ofMinutes(10);
 
-  /** The lock file for apt-get calls. The shell scripts of the test bed use the same file. */
   private static final String TRAEFIK_VERSION = "3.7.1";
 
+  /** The lock file for apt-get calls. The shell scripts of the test bed use the same file. */
   private static final String APT_LOCK = "/run/skep-apt.lock";
 
   /**
