@@ -9,6 +9,7 @@ import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Access.Grant;
@@ -69,12 +70,29 @@ public final class AccessReview {
   }
 
   /** Checks that manifests declare only the requester's stacks, before their content is stored. */
-  public static void checkDeclared(Access access, DesiredObjects desired) {
-    if (!access.isAdmin()
-        && !desired.equals(DesiredObjects.of(desired.stacks().toArray(DesiredStack[]::new)))) {
+  public static void checkDeclared(ClusterState state, Access access, DesiredObjects desired) {
+    if (access.isAdmin()) {
+      return;
+    }
+    if (!desired.equals(DesiredObjects.of(desired.stacks().toArray(DesiredStack[]::new)))) {
       throw Rejection.denied("manifests of other kinds than Stack require the admin role");
     }
-    desired.stacks().forEach(stack -> checkStack(access, stack.name()));
+    for (DesiredStack stack : desired.stacks()) {
+      checkStack(access, stack.name());
+      checkExisting(state, access, Kind.SECRET, stack.secrets());
+      checkExisting(state, access, Kind.CONFIG, stack.configs());
+    }
+  }
+
+  /**
+   * Content is stored only if it differs from the existing content, which would confirm a guess.
+   */
+  private static void checkExisting(
+      ClusterState state, Access access, Kind kind, List<DesiredPayload> payloads) {
+    payloads.stream()
+        .filter(payload -> !payload.external())
+        .flatMap(payload -> ObjectLookup.findByName(state, kind, payload.name()).stream())
+        .forEach(existing -> checkObject(access, existing));
   }
 
   /**

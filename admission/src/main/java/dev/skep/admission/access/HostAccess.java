@@ -9,6 +9,7 @@ import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Volume;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -55,6 +56,9 @@ final class HostAccess {
   private static final Set<String> TMPFS_OPTIONS =
       names("exec gid mode noatime nodev noexec nosuid nr_inodes ro rw size uid");
 
+  /** Nodes use volume labels with this prefix to track volume moves. */
+  private static final String RESERVED_LABEL_PREFIX = "dev.skep.";
+
   private static final Set<String> PRIVATE_MODES = Set.of("", "none", "private", "shareable");
 
   /**
@@ -96,6 +100,11 @@ final class HostAccess {
     if (!mount.volumeOptions().isEmpty()
         || !(mount.volumeDriver().isEmpty() || mount.volumeDriver().equals("local"))) {
       require(Grant.BIND_MOUNTS, "the driver or driver options of the volume at " + mount.target());
+    }
+    for (String label : mount.volumeLabels().keySet()) {
+      privilegedIf(
+          label.startsWith(RESERVED_LABEL_PREFIX) && !label.equals(Volume.PIN_LABEL),
+          "the reserved volume label " + label);
     }
     for (String options : mount.tmpfsOptions()) {
       List<String> names =

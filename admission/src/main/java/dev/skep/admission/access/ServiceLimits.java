@@ -32,10 +32,8 @@ record ServiceLimits(ClusterState state, Access access, Map<Id, Resource> writte
     addFiles(Kind.SECRET, container.secrets(), required);
     addFiles(Kind.CONFIG, container.configs(), required);
     for (Mount mount : container.mounts()) {
-      if (mount.type() == Mount.Type.VOLUME
-          && !mount.source().isEmpty()
-          && !new StackNames(state, access).ownsVolume(spec, mount)) {
-        required.add(outside(Grant.EXTERNAL_VOLUMES, Kind.VOLUME, mount.source()));
+      if (mount.type() == Mount.Type.VOLUME && !mount.source().isEmpty()) {
+        addVolume(spec, mount, required);
       }
     }
     List<String> problems = new ArrayList<>();
@@ -44,13 +42,29 @@ record ServiceLimits(ClusterState state, Access access, Map<Id, Resource> writte
         problems.add(requirement.describe());
       }
     }
-    // Updating a dependency restarts its dependents, which its own deployer could not do then.
     for (ServiceSpec.Dependency dependency : spec.dependencies()) {
       if (state.serviceByName(dependency.service()).filter(it -> !manages(it)).isPresent()) {
         problems.add("its dependency " + dependency.service() + " is outside your stacks");
       }
     }
     return problems;
+  }
+
+  /**
+   * A mount without the stack label uses any existing volume with its name, even one that binds a
+   * host path. With the label, the node first compares the volume's options and its stack.
+   */
+  private void addVolume(ServiceSpec spec, Mount mount, List<RequiredGrant> required) {
+    String stack = Stack.nameIn(mount.volumeLabels());
+    if (stack.isEmpty()) {
+      required.add(
+          new RequiredGrant(
+              Grant.EXTERNAL_VOLUMES,
+              "volume %s is external or has no %s label, and"
+                  .formatted(mount.source(), Stack.NAMESPACE_LABEL)));
+    } else if (!new StackNames(state, access).mayMount(stack, spec, mount)) {
+      required.add(outside(Grant.EXTERNAL_VOLUMES, Kind.VOLUME, mount.source()));
+    }
   }
 
   private void addNetworks(ServiceSpec spec, List<RequiredGrant> required) {

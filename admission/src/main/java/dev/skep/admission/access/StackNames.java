@@ -9,13 +9,13 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
  * Decides which names belong to a deployer's stacks. A stack's objects are named {@code
  * STACK_NAME}, but both parts can contain underscores, so {@code a_b_data} can belong to the stack
- * {@code a} or {@code a_b}. Volumes have no other record of their owner.
+ * {@code a} or {@code a_b}. Only the nodes know the owner of an existing volume, so they check it
+ * again before they create a container.
  */
 record StackNames(ClusterState state, Access access) {
   private static final String SERVICE_NAME = "{{.Service.Name}}";
@@ -25,11 +25,10 @@ record StackNames(ClusterState state, Access access) {
     return name.startsWith(stack + "_") && !isClaimedByLongerStack(new Name(name, false), stack);
   }
 
-  /** Returns whether every volume that a mount can refer to belongs to the deployer's stacks. */
-  boolean ownsVolume(ServiceSpec spec, Mount mount) {
+  /** Returns whether every volume that a mount can refer to belongs to a stack of the deployer. */
+  boolean mayMount(String stack, ServiceSpec spec, Mount mount) {
     Name name = Name.of(spec, mount);
-    Optional<String> owner = name.stacks().filter(access::manages).reduce((_, longer) -> longer);
-    if (owner.isEmpty()) {
+    if (!access.manages(stack) || !name.text().startsWith(stack + "_")) {
       return false;
     }
     // A stack that is created later cannot take a volume away from the service that has it.
@@ -38,8 +37,7 @@ record StackNames(ClusterState state, Access access) {
             && state.idByName(Kind.SERVICE, spec.name()).flatMap(state::spec).stream()
                 .flatMap(Name::ofVolumes)
                 .anyMatch(name::equals);
-    return alreadyMounted
-        || !(isClaimedByLongerStack(name, owner.get()) || isMountedByOtherStack(name));
+    return alreadyMounted || !(isClaimedByLongerStack(name, stack) || isMountedByOtherStack(name));
   }
 
   private boolean isClaimedByLongerStack(Name name, String owner) {

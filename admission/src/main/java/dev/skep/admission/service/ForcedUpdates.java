@@ -5,6 +5,7 @@ import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.ClusterState;
 import java.util.Comparator;
@@ -47,13 +48,16 @@ public final class ForcedUpdates {
 
   /**
    * Restarts the dependents of a service whose tasks are being replaced, if they set {@code
-   * depends_on.*.restart}.
+   * depends_on.*.restart}. A dependent in another stack refers to an earlier service with the same
+   * name, and is not restarted.
    */
   static void restartDependents(ClusterState state, TransactionBuilder tx, Service replaced) {
     String name = replaced.meta().name();
+    String stack = Stack.nameIn(replaced.meta().labels());
     state
         .dependents(name)
         .filter(service -> !service.isRemoving() && !service.id().equals(replaced.id()))
+        .filter(service -> stack.equals(Stack.nameIn(service.meta().labels())))
         .sorted(Comparator.comparing(Service::id))
         .forEach(service -> {
           ServiceSpec spec = state.spec(service.id()).orElseThrow();

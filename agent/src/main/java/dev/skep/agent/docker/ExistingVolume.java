@@ -2,9 +2,9 @@ package dev.skep.agent.docker;
 
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
-import com.github.dockerjava.api.command.InspectVolumeResponse;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Stack;
 import dev.skep.api.validation.engine.VolumeOptions;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * A volume that already exists on the node. The engine reuses it for any mount with the same name,
@@ -22,38 +23,34 @@ import java.util.TreeSet;
  * @param name the volume name
  * @param driver the volume driver reported by the engine
  * @param options the driver options, or an empty map if the engine does not report them
+ * @param stack the stack that created the volume, or empty if it is unknown
  */
-record ExistingVolume(String name, String driver, Map<String, String> options) {
-  /**
-   * The label that marks a volume as declared by a stack. Mounts of external volumes have no
-   * labels.
-   */
-  private static final String STACK_LABEL = "com.docker.stack.namespace";
-
+record ExistingVolume(String name, String driver, Map<String, String> options, String stack) {
   private static final String LATEST = ":latest";
   private static final String MOUNT_OPTIONS = "o";
 
   /** Returns the volume with the given name, if it exists on the node. */
   static Optional<ExistingVolume> find(DockerEngine engine, String name) throws RuntimeFailure {
     return engine
-        .find("/volumes/" + name, InspectVolumeResponse.class)
+        .find("/volumes/" + name, VolumeListing.Entry.class)
         .map(found ->
             new ExistingVolume(
                 name,
-                Objects.requireNonNullElse(found.getDriver(), VolumeOptions.LOCAL),
-                orEmpty(found.getOptions())));
+                Objects.requireNonNullElse(found.driver(), VolumeOptions.LOCAL),
+                orEmpty(found.options()),
+                Stack.nameIn(orEmpty(found.labels()))));
   }
 
   /**
    * Returns whether a mount declares a volume configuration. A mount that does not can use any
-   * existing volume with the same name.
+   * existing volume with the same name. Mounts of external volumes have no labels.
    */
   static boolean isDeclared(Mount mount) {
     return mount.type() == Mount.Type.VOLUME
         && !mount.source().isEmpty()
         && (!mount.volumeDriver().isEmpty()
             || !mount.volumeOptions().isEmpty()
-            || mount.volumeLabels().containsKey(STACK_LABEL));
+            || mount.volumeLabels().containsKey(Stack.NAMESPACE_LABEL));
   }
 
   /**
@@ -63,6 +60,12 @@ record ExistingVolume(String name, String driver, Map<String, String> options) {
    * @param host the node's hostname
    */
   Optional<String> findMismatch(Mount mount, String host) {
+    if (isNameCollision(Stack.nameIn(mount.volumeLabels()))) {
+      return Optional.of(
+          ("volume %s already exists on %s and belongs to stack %s: remove it or use a different"
+                  + " name, or declare it as external to share it")
+              .formatted(name, host, stack));
+    }
     List<String> mismatched = new ArrayList<>();
     String desired = mount.volumeDriver().isEmpty() ? VolumeOptions.LOCAL : mount.volumeDriver();
     if (!stripLatestTag(desired).equals(stripLatestTag(driver))) {
@@ -83,6 +86,15 @@ record ExistingVolume(String name, String driver, Map<String, String> options) {
                     host,
                     usesDefaults(mount) ? ", or declare it as external to use it unchanged" : "",
                     String.join(", ", mismatched)));
+  }
+
+  /**
+   * Returns whether two stacks derive the same name, as {@code a} and {@code a_b} do for {@code
+   * a_b_data}. Stacks can still share a volume by giving it another name explicitly.
+   */
+  private boolean isNameCollision(String otherStack) {
+    return !stack.equals(otherStack)
+        && Stream.of(stack, otherStack).allMatch(it -> !it.isEmpty() && name.startsWith(it + "_"));
   }
 
   private static boolean usesDefaults(Mount mount) {

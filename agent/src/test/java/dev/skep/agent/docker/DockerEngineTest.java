@@ -233,6 +233,13 @@ class DockerEngineTest {
   }
 
   @Test
+  void readsTheStackOfAVolume() throws RuntimeFailure {
+    fake.stub("/volumes/v ", 200, "{\"Labels\":{\"com.docker.stack.namespace\":\"a_b\"}}");
+
+    assertThat(ExistingVolume.find(engine, "v")).map(ExistingVolume::stack).contains("a_b");
+  }
+
+  @Test
   void escapesVolumeName() throws RuntimeFailure {
     fake.stub("/volumes/a%24b%20%3F ", 200, "{\"Driver\":\"nfs\"}");
 

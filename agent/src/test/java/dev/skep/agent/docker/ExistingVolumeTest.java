@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.ContainerSpec.Mount;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ExistingVolumeTest {
   private static final Map<String, String> NFS =
@@ -20,7 +22,26 @@ class ExistingVolumeTest {
   }
 
   private static ExistingVolume existing(String driver, Map<String, String> options) {
-    return new ExistingVolume("v", driver, options);
+    return new ExistingVolume("v", driver, options, "");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a_b_data, a_b, a, true",
+    "a_b_data, a, a_b, true",
+    "a_b_data, a_b, a_b, false",
+    "a_b_data, '', a, false",
+    "a_b_data, a_b, '', false",
+    "a_data, a, backup, false",
+    "shared, a, b, false"
+  })
+  void rejectsVolumeOfAnotherStackThatDerivesTheSameName(
+      String name, String owner, String stack, boolean rejected) {
+    Mount mount = mount(Map.of("com.docker.stack.namespace", stack), "", Map.of());
+
+    assertThat(new ExistingVolume(name, "local", Map.of(), owner).findMismatch(mount, "n"))
+        .matches(problem -> problem.isPresent() == rejected)
+        .matches(problem -> problem.stream().allMatch(it -> it.contains("to stack " + owner)));
   }
 
   @Test

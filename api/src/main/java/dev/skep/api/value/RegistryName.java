@@ -1,6 +1,7 @@
 package dev.skep.api.value;
 
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * A normalized registry name. Different spellings of the same registry are equal.
@@ -14,6 +15,8 @@ public record RegistryName(String host) {
   private static final Set<String> DOCKER_HUB_HOSTS =
       Set.of("", "docker.io", "index.docker.io", "registry-1.docker.io");
 
+  private static final Pattern SERVER = Pattern.compile("(?:\\w+://)?[^/]*(?:/v[12])?/?");
+
   /**
    * Normalizes the server address in a set of registry credentials. Docker clients may send it as a
    * URL, such as {@code https://index.docker.io/v1/}.
@@ -24,6 +27,22 @@ public record RegistryName(String host) {
     int path = address.indexOf('/');
     String host = path < 0 ? address : address.substring(0, path);
     return DOCKER_HUB_HOSTS.contains(host) ? DOCKER_HUB : new RegistryName(host);
+  }
+
+  /**
+   * Normalizes the registry of a login or logout, like {@link #of}.
+   *
+   * @throws IllegalArgumentException if the address has a repository path, which would wrongly
+   *     suggest that the credentials are limited to it
+   */
+  public static RegistryName parse(String server) {
+    RegistryName registry = of(server);
+    if (!SERVER.matcher(server).matches()) {
+      throw new IllegalArgumentException(
+          "invalid registry '%s': credentials apply to a whole registry; use '%s'"
+              .formatted(server, registry));
+    }
+    return registry;
   }
 
   /** Returns the address by which the Docker Engine and the Docker CLI identify the registry. */

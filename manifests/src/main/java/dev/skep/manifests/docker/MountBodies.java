@@ -48,8 +48,9 @@ record MountBodies(Namespace namespace, Fields volumes, Dialect dialect) {
   }
 
   private static BodyBuilder base(Fields mount, String source) {
-    return BodyBuilder.at(mount.position())
-        .text("Type", mount, "type")
+    BodyBuilder body = BodyBuilder.at(mount.position()).text("Type", mount, "type");
+    // An empty type means a volume in a Compose file, but a bind mount in the Docker API.
+    return (mount.text("type").isEmpty() ? body.setText("Type", "volume") : body)
         .text("Source", source)
         .text("Target", mount.text("target"))
         .flag("ReadOnly", mount.isSet("read_only"))

@@ -43,7 +43,9 @@ final class HopByHopHeaders {
     removeHopByHop(headers);
     if (requirements.hijacked() && !upgrade.isEmpty()) {
       headers.set(HttpHeaderNames.UPGRADE, upgrade);
-      headers.set(HttpHeaderNames.CONNECTION, "Upgrade, close");
+      // The client's bytes are relayed even if the upgrade is rejected, so the other end must then
+      // close the connection. Vert.x recognizes "close" only on a header line of its own.
+      headers.set(HttpHeaderNames.CONNECTION, List.of("Upgrade", "close"));
     } else {
       headers.set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     }

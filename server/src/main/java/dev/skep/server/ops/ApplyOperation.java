@@ -61,7 +61,8 @@ record ApplyOperation(
       case ReadResult.Rejected rejected ->
           throw OperationException.invalidManifest(rejected.problems());
       case ReadResult.Accepted accepted -> {
-        AccessReview.checkDeclared(change.principal().access(), accepted.state());
+        AccessReview.checkDeclared(
+            change.cluster().store().state(), change.principal().access(), accepted.state());
         checkPolicies(accepted);
         yield resolveImages(accepted.state()).thenCompose(pinning -> submit(accepted, pinning));
       }

@@ -53,8 +53,8 @@ public final class Authorizer {
     if (role == Role.NONE) {
       throw new OperationException(
           OperationException.Reason.DENIED,
-          "this endpoint is only available on the local socket and to managers",
-          "the Docker API is available only on the local socket and to managers");
+          "authentication required: send an access token, or use the local socket",
+          "authentication required: use the client certificate of an access token, or the local socket");
     }
     String message =
         "permission denied: %s has the %s role, and this request requires the %s role"

@@ -88,9 +88,13 @@ public final class ClusterReader {
     objects.subscribe(cluster.store(), after, sink);
   }
 
-  /** Starts reading container logs, as described in {@link ClusterLogs#read}. */
+  /**
+   * Starts reading container logs, as described in {@link ClusterLogs#read}. Only administrators
+   * receive the log driver's attributes, because its {@code env} option adds environment values.
+   */
   public LogSession logs(ClusterLogs.Selection tasks, LogQuery query, LogSink sink) {
-    return logs.read(cluster.store(), tasks, query, sink);
+    LogQuery allowed = redaction.access().isAdmin() ? query : query.withoutDetails();
+    return logs.read(cluster.store(), tasks, allowed, sink);
   }
 
   /** Reads the cause of a task's failure, as described in {@link ClusterLogs#readFailure}. */

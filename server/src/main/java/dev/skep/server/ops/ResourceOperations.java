@@ -114,7 +114,7 @@ public final class ResourceOperations {
   /** Stores the credentials for a registry in the cluster. */
   public CompletionStage<ChangeReport> logIn(RegistryView.Login login) {
     ChangeRequest change = authorizer.change();
-    RegistryName registry = RegistryName.of(login.registry());
+    RegistryName registry = registry(login.registry());
     return RequestLogins.of(List.of(login))
         .stage(change.cluster(), change.actor())
         .thenCompose(staged ->
@@ -126,7 +126,14 @@ public final class ResourceOperations {
   public CompletionStage<ChangeReport> logOut(String registry) {
     return authorizer
         .change()
-        .commit((state, request) ->
-            RegistryAdmission.logout(state, request, RegistryName.of(registry)));
+        .commit((state, request) -> RegistryAdmission.logout(state, request, registry(registry)));
+  }
+
+  private static RegistryName registry(String server) {
+    try {
+      return RegistryName.parse(server);
+    } catch (IllegalArgumentException e) {
+      throw Rejection.invalid(String.valueOf(e.getMessage()));
+    }
   }
 }

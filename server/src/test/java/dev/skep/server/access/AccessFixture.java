@@ -2,20 +2,26 @@ package dev.skep.server.access;
 
 import dev.skep.api.model.Access;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.ImageName;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.TokenView;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.server.dockerapi.DockerApi;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.engineproxy.EngineAddressResolver;
+import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.images.ImageLookup;
+import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.prometheus.MetricsHandler;
 import dev.skep.server.prometheus.ScrapeTargets;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.server.rest.NativeApi;
+import dev.skep.store.atomix.transport.RejectionLogger;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -25,15 +31,20 @@ import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.NetClient;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.Router;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -47,17 +58,26 @@ final class AccessFixture implements AutoCloseable {
   /** The headers of the requests that were relayed to another node's daemon. */
   final BlockingQueue<MultiMap> relayed = new LinkedBlockingQueue<>();
 
+  /** The URIs of the requests that read container logs from an engine. */
+  final BlockingQueue<String> logRequests = new LinkedBlockingQueue<>();
+
+  /** The images that were looked up with registry credentials. */
+  final Set<String> authenticatedLookups = ConcurrentHashMap.newKeySet();
+
   final Vertx vertx = Vertx.vertx();
   final Router router;
 
   private final InMemoryManager manager = new InMemoryManager();
-  private final HttpClientAgent client = vertx.createHttpClient();
+  private final Map<Access, Client> clients = new HashMap<>();
+  private final Operations.Factory ops;
   private final Context loop = vertx.getOrCreateContext();
   private final SocketAddress local;
   private final SocketAddress network;
-  private volatile Access access = Access.NONE;
 
   record Response(int status, String body) {}
+
+  /** A client with its own connections. An administrator and an anonymous client have no token. */
+  private record Client(HttpClientAgent http, Optional<String> token) {}
 
   AccessFixture(Path directory) {
     Path peer = directory.resolve("peer.sock");
@@ -65,30 +85,44 @@ final class AccessFixture implements AutoCloseable {
             vertx,
             peer,
             request -> {
-              relayed.add(request.headers());
+              if (request.path().endsWith("/logs")) {
+                logRequests.add(request.uri());
+              } else if (request.path().startsWith("/skep/")) {
+                relayed.add(request.headers());
+              }
               request.response().setStatusCode(503).end();
             })
         .await();
     EngineAddress daemon = new EngineAddress("peer", UnixDomainSocketAddress.of(peer));
-    Operations.Factory all =
+    EngineAddressResolver toPeer = _ -> CompletableFuture.completedStage(daemon);
+    ImageLookup images =
+        (names, mode, logins) -> {
+          names.stream()
+              .filter(name -> logins.apply(ImageName.of(name)).isPresent())
+              .forEach(authenticatedLookups::add);
+          return ImageLookup.none().find(names, mode, logins);
+        };
+    ops =
         manager.operations(
-            vertx,
-            ImageLookup.none(),
-            InMemoryManager.noLogs(vertx),
-            _ -> CompletableFuture.completedStage(daemon));
-    // Clients of the local socket get the rights of the current request.
-    Operations.Factory ops =
-        caller -> all.forPrincipal(new Principal(caller.name(), access, caller.address()));
+            vertx, images, new ClusterLogs(vertx, toPeer, InstantSource.system()), toPeer);
     router = new NativeApi(vertx, ops).router();
-    ScrapeTargets targets = ScrapeTargets.of(vertx, all.forPrincipal(Principal.METRICS));
+    ScrapeTargets targets = ScrapeTargets.of(vertx, ops.forPrincipal(Principal.METRICS));
     new MetricsHandler(vertx, new PrometheusRegistry(), targets).addTo(router);
     new DashboardFiles().addTo(router);
     new DockerApi(vertx, ops, Optional.empty()).addTo(router);
+    TokenAuthenticator api =
+        new TokenAuthenticator(
+            manager::store,
+            router,
+            RejectionLogger.create(),
+            manager.auditLog(),
+            InstantSource.system(),
+            System::nanoTime);
     Path socket = directory.resolve("skep.sock");
-    UnixListener.listen(vertx, socket, router).await();
+    UnixListener.listen(vertx, socket, api).await();
     local = SocketAddress.domainSocketAddress(socket.toString());
     int port =
-        vertx.createHttpServer().requestHandler(router).listen(0, "127.0.0.1").await().actualPort();
+        vertx.createHttpServer().requestHandler(api).listen(0, "127.0.0.1").await().actualPort();
     network = SocketAddress.inetSocketAddress(port, "127.0.0.1");
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
   }
@@ -120,7 +154,7 @@ final class AccessFixture implements AutoCloseable {
       Map<String, String> headers,
       String body,
       Function<HttpClientResponse, Future<String>> read) {
-    access = as;
+    Client client = clients.computeIfAbsent(as, this::newClient);
     String[] line = request.split(" ", 2);
     RequestOptions options =
         new RequestOptions()
@@ -130,14 +164,59 @@ final class AccessFixture implements AutoCloseable {
             .setURI(line[1])
             .putHeader("Content-Type", "application/json");
     headers.forEach(options::putHeader);
+    client.token().ifPresent(token -> options.putHeader("Authorization", "Bearer " + token));
     CompletableFuture<Response> result = new CompletableFuture<>();
     loop.runOnContext(_ ->
         client
+            .http()
             .request(options)
             .compose(sending -> body.isEmpty() ? sending.send() : sending.send(body))
             .compose(reply -> read.apply(reply).map(text -> new Response(reply.statusCode(), text)))
             .onComplete(result::complete, result::completeExceptionally));
     return result.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+  }
+
+  private Client newClient(Access as) {
+    if (as.isAdmin() || as.equals(Access.NONE)) {
+      return new Client(vertx.createHttpClient(), Optional.empty());
+    }
+    List<String> grants = as.grants().stream().map(Access.Grant::wireName).toList();
+    var request =
+        new TokenView.CreateRequest(
+            "client-" + clients.size(), as.role().wireName(), as.stacks(), grants, 0, false);
+    Operations admin = ops.forPrincipal(new Principal("test", Access.ADMIN, ""));
+    String token = admin.tokens().create(request).toCompletableFuture().join().token();
+    return new Client(vertx.createHttpClient(), Optional.of(token));
+  }
+
+  /**
+   * Writes a raw request to the local socket, and another one when the response arrives. Returns
+   * all that was received when the connection closes or a second response arrives.
+   */
+  String sendTwoRaw(String first, String second) {
+    CompletableFuture<String> result = new CompletableFuture<>();
+    NetClient client = vertx.createNetClient();
+    loop.runOnContext(_ ->
+        client
+            .connect(local)
+            .compose(socket -> {
+              StringBuilder received = new StringBuilder();
+              socket.handler(chunk -> {
+                if (received.isEmpty()) {
+                  socket.write(second);
+                }
+                if (received.append(chunk).lastIndexOf("HTTP/1.1") > 0) {
+                  result.complete(received.toString());
+                }
+              });
+              socket.exceptionHandler(_ -> socket.close());
+              socket.closeHandler(_ -> result.complete(received.toString()));
+              return socket.write(first);
+            })
+            .onFailure(result::completeExceptionally));
+    String received = result.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+    client.close().await();
+    return received;
   }
 
   /** Sends a request that must succeed, and returns the response body. */

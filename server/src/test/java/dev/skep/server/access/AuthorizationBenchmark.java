@@ -14,8 +14,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Measures how much authorization adds to a request. The baseline is an administrator, for whom
- * every check is one comparison. The store is in memory, so no disk or TLS hides the difference.
+ * Measures how much access control adds to a request. The baseline is a local client without a
+ * token, which skips token verification, {@code AccessReview} and redaction. It alternates with a
+ * client that has a viewer's or deployer's token and goes through all three. Both use the same
+ * socket and an in-memory store, so no disk or TLS hides the difference.
  */
 public final class AuthorizationBenchmark {
   private static final int OTHER_STACKS = 20;
@@ -71,6 +73,8 @@ public final class AuthorizationBenchmark {
   private void run() {
     measure(Access.VIEWER, "GET /skep/v1/services/shop_s1", _ -> "");
     measure(Access.VIEWER, "GET /services", _ -> "");
+    // This response is identical for both clients, whereas redaction can shorten a viewer's.
+    measure(SHOP_DEPLOYER, "GET /services/shop_s1", _ -> "");
     measure(
         SHOP_DEPLOYER,
         "PATCH /skep/v1/services/shop_s1",
@@ -90,9 +94,9 @@ public final class AuthorizationBenchmark {
     }
     double ratio = median(nanos[1]) / median(nanos[0]);
     String role = limited.role().wireName();
-    MeasurementLog.cost("authorization: " + request + ", " + role + " / admin", ratio);
+    MeasurementLog.cost("authorization: " + request + ", " + role + " / no token", ratio);
     System.out.printf(
-        "%s: admin %.3f ms, %s %.3f ms, %+.1f%%%s%n",
+        "%s: no token %.3f ms, %s %.3f ms, %+.1f%%%s%n",
         request,
         median(nanos[0]) / 1e6,
         role,

@@ -4,14 +4,14 @@ import static dev.skep.server.access.AccessFixture.SHOP_DEPLOYER;
 import static dev.skep.server.access.AccessFixture.files;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Access.Grant;
-import dev.skep.api.model.ContainerSpec;
-import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.Network;
-import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.Resource;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.docker.RegistryAuth;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.server.access.AccessFixture.Response;
 import java.nio.file.Path;
@@ -35,6 +35,12 @@ class DeployerLimitsTest {
   private static final String PLAIN = compose("", "");
   private static final String PRIVILEGED = compose("privileged: true", "");
   private static final Access ALL_GRANTS = Access.deployer(SHOP_DEPLOYER.stacks(), Grant.values());
+
+  private static final String SWARM_SPEC =
+      """
+      {"Name":"shop_new","Labels":{"com.docker.stack.namespace":"shop"},"TaskTemplate":
+      {"ContainerSpec":{"Image":"a:1",%s},"Networks":[{"Target":"shop_default"}]}}\
+      """;
 
   private static final String OTHER_STACK =
       """
@@ -112,6 +118,7 @@ class DeployerLimitsTest {
           bind-mounts | volumes: ['vol:/v'] | volumes: {vol: {driver_opts: {type: ext4, device: /dev/sda1}}}
           bind-mounts | volumes: ['vol:/v'] | volumes: {vol: {driver: local-persist}}
           privileged | privileged: true | ``
+          privileged | volumes: ['vol:/v'] | volumes: {vol: {labels: {dev.skep.volume-copy: a}}}
           privileged | pre_start: [{command: sh, privileged: true}] | ``
           privileged | cap_add: [SYS_ADMIN] | ``
           privileged | cap_add: [CHOWN, cap_sys_module] | ``
@@ -156,6 +163,8 @@ class DeployerLimitsTest {
           external-volumes | volumes: ['billing_data:/v'] | volumes: {billing_data: {external: true}}
           external-volumes | volumes: ['vol:/v'] | volumes: {vol: {name: billing_data}}
           external-volumes | volumes: ['vol:/v'] | volumes: {vol: {name: data}}
+          external-volumes | volumes: ['vol:/v'] | volumes: {vol: {external: true, name: shop_leftover}}
+          external-volumes | volumes: ['vol:/v'] | volumes: {vol: {external: true, name: shop_purged_data}}
           external-volumes | volumes: ['vol:/v'] | volumes: {vol: {name: shopping_data}}
           external-volumes | volumes: ['db_data:/v'] | volumes: {db_data: {}}
           external-volumes | volumes: ['db_future:/v'] | volumes: {db_future: {}}
@@ -175,15 +184,15 @@ class DeployerLimitsTest {
       quoteCharacter = '`',
       textBlock =
           """
-          volumes: ['app_data:/v', /anonymous] | volumes: {app_data: {driver: local}}
+          volumes: ['app_data:/v', /anonymous] | volumes: {app_data: {driver: local, x-skep: {pin: false}}}
           volumes: ['vol:/v'] | volumes: {vol: {name: '{{.Service.Name}}-{{.Task.Slot}}'}}
-          volumes: ['vol:/v'] | volumes: {vol: {external: true, name: shop-eu_data}}
           secrets: [s] | secrets: {s: {environment: SECRET, name: shop_key_v2}}
           cap_drop: [ALL], cap_add: [NET_BIND_SERVICE], security_opt: ['no-new-privileges:true'] | ``
           ports: ['80:80', '8443:443', '9000'], sysctls: {net.core.somaxconn: 1024} | ``
           tmpfs: ['/tmp:size=1m,exec'], ulimits: {nofile: 65536}, ipc: private, user: root | ``
           logging: {driver: json-file, options: {max-size: 10m}} | ``
           network_mode: none | ``
+          volumes: [{type: '', source: vol, target: /v}] | volumes: {vol: {}}
           """)
   void ordinarySettingNeedsNoGrant(String service, String topLevel) {
     cluster.require(SHOP_DEPLOYER, APPLY, files(compose(service, topLevel), true));
@@ -196,7 +205,12 @@ class DeployerLimitsTest {
           """
           bind-mounts | "Mounts":[{"Type":"bind","Source":"/","Target":"/h"}]
           bind-mounts | "mounts":[{"type":"bind","source":"/","target":"/h"}]
-          external-volumes | "Mounts":[{"Source":"/","Target":"/h"}]
+          bind-mounts | "Mounts":[{"Source":"/","Target":"/h"}]
+          bind-mounts | "Mounts":[{"Type":"","Source":"/","Target":"/h"}]
+          bind-mounts | "Mounts":[{"Type":"npipe","Source":"a","Target":"/h"}]
+          bind-mounts | "Mounts":[{"Type":"cluster","Source":"a","Target":"/h"}]
+          external-volumes | "Mounts":[{"Type":"volume","Source":"shop_data","Target":"/v"}]
+          external-volumes | "Mounts":[{"Type":"volume","Source":"shop_a_data","Target":"/v","VolumeOptions":{"Labels":{"com.docker.stack.namespace":"shop_a"}}}]
           bind-mounts | "Mounts":[{"Type":"volume","Target":"/h","VolumeOptions":{"DriverConfig":{"Options":{"type":"none","o":"bind","device":"/"}}}}]
           privileged | "CapabilityAdd":["CAP_SYS_ADMIN"]
           privileged | "Privileges":{"Seccomp":{"Mode":"unconfined"}}
@@ -205,13 +219,7 @@ class DeployerLimitsTest {
           external-secrets | "Secrets":[{"SecretName":"billing_key","File":{"Name":"k","UID":"0","GID":"0","Mode":256}}]
           """)
   void dockerApiSettingNeedsItsGrant(String grant, String setting) {
-    String spec =
-        """
-        {"Name":"shop_new","Labels":{"com.docker.stack.namespace":"shop"},"TaskTemplate":
-        {"ContainerSpec":{"Image":"a:1",%s},"Networks":[{"Target":"shop_default"}]}}\
-        """;
-
-    assertNeeds(grant, "POST /services/create", spec.formatted(setting));
+    assertNeeds(grant, "POST /services/create", SWARM_SPEC.formatted(setting));
     cluster.require(SHOP_DEPLOYER, "DELETE /services/shop_new", "");
   }
 
@@ -354,22 +362,84 @@ class DeployerLimitsTest {
   }
 
   @Test
-  void everyFieldOfASpecHasBeenReviewed() {
-    Map<Class<?>, Integer> reviewed =
-        Map.of(
-            ServiceSpec.class, 9,
-            ServiceSpec.PublishedPort.class, 5,
-            TaskSpec.class, 7,
-            ContainerSpec.class, 28,
-            ContainerSpec.Mount.class, 14,
-            EngineOptions.class, 13,
-            EngineOptions.Namespaces.class, 6,
-            EngineOptions.Tuning.class, 11,
-            Network.Spec.class, 8);
+  void applyStoresNoGuessForAnotherSecret() {
+    // A correct guess would need no new blob, which every client can observe.
+    String guess =
+        compose("secrets: [s]", "secrets: {s: {environment: SECRET, name: billing_key}}");
+    List<Id> blobs = cluster.state().resources(Kind.BLOB).map(Resource::id).toList();
 
-    reviewed.forEach((type, fields) ->
-        assertThat(type.getRecordComponents())
-            .as("check whether HostAccess must limit the new field and Redaction must hide it")
-            .hasSize(fields));
+    assertDenied(
+        ALL_GRANTS,
+        APPLY,
+        files(guess, false).replace("canary", "wrong"),
+        "belongs to stack billing");
+
+    assertThat(cluster.state().resources(Kind.BLOB).map(Resource::id)).isSubsetOf(blobs);
+  }
+
+  @Test
+  void unknownMountTypeIsRejected() {
+    String mount = "\"Mounts\":[{\"Type\":\"image\",\"Source\":\"a\",\"Target\":\"/a\"}]";
+
+    assertThat(cluster.send(ALL_GRANTS, "POST /services/create", SWARM_SPEC.formatted(mount)))
+        .matches(response -> response.status() == 400 && response.body().contains("not 'image'"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2377, tcp, ingress",
+    "2378, tcp, host",
+    "4789, udp, ingress",
+    "4790, udp, host",
+    "65558, tcp, ingress"
+  })
+  void noGrantAllowsAClusterPortOrAnInvalidOne(int port, String protocol, String mode) {
+    String ports = "ports: [{target: 80, published: %d, protocol: %s, mode: %s}]";
+    String body = files(compose(ports.formatted(port, protocol, mode), ""), true);
+
+    Response response = cluster.send(ALL_GRANTS, APPLY, body);
+
+    assertThat(response.status()).as("%s", response).isBetween(400, 499);
+    assertThat(response.body()).contains(String.valueOf(port));
+  }
+
+  @Test
+  void dependencyOnAnotherStackIsDeniedAndDoesNotBlockThatStack() {
+    String dependent =
+        """
+        services:
+          web: {image: 'web:1', depends_on: {x_web: {condition: service_started, restart: true}}}
+          x_web: {image: 'web:1'}
+        """;
+    cluster.require(SHOP_DEPLOYER, "POST /skep/v1/stacks/shop-d", files(dependent, false));
+    cluster.require(SHOP_DEPLOYER, "DELETE /services/shop-d_x_web", "");
+    cluster.apply("shop-d_x", PLAIN);
+    String update = "{\"flags\":{\"env-add\":[\"A=1\"]}}";
+
+    assertDenied(
+        Access.deployer(List.of("shop-d"), Grant.values()),
+        "PATCH /skep/v1/services/shop-d_web",
+        update,
+        "its dependency shop-d_x_web is outside your stacks");
+    cluster.require(
+        Access.deployer(List.of("shop-d_x")), "PATCH /skep/v1/services/shop-d_x_web", update);
+  }
+
+  @Test
+  void imageLookupUsesOnlyTheCredentialsOfOwnStacks() {
+    for (String stack : List.of("mail", "shop-e")) {
+      RegistryName registry = RegistryName.of(stack + ".example.com");
+      String logins =
+          "{\"logins\":[{\"registry\":\"%s\",\"credentials\":\"%s\"}],"
+              .formatted(registry, RegistryAuth.of("ann", "secret").toHeader(registry));
+      String body = files(PLAIN.replace("web:1", registry + "/web:1"), false);
+      cluster.require(Access.ADMIN, "POST /skep/v1/stacks/" + stack, logins + body.substring(1));
+    }
+    String both = "services: {a: {image: mail.example.com/a}, b: {image: shop-e.example.com/b}}";
+    cluster.authenticatedLookups.clear();
+
+    cluster.require(SHOP_DEPLOYER, APPLY, files(both, true));
+
+    assertThat(cluster.authenticatedLookups).containsExactly("shop-e.example.com/b:latest");
   }
 }

@@ -16,6 +16,7 @@ import io.vertx.ext.web.Router;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -276,6 +277,45 @@ class RouteAccessTest {
     assertThat(watch.body()).contains("shop_web").doesNotContain(CANARY);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "/services/shop_web/logs?stdout=1&details=1&since=%1$s",
+        "/skep/v1/logs?service=shop_web&details=true&since=%2$s"
+      })
+  void logDetailsAreForAdministratorsBecauseTheyCanContainEnvironmentValues(String uri)
+      throws InterruptedException {
+    restore();
+
+    for (Access as : List.of(Access.VIEWER, Access.ADMIN)) {
+      // The time identifies the engine requests that belong to this request.
+      Instant since = Instant.ofEpochSecond(1_000_000_000 + updates++);
+      String get = "GET " + uri.formatted(since.getEpochSecond(), since);
+      cluster.send(as, get, Map.of(), "", response -> response.body().map(""));
+      String request;
+      do {
+        request = Objects.requireNonNull(cluster.logRequests.poll(30, TimeUnit.SECONDS));
+      } while (!request.contains("since=" + since.getEpochSecond()));
+      assertThat(request.contains("details")).as("%s: %s", as, request).isEqualTo(as.isAdmin());
+    }
+  }
+
+  @Test
+  void failedExecStartLeavesNoConnectionToTheOtherNode() {
+    String task = restore();
+    cluster.relayed.clear();
+
+    // The other node trusts the relayed connection, so it must not serve a second request on it.
+    String received =
+        cluster.sendTwoRaw(
+            "POST /skep/v1/tasks/%s/exec/x/start HTTP/1.1\r\nHost: a\r\n".formatted(task)
+                + "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 0\r\n\r\n",
+            "GET /skep/v1/info HTTP/1.1\r\nHost: a\r\n\r\n");
+
+    assertThat(received).containsOnlyOnce("HTTP/1.1 503");
+    assertThat(cluster.relayed).hasSize(1);
+  }
+
   @Test
   void relayForwardsNeitherCredentialsNorAnotherProtocol() throws InterruptedException {
     String task = restore();
@@ -289,6 +329,7 @@ class RouteAccessTest {
         response -> response.body().map(""));
 
     MultiMap headers = Objects.requireNonNull(cluster.relayed.poll(30, TimeUnit.SECONDS));
+    assertThat(headers.get("Authorization")).isNull();
     assertThat(headers.get("Cookie")).isNull();
     assertThat(headers.get("Upgrade")).isEqualTo("tcp");
     assertThat(headers.get("Content-Length")).isEqualTo("2");

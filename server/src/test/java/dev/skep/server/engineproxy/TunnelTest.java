@@ -55,7 +55,8 @@ class TunnelTest {
     try (RawConnection client = bed.client()) {
       client.send(EXEC);
       RawConnection engine = bed.engine.next();
-      assertThat(engine.readHead()).contains("upgrade: tcp\r\n", "connection: upgrade, close\r\n");
+      assertThat(engine.readHead())
+          .contains("upgrade: tcp\r\n", "connection: upgrade\r\n", "connection: close\r\n");
       assertThat(engine.readString(2)).isEqualTo("{}");
       engine.send(UPGRADED + "$ ");
       assertThat(client.readHead()).isEqualTo(UPGRADED.toLowerCase(Locale.ROOT));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,17 @@ class CliRegistriesTest {
     assertThat(cli.skep("registry", "login").err())
         .contains("no Docker credentials found for docker.io");
     assertThat(cli.skep("registry", "login", "-u", "ann").code()).isEqualTo(2);
+  }
+
+  @Test
+  void repositoryPathIsRejectedBecauseCredentialsApplyToTheWholeRegistry() {
+    cli.runOk("registry", "login", "https://reg:5000/v2/");
+
+    for (String command : List.of("login", "logout")) {
+      assertThat(cli.skep("registry", command, "reg:5000/team").err())
+          .contains("credentials apply to a whole registry", "use 'reg:5000'");
+    }
+    assertThat(cli.runOk("registry", "ls")).contains("reg:5000");
   }
 
   @Test

@@ -20,7 +20,10 @@ final class ContainerCodec {
   private static final int UNLIMITED = -1;
   private static final HealthCheck DEFAULT_HEALTH_CHECK =
       new HealthCheck(List.of(), null, null, null, null, 0);
-  private static final Mount DEFAULT_MOUNT = Mount.of(Mount.Type.VOLUME, "", "", false);
+
+  /** As in Swarm, a mount without a type is a bind mount. */
+  private static final Mount DEFAULT_MOUNT = Mount.of(Mount.Type.BIND, "", "", false);
+
   private static final FileReference DEFAULT_FILE =
       new FileReference("", null, "", "", "", "", 0, "");
 

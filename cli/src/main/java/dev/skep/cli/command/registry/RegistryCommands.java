@@ -27,6 +27,14 @@ public final class RegistryCommands extends CommandGroup {
     commands.put("logout", Logout::new);
   }
 
+  private static RegistryName parse(String server) {
+    try {
+      return RegistryName.parse(server);
+    } catch (IllegalArgumentException e) {
+      throw CliException.usage(String.valueOf(e.getMessage()));
+    }
+  }
+
   @Command(
       name = "login",
       description =
@@ -59,7 +67,7 @@ public final class RegistryCommands extends CommandGroup {
       if (user.isEmpty() == password) {
         throw CliException.usage("--username and --password-stdin must be used together");
       }
-      RegistryName registry = RegistryName.of(server);
+      RegistryName registry = parse(server);
       RegistryView.Login login =
           password
               ? new RegistryView.Login(
@@ -111,7 +119,7 @@ public final class RegistryCommands extends CommandGroup {
 
     @Override
     public Integer call() {
-      RegistryName registry = RegistryName.of(server);
+      RegistryName registry = parse(server);
       daemon().delete("/registries/" + DaemonClient.encode(registry.host()));
       println("Removed credentials for " + registry + " from the cluster");
       return ok();

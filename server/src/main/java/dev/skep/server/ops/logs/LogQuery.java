@@ -57,6 +57,11 @@ public record LogQuery(
     return new LogQuery(stdout, stderr, follow, since, until, NO_TAIL, details);
   }
 
+  /** Returns a copy that omits the attributes that the log driver adds. */
+  public LogQuery withoutDetails() {
+    return new LogQuery(stdout, stderr, follow, since, until, tail, false);
+  }
+
   /** Returns the Docker Engine API path for this query. Timestamps are always requested. */
   String path(ContainerId container) {
     StringBuilder path =
