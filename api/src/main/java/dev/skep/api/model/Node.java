@@ -299,12 +299,15 @@ public record Node(
   }
 
   /**
-   * The roots that a node uses, each identified by its {@linkplain dev.skep.api.pki.CaPin pin}.
+   * The certificates with which a node opened its latest session. Each root is identified by its
+   * {@linkplain dev.skep.api.pki.CaPin pin}.
    *
    * @param issuer the root that signed the node's certificate
    * @param trustRoot the root with which the node verifies its peers
+   * @param validFrom the start of the validity period of the node's certificate
+   * @param validUntil the end of that period
    */
-  public record Tls(String issuer, String trustRoot) {}
+  public record Tls(String issuer, String trustRoot, Instant validFrom, Instant validUntil) {}
 
   /** A port on a host. */
   public record Port(Protocol protocol, int number) {

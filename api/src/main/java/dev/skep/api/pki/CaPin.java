@@ -39,7 +39,7 @@ public final class CaPin {
       }
     }
     throw new CertificateException(
-        "the server's CA does not match the token, which belongs to another cluster; check the"
-            + " address and the token");
+        "the server's CA does not match the token, which belongs to another cluster or predates"
+            + " its last five CA rotations; check the address and the token");
   }
 }

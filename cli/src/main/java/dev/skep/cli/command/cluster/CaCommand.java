@@ -76,7 +76,7 @@ final class CaCommand extends ClientCommand {
     checkOptions();
     if (recover) {
       CaView.Recovery recovery =
-          RecordMapper.read(daemon().post("/swarm/ca/recover"), CaView.Recovery.class);
+          RecordMapper.read(nodeClient().post("/swarm/ca/recover"), CaView.Recovery.class);
       println(
           "This node accepts expired node certificates for " + recovery.minutes() + " minutes.");
       println("Run this command on each manager. The nodes then renew their certificates.");

@@ -310,7 +310,7 @@ public final class Dispatcher implements AutoCloseable {
       if (isLeader) {
         announceReconnectWindow(state);
         sendTask.request();
-        renewals.check(sessions.all(), state);
+        renewals.check(sessions.all(), state, clock.instant());
         observeTask.request();
       }
     } catch (RuntimeException e) {

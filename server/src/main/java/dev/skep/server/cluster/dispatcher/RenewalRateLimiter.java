@@ -7,6 +7,7 @@ import dev.skep.api.pki.ClusterRoots;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.ClusterState;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,7 +30,7 @@ final class RenewalRateLimiter {
   private final Map<Id, Long> lastRequestNanos = new ConcurrentHashMap<>();
 
   /** Closes the sessions whose certificates must be renewed or are no longer accepted. */
-  void check(Iterable<SessionConnection> sessions, ClusterState state) {
+  void check(Iterable<SessionConnection> sessions, ClusterState state, Instant now) {
     Optional<ClusterRoots> roots = state.cluster().map(Cluster::trust).map(ClusterRoots::new);
     int rotationRequests = 0;
     for (SessionConnection connection : sessions) {
@@ -39,7 +40,7 @@ final class RenewalRateLimiter {
               .orElse(ClusterRoots.Status.CURRENT);
       if (status == ClusterRoots.Status.EXCLUDED) {
         connection.close(SessionCloseCode.RENEW);
-      } else if (status != ClusterRoots.Status.CURRENT
+      } else if ((status != ClusterRoots.Status.CURRENT || hasExpired(connection, now))
           && rotationRequests < MAX_ROTATION_REQUESTS
           && tryAcquire(connection.node())) {
         rotationRequests++;
@@ -48,6 +49,14 @@ final class RenewalRateLimiter {
         requestForRole(connection, state);
       }
     }
+  }
+
+  /**
+   * Returns whether a session has outlived its certificate. The next session records a newer one,
+   * after which a recovery no longer accepts the expired one.
+   */
+  private static boolean hasExpired(SessionConnection connection, Instant now) {
+    return connection.channel().roots().filter(tls -> now.isAfter(tls.validUntil())).isPresent();
   }
 
   /** Returns whether a node was asked to renew its certificate in the last few seconds. */

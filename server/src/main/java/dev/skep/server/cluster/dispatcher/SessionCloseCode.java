@@ -49,7 +49,8 @@ public enum SessionCloseCode {
     return switch (this) {
       case STOPPING -> "the manager is shutting down";
       case REDIRECTED -> "the manager is not the leader";
-      case RENEW -> "this node's role or the root CA changed, so its certificate must be renewed";
+      case RENEW ->
+          "this node's certificate must be renewed for its role, a new root CA, or expiry";
       case REMOVED -> "this node was removed from the cluster";
       case REPLACED -> "this node opened another session";
       case SLOW -> "this node responded too slowly";

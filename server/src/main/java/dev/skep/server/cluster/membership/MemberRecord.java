@@ -4,8 +4,11 @@ import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.server.cluster.pki.ExpiredCertificates;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +42,26 @@ public record MemberRecord(
     peers = List.copyOf(peers);
   }
 
-  /** A manager's node ID and Raft address. */
-  public record RaftPeer(Id node, String address) {}
+  /**
+   * A manager's node ID and Raft address.
+   *
+   * @param certificateValidFrom the start of the validity period of the certificate with which the
+   *     manager last connected, or null if it is unknown
+   */
+  public record RaftPeer(Id node, String address, @Nullable Instant certificateValidFrom) {}
+
+  /**
+   * Returns whether a recovery may treat the holder of a certificate as a manager. An expired
+   * certificate must be the latest one of a known manager. This record decides, because the cluster
+   * state cannot be loaded until the recovery has restored the quorum.
+   */
+  public boolean allowsAsManager(Id node, X509Certificate certificate) {
+    return !ExpiredCertificates.isExpired(certificate)
+        || peers.stream()
+            .filter(peer -> peer.node().equals(node))
+            .anyMatch(
+                peer -> !ExpiredCertificates.isReplaced(certificate, peer.certificateValidFrom()));
+  }
 
   /**
    * Returns the address for container traffic, and resolves it if it is a hostname. A hostname that

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.pki;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.CaPin;
 import dev.skep.api.pki.CertificateChains;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -36,6 +38,7 @@ public final class ClusterTls {
   private static final String PROTOCOL = "TLSv1.3";
 
   private final Supplier<Credentials> credentials;
+  private final BiPredicate<Id, X509Certificate> allowsAsManager;
   private volatile Supplier<Optional<String>> committedRoot = Optional::empty;
   private volatile long acceptExpiredUntilNanos = System.nanoTime();
 
@@ -43,7 +46,18 @@ public final class ClusterTls {
    * @param credentials supplies the current credentials; called on every handshake
    */
   public ClusterTls(Supplier<Credentials> credentials) {
+    this(credentials, (_, certificate) -> !ExpiredCertificates.isExpired(certificate));
+  }
+
+  /**
+   * @param credentials supplies the current credentials; called on every handshake
+   * @param allowsAsManager returns whether this node may connect to a node that presents a
+   *     certificate while {@linkplain #acceptExpiredFor expired certificates are accepted}
+   */
+  public ClusterTls(
+      Supplier<Credentials> credentials, BiPredicate<Id, X509Certificate> allowsAsManager) {
     this.credentials = credentials;
+    this.allowsAsManager = allowsAsManager;
   }
 
   /** Returns the node's current credentials. */
@@ -99,7 +113,10 @@ public final class ClusterTls {
     return CertificateChains.pathTo(root, chain)
         .map(path ->
             new Node.Tls(
-                CaPin.of(path.size() > 1 ? path.get(1) : root), CaPin.of(chain.getLast())));
+                CaPin.of(path.size() > 1 ? path.get(1) : root),
+                CaPin.of(chain.getLast()),
+                chain.getFirst().getNotBefore().toInstant(),
+                chain.getFirst().getNotAfter().toInstant()));
   }
 
   /**
@@ -123,15 +140,14 @@ public final class ClusterTls {
   public HttpServerOptions configureServer(HttpServerOptions options) {
     // Handshakes run on worker threads. After an election, hundreds of them would otherwise block
     // the event loop, which also serves heartbeats and API requests.
-    return configureMember(options)
-        .setTrustOptions(TrustOptions.wrap(trustManager().withUserCertificates()))
+    return configureMember(options, trustManager().withUserCertificates())
         .setClientAuth(ClientAuth.REQUEST)
         .setSslEngineOptions(new JdkSSLEngineOptions().setUseWorkerThread(true));
   }
 
   /** Configures client options for a cluster member that connects to a manager. */
   public <O extends ClientOptionsBase> O configureClient(O options) {
-    return configureMember(options);
+    return configureMember(options, clientTrustManager());
   }
 
   /** Configures client options for a new node that connects to a manager with a join token. */
@@ -156,6 +172,22 @@ public final class ClusterTls {
     return ClusterTrustManager.of(this::selectRoot, this::acceptsExpired);
   }
 
+  /** Returns the trust manager for sessions and renewals, whose server controls this node. */
+  ClusterTrustManager clientTrustManager() {
+    return ClusterTrustManager.of(
+        chain -> {
+          X509Certificate root = selectRoot(chain);
+          if (acceptsExpired()) {
+            Id node = NodeIdentity.of(chain[0]).node();
+            if (!allowsAsManager.test(node, chain[0])) {
+              throw ExpiredCertificates.notLatest(node);
+            }
+          }
+          return root;
+        },
+        this::acceptsExpired);
+  }
+
   /**
    * Returns the trusted root. A peer that has replaced the root of this node's certificate would
    * just close the connection, so this method detects that case in order to report the reason.
@@ -175,9 +207,9 @@ public final class ClusterTls {
     return root;
   }
 
-  private <O extends TCPSSLOptions> O configureMember(O options) {
+  private <O extends TCPSSLOptions> O configureMember(O options, TrustManager trust) {
     options.setKeyCertOptions(KeyCertOptions.wrap(new NodeKeyManager(credentials)));
-    return enableTls(options, trustManager());
+    return enableTls(options, trust);
   }
 
   private static <O extends TCPSSLOptions> O enableTls(O options, TrustManager trust) {

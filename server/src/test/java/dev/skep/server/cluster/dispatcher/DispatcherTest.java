@@ -619,6 +619,16 @@ class DispatcherTest {
   }
 
   @Test
+  void requestsCertificateRenewalWhenSessionOutlivesItsCertificate() {
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    // The fixture has no real root certificate, so its pin is empty.
+    channel.roots = Optional.of(new Node.Tls("", "", Instant.EPOCH, Instant.EPOCH));
+    sendHello(channel);
+
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.RENEW);
+  }
+
+  @Test
   void followerRedirectsToLeader() {
     store.setView(ControllableStore.followerView(M2));
 

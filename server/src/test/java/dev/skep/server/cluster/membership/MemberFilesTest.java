@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,7 @@ class MemberFilesTest {
               new HostPort("0.0.0.0", 2378),
               "")
           .withManagers(List.of(new ManagerAddress(NODE, "10.0.0.1:2377")))
-          .withPeers(List.of(new RaftPeer(NODE, "10.0.0.1:2378")));
+          .withPeers(List.of(new RaftPeer(NODE, "10.0.0.1:2378", Instant.EPOCH)));
 
   private final Path data;
   private final MemberFiles files;

@@ -19,6 +19,8 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.wire.rest.CaView;
+import dev.skep.server.cluster.membership.MemberRecord;
+import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
 import dev.skep.server.ops.view.CaViews;
 import java.security.KeyPair;
 import java.security.SecureRandom;
@@ -27,6 +29,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -173,8 +176,33 @@ class RootRotationTest {
     submit(RotationAdmission::finish);
 
     assertThat(tls.rootsOf(old.chain())).isEmpty();
-    assertThat(tls.rootsOf(renewed.chain()))
-        .contains(new Node.Tls(CaPin.of(renewed.issuer()), CaPin.of(first.root())));
+    assertThat(tls.rootsOf(renewed.chain()).orElseThrow())
+        .extracting(Node.Tls::issuer, Node.Tls::trustRoot)
+        .containsExactly(CaPin.of(renewed.issuer()), CaPin.of(first.root()));
+  }
+
+  @Test
+  void recoveringNodeConnectsOnlyToTheLatestExpiredCertificateOfAManager() throws Exception {
+    Credentials own = issue();
+    Instant latest = Instant.now().minus(Duration.ofDays(100)).truncatedTo(ChronoUnit.SECONDS);
+    List<RaftPeer> peers = List.of(new RaftPeer(LEADER, "m1:2", latest));
+    MemberRecord record = new MemberRecord("", "", "", "", "", List.of(), peers, null);
+    ClusterTls tls = new ClusterTls(() -> own, record::allowsAsManager);
+    tls.acceptExpiredFor(Duration.ofHours(1));
+
+    connect(tls, latest);
+
+    assertThatThrownBy(() -> connect(tls, latest.minusSeconds(1)))
+        .hasMessageContaining("not the latest one");
+  }
+
+  /** Verifies a manager whose certificate was valid for one day. */
+  private void connect(ClusterTls tls, Instant validFrom) throws Exception {
+    X509Certificate expired =
+        TestCertificateAuthority.reissue(
+            first, issue().certificate(), validFrom, validFrom.plus(Duration.ofDays(1)));
+    tls.clientTrustManager()
+        .checkServerTrusted(new X509Certificate[] {expired, first.root()}, "EC");
   }
 
   @Test
@@ -266,7 +294,9 @@ class RootRotationTest {
     Node.Tls tls =
         new Node.Tls(
             CaPin.of(Pem.certificate(trust().signingCertificate())),
-            CaPin.of(Pem.certificate(trust().caCertificate())));
+            CaPin.of(Pem.certificate(trust().caCertificate())),
+            Instant.EPOCH,
+            Instant.EPOCH);
     commit(new Mutation.DescribeNode(node.id(), node.description().withTls(tls)));
   }
 

@@ -3,12 +3,18 @@ package dev.skep.server.cluster.pki;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
+import java.math.BigInteger;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Date;
 import java.util.List;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** A cluster CA for tests that issues certificates for any node and role. */
 public final class TestCertificateAuthority {
@@ -43,6 +49,23 @@ public final class TestCertificateAuthority {
     } catch (CertificateException e) {
       throw new AssertionError(e);
     }
+  }
+
+  /** Returns a copy of a certificate that has the given validity period and no extensions. */
+  public static X509Certificate reissue(
+      ClusterCa ca, X509Certificate certificate, Instant from, Instant until) throws Exception {
+    JcaX509v3CertificateBuilder builder =
+        new JcaX509v3CertificateBuilder(
+            ca.root(),
+            BigInteger.valueOf(System.nanoTime()).abs(),
+            Date.from(from),
+            Date.from(until),
+            certificate.getSubjectX500Principal(),
+            certificate.getPublicKey());
+    return new JcaX509CertificateConverter()
+        .getCertificate(
+            builder.build(
+                new JcaContentSignerBuilder(ClusterCa.SIGNATURE_ALGORITHM).build(ca.key())));
   }
 
   public ClusterTls tls(Id node, Node.Role role) {

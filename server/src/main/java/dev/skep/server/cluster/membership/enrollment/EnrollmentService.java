@@ -21,12 +21,14 @@ import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
 import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.server.cluster.pki.ExpiredCertificates;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SigningRequest;
 import dev.skep.server.cluster.pki.SwarmJoinToken;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -34,6 +36,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -96,7 +99,8 @@ public final class EnrollmentService {
               node,
               role,
               request.availability(),
-              request.description(),
+              // Only a TLS handshake shows which certificates a node uses.
+              request.description().withTls(null),
               Optional.of(request.manager()));
       if (role == Node.Role.MANAGER) {
         if (!request.readyForProbe()) {
@@ -119,13 +123,22 @@ public final class EnrollmentService {
     }
   }
 
-  /** Issues a new certificate to a member, with the member's current desired role. */
-  public EnrollmentProtocol.Response renew(Id member, EnrollmentProtocol.Request request) {
+  /**
+   * Issues a new certificate to a member, with the member's current desired role.
+   *
+   * @param presented the member's certificate, which may have expired during a recovery
+   */
+  public EnrollmentProtocol.Response renew(
+      Id member, X509Certificate presented, EnrollmentProtocol.Request request) {
     Optional<EnrollmentProtocol.Response> redirect = redirectToLeader();
     if (redirect.isPresent()) {
       return redirect.get();
     }
-    Node node = node(access.store().state(), member);
+    Node node = node(Await.on(access.store().latest()), member);
+    if (ExpiredCertificates.isReplaced(presented, validFrom(node))) {
+      throw new LifecycleException(
+          Reason.NOT_MEMBER, "node " + member + " has replaced this certificate with a newer one");
+    }
     if (node.role() == Node.Role.WORKER && node.manager() != null) {
       throw new LifecycleException(Reason.TIMEOUT, "the node is being demoted; try again");
     }
@@ -288,7 +301,12 @@ public final class EnrollmentService {
     return state.nodesById().stream()
         .flatMap(node ->
             Stream.ofNullable(node.manager())
-                .map(manager -> new RaftPeer(node.id(), manager.raftAddress())))
+                .map(manager -> new RaftPeer(node.id(), manager.raftAddress(), validFrom(node))))
         .toList();
+  }
+
+  private static @Nullable Instant validFrom(Node node) {
+    Node.@Nullable Tls tls = node.description().tls();
+    return tls == null ? null : tls.validFrom();
   }
 }

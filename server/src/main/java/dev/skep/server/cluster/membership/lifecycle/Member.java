@@ -12,6 +12,7 @@ import dev.skep.server.cluster.dispatcher.client.KnownManagers;
 import dev.skep.server.cluster.dispatcher.client.SessionClient;
 import dev.skep.server.cluster.dispatcher.client.TunnelRequestListener;
 import dev.skep.server.cluster.dispatcher.client.WebSocketConnector;
+import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.MemberRecord;
 import dev.skep.server.cluster.membership.MemberRecordFile;
@@ -95,6 +96,7 @@ public final class Member implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofVirtual().name("skep-member-maintenance").factory());
   private volatile String error = "";
+  private volatile String expiredRenewalRejection = "";
   private volatile boolean closed;
   private volatile Optional<String> cloneError;
   private volatile boolean started;
@@ -109,7 +111,12 @@ public final class Member implements AutoCloseable {
     this.files = files;
     this.record = new MemberRecordFile(files);
     this.credentials = files.credentials();
-    this.tls = new ClusterTls(() -> credentials);
+    if (!identity().isManager()) {
+      // A crash during a promotion or demotion can leave the cluster key and the store behind.
+      files.deleteManagerFiles();
+    }
+    this.tls =
+        new ClusterTls(() -> credentials, (node, peer) -> record.get().allowsAsManager(node, peer));
     this.renewalFraction = environment.random().nextDouble();
     this.managers =
         new KnownManagers(record.get().managers(), this::onManagersChanged, environment.random());
@@ -205,6 +212,10 @@ public final class Member implements AutoCloseable {
         renew();
       }
     } catch (IOException e) {
+      if (e.getCause() instanceof LifecycleException rejection
+          && rejection.reason() == LifecycleException.Reason.NOT_MEMBER) {
+        expiredRenewalRejection = String.valueOf(rejection.getMessage());
+      }
       LOG.debug("failed to renew the expired certificate; will retry: {}", e.getMessage());
     } catch (RuntimeException e) {
       LOG.error("failed to renew the expired certificate", e);
@@ -324,12 +335,8 @@ public final class Member implements AutoCloseable {
 
   /** Returns the current user-facing error, or an empty string if there is none. */
   String error() {
-    if (isExpired()) {
-      return "This node's certificate expired at "
-          + credentials.certificate().getNotAfter().toInstant()
-          + ". If this host's clock is correct, run 'skep swarm ca --recover' on each manager.";
-    }
-    return error.isEmpty() ? role.error() : error;
+    return ExpiryErrors.of(credentials, environment.clock().instant(), expiredRenewalRejection)
+        .orElseGet(() -> error.isEmpty() ? role.error() : error);
   }
 
   NodeAgent agent() {
@@ -406,6 +413,10 @@ public final class Member implements AutoCloseable {
     try {
       KeyPair pair = EcKeys.generate();
       EnrollmentProtocol.Response response = renewalClient.request(credentials, pair, timeout);
+      if (closed) {
+        // The node may have left, and the files may already belong to another cluster.
+        throw new IOException("this node's membership was stopped during the renewal");
+      }
       Credentials renewed = response.credentials(pair.getPrivate());
       if (renewed.identity().isManager()) {
         // Save the cluster key first, because a manager certificate without it would be useless
@@ -417,6 +428,7 @@ public final class Member implements AutoCloseable {
       }
       files.save(renewed);
       credentials = renewed;
+      expiredRenewalRejection = "";
       LOG.atInfo().addKeyValue("role", renewed.identity().role()).log("certificate renewed");
       if (renewed.identity().isManager()) {
         role.start(renewed.identity());

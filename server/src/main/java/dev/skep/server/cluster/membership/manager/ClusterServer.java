@@ -43,6 +43,7 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -234,10 +235,14 @@ final class ClusterServer implements AutoCloseable {
     switch (request.path()) {
       case SessionSocket.PATH -> openSession(peer, request);
       case NodeTunnels.PATH -> tunnels.onConnection(peer, request);
-      case EnrollmentProtocol.RENEW_PATH ->
-          readAndRespond(request, renewal -> enrollment.renew(peer.node(), renewal));
+      case EnrollmentProtocol.RENEW_PATH -> renew(peer, request);
       case null, default -> serveApi(peer, request);
     }
+  }
+
+  private void renew(NodeIdentity peer, HttpServerRequest request) {
+    X509Certificate presented = ClusterTls.peerChain(request.connection().sslSession()).getFirst();
+    readAndRespond(request, renewal -> enrollment.renew(peer.node(), presented, renewal));
   }
 
   private void serveApi(NodeIdentity peer, HttpServerRequest request) {

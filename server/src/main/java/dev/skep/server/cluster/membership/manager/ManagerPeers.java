@@ -13,6 +13,7 @@ import dev.skep.server.cluster.membership.MemberRecord;
 import dev.skep.server.cluster.membership.MemberRecordFile;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentService;
 import dev.skep.server.cluster.pki.ClusterTls;
+import dev.skep.server.cluster.pki.ExpiredCertificates;
 import dev.skep.store.atomix.transport.AddressBook;
 import dev.skep.store.atomix.transport.PeerVerifier;
 import java.net.InetSocketAddress;
@@ -100,6 +101,9 @@ final class ManagerPeers implements AddressBook, PeerVerifier {
     if (tls.rootsOf(chain).isEmpty()) {
       throw new CertificateException(
           "the root CA of the certificate of node " + peer.node() + " was replaced");
+    }
+    if (!record.get().allowsAsManager(peer.node(), chain.getFirst())) {
+      throw ExpiredCertificates.notLatest(peer.node());
     }
     // Reject the peer only if the local state is up to date. A manager that joined recently may be
     // needed for the quorum, or may be the leader that sends the missing entries. Accepting it is

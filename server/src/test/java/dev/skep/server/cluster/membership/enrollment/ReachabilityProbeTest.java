@@ -108,7 +108,7 @@ class ReachabilityProbeTest {
 
   @Test
   void errorIncludesPortWhenLeaderIsUnreachable() {
-    List<RaftPeer> leader = List.of(new RaftPeer(OTHER, raft.toString()));
+    List<RaftPeer> leader = List.of(new RaftPeer(OTHER, raft.toString(), null));
     assertThatThrownBy(() -> ProbeListener.checkReachable(leader))
         .hasMessageStartingWith("could not connect to the leader's Raft address " + raft + ": ")
         .hasMessageContaining("Open port " + raft.port() + "/tcp");

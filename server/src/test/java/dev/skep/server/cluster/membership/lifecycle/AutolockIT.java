@@ -176,6 +176,21 @@ class AutolockIT {
     assertThat(restart("c").info().state()).isEqualTo(State.ACTIVE);
   }
 
+  @Test
+  void workerDeletesKeysThatAnInterruptedDemotionLeftBehind() throws IOException {
+    start("a").init();
+    start("b").join(node("a"), Role.WORKER);
+    node("b").close();
+    Path member = files.resolve("b/member");
+    Files.copy(files.resolve("a/member/cluster.key"), member.resolve("cluster.key"));
+    Files.createDirectory(member.resolve("store"));
+
+    restart("b");
+
+    assertThat(member.resolve("cluster.key")).doesNotExist();
+    assertThat(member.resolve("store")).doesNotExist();
+  }
+
   /** Returns a scan for all keys and secrets that a running manager has. */
   private DiskScan secretsOf(String name, UnlockKey key) throws IOException {
     MemberFiles unlocked = new MemberFiles(files.resolve(name));

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.skep.admission.node.ClusterAdmission;
+import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.node.NodeUpdate;
 import dev.skep.admission.node.RotationAdmission;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
+import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.CaView;
 import dev.skep.server.cluster.membership.InitRequest;
@@ -19,19 +22,23 @@ import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.pki.NewRoot;
+import dev.skep.server.cluster.pki.TestCertificateAuthority;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.ops.view.CaViews;
 import io.vertx.core.Vertx;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,6 +48,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -193,17 +202,103 @@ class CertificateLifecycleIT {
     TestNode manager = form(1, 1);
     Credentials expiredManager = expired("m1", manager);
     Credentials expiredWorker = expired("w1", manager);
-    node("w1").close();
-    new MemberFiles(files.resolve("w1")).save(expiredWorker);
     assertThat(status(new ClusterTls(() -> expiredManager).context(), manager)).isEqualTo("closed");
 
     manager.daemon.acceptExpiredCertificates(RECOVERY);
-    restart("w1");
+    restartWith("w1", expiredWorker);
 
     assertThat(status(new ClusterTls(() -> expiredManager).context(), manager)).isEqualTo("403");
     awaitRecovered();
     manager.daemon.acceptExpiredCertificates(Duration.ZERO);
     assertThat(status(new ClusterTls(() -> expiredManager).context(), manager)).isEqualTo("closed");
+  }
+
+  @Test
+  void recoveryRejectsReplacedCertificatesAndRemovedNodes() throws Exception {
+    TestNode manager = form(1, 2);
+    Credentials replaced = expired("w1", manager, Duration.ofDays(60));
+    Credentials removed = expired("w2", manager);
+    String id = node("w2").id().toString();
+    submit(manager, (state, request) -> NodeAdmission.remove(state, request, id, true));
+    manager.daemon.acceptExpiredCertificates(RECOVERY);
+
+    restartWith("w1", replaced);
+    restartWith("w2", removed);
+
+    eventually()
+        .until(() -> !credentials("w1").equals(replaced) || error("w1").contains("newer one"));
+    assertThat(credentials("w1")).isEqualTo(replaced);
+    eventually().until(() -> error("w2").contains("no longer part of this cluster"));
+    assertThat(credentials("w2")).isEqualTo(removed);
+  }
+
+  @Test
+  @Tag("soak")
+  void raftPortAcceptsOnlyTheLatestCertificatesOfCurrentManagersDuringRecovery() throws Exception {
+    TestNode first = form(3, 0);
+    Credentials latest = expired("m2", first);
+    Credentials replaced = expired("m2", first, Duration.ofDays(60));
+    Credentials demoted = expired("m3", first);
+    changeRole(first, "m3", Role.WORKER);
+    eventually().until(() -> new MemberFiles(files.resolve("m1")).record().peers().size() == 2);
+    expireAll(first);
+
+    // Without a quorum, this manager cannot load the cluster state.
+    node("m1").daemon.acceptExpiredCertificates(RECOVERY);
+
+    eventually().until(() -> raftAccepts(node("m1"), latest));
+    assertThat(raftAccepts(node("m1"), replaced)).as("a replaced certificate").isFalse();
+    assertThat(raftAccepts(node("m1"), demoted)).as("a former manager").isFalse();
+  }
+
+  @Test
+  @Tag("soak")
+  void clusterRecoversAfterItsRootHasExpired() throws Exception {
+    TestNode first = form(2, 1);
+    Instant expiry = Instant.now().plusSeconds(30);
+    rotate(first, expiry.atOffset(ZoneOffset.UTC).minusYears(20).toInstant());
+    awaitRotated(first);
+    eventually().until(() -> Instant.now().isAfter(expiry));
+    nodes.values().forEach(TestNode::close);
+    for (String name : nodes.keySet()) {
+      assertThat(restart(name).info().error()).contains("root certificate expired");
+    }
+
+    nodes.values().forEach(node -> node.daemon.acceptExpiredCertificates(RECOVERY));
+    eventually().until(() -> node("m1").info().controlAvailable());
+    rotate(node("m1"));
+    awaitRotated(node("m1"));
+
+    for (String name : nodes.keySet()) {
+      restart(name);
+    }
+    awaitRecovered();
+  }
+
+  @Test
+  @Tag("soak")
+  void overlappingAndConsecutiveRotationsSurviveRoleChanges() throws Exception {
+    TestNode first = form(2, 2);
+    node("w2").close();
+    rotate(first);
+    changeRole(first, "w1", Role.MANAGER);
+    eventually().until(() -> node("w1").info().controlAvailable());
+    rotate(first);
+    eventually().ignoreExceptions().until(() -> changeRole(first, "m2", Role.WORKER));
+    restart("w2");
+    eventually().until(() -> !view(first).rotationInProgress());
+
+    // Each rotation starts before the nodes have removed the previous root.
+    for (int i = 0; i < CertificateChains.MAX_LENGTH; i++) {
+      rotate(first);
+      eventually().until(() -> !view(first).rotationInProgress());
+    }
+    awaitRotated(first);
+
+    assertThat(view(first).excluded()).isEmpty();
+    assertThat(credentials("m2").identity().isManager()).isFalse();
+    assertThat(credentials("w2").chain()).hasSize(CertificateChains.MAX_LENGTH);
+    start("m3").join(first, Role.MANAGER);
   }
 
   /** Forms a cluster of the nodes m1, m2, ... and w1, w2, ..., and returns its leader. */
@@ -234,23 +329,51 @@ class CertificateLifecycleIT {
     }
   }
 
+  /** Returns a node's current credentials as they are after they have expired. */
   private Credentials expired(String name, TestNode manager) throws Exception {
-    SecureRandom random = new SecureRandom();
+    return expired(name, manager, Duration.ZERO);
+  }
+
+  /** Returns expired credentials that were issued some time before the node's current ones. */
+  private Credentials expired(String name, TestNode manager, Duration earlier) throws Exception {
     Cluster.Trust trust = state(manager).cluster().orElseThrow().trust();
     EnvelopeCipher cipher =
-        new EnvelopeCipher(new MemberFiles(files.resolve("m1")).clusterKey(), random);
+        new EnvelopeCipher(new MemberFiles(files.resolve("m1")).clusterKey(), new SecureRandom());
     Credentials current = credentials(name);
-    List<X509Certificate> chain = new ArrayList<>(ClusterCa.issuerChain(trust));
-    chain.addFirst(
-        ClusterCa.signing(trust, cipher)
-            .issueCertificate(
-                current.certificate().getPublicKey(),
-                current.identity(),
-                List.of("127.0.0.1"),
-                Instant.now().minus(Duration.ofDays(100)),
-                Duration.ofDays(90),
-                random));
+    Instant from = current.certificate().getNotBefore().toInstant().minus(earlier);
+    List<X509Certificate> chain = new ArrayList<>(current.chain());
+    chain.set(
+        0,
+        TestCertificateAuthority.reissue(
+            ClusterCa.signing(trust, cipher), current.certificate(), from, from.plusSeconds(1)));
     return Credentials.of(current.key(), chain);
+  }
+
+  private void restartWith(String name, Credentials credentials) throws IOException {
+    node(name).close();
+    new MemberFiles(files.resolve(name)).save(credentials);
+    restart(name);
+  }
+
+  /** Returns whether a manager's Raft port keeps a connection open after the handshake. */
+  private static boolean raftAccepts(TestNode manager, Credentials peer) throws Exception {
+    ClusterTls tls = new ClusterTls(() -> peer);
+    tls.acceptExpiredFor(RECOVERY);
+    try (Socket socket =
+        tls.context().getSocketFactory().createSocket(manager.raft.host(), manager.raft.port())) {
+      socket.setSoTimeout(60_000);
+      SSLParameters parameters = new SSLParameters();
+      parameters.setApplicationProtocols(new String[] {"skep-peer/1"});
+      ((SSLSocket) socket).setSSLParameters(parameters);
+      ((SSLSocket) socket).startHandshake();
+      socket.setSoTimeout(3_000);
+      socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+      return false;
+    } catch (SocketTimeoutException e) {
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private void awaitRecovered() {
@@ -262,15 +385,34 @@ class CertificateLifecycleIT {
             state(node("m1")).nodes().allMatch(node -> node.status().state() == Node.State.READY));
   }
 
-  private static void rotate(TestNode manager) {
+  private void rotate(TestNode manager) throws IOException {
+    rotate(manager, Instant.now());
+  }
+
+  private void rotate(TestNode manager, Instant rootCreatedAt) throws IOException {
+    SecureRandom random = new SecureRandom();
+    EnvelopeCipher cipher =
+        new EnvelopeCipher(new MemberFiles(files.resolve("m1")).clusterKey(), random);
     submit(
         manager,
         (state, request) -> {
-          NewRoot root =
-              manager.daemon.cluster().newRoot(state.cluster().orElseThrow().trust(), "", "");
+          Cluster.Trust trust = state.cluster().orElseThrow().trust();
+          NewRoot root = NewRoot.create(trust, "", "", cipher, rootCreatedAt, random);
           return RotationAdmission.start(
               state, request, root.rotation(), root.crossCertificate(), Optional.empty());
         });
+  }
+
+  private boolean changeRole(TestNode manager, String name, Role role) {
+    String id = node(name).id().toString();
+    submit(
+        manager,
+        (state, request) -> NodeAdmission.update(state, request, id, NodeUpdate.role(role)));
+    return true;
+  }
+
+  private String error(String name) {
+    return node(name).info().error();
   }
 
   private static void awaitRotated(TestNode manager) {
