@@ -12,12 +12,13 @@ public final class Ownership {
 
   /**
    * Rejects the removal of an object that a stack or an apply set owns, because the next apply
-   * would create it again. Objects left over from a stack that has no services can be removed.
+   * would create it again. Objects left over from a stack that has no services can be removed, and
+   * so can those that only have a stack's label and appear in none of its revisions.
    */
   public static void checkNotOwned(ClusterState state, Resource resource) {
     String stack = resource.meta().labels().get(Stack.NAMESPACE_LABEL);
     if (stack != null
-        && state.idByName(Kind.STACK, stack).isPresent()
+        && state.stackByName(stack).filter(it -> declares(it, resource)).isPresent()
         && hasServices(state, stack)) {
       throw ownedBy(resource, "stack " + stack, "remove it from the stack's files instead");
     }
@@ -32,6 +33,15 @@ public final class Ownership {
               "set " + set.meta().name(),
               "remove it from the set's manifests and apply them with --prune instead");
         });
+  }
+
+  private static boolean declares(Stack stack, Resource resource) {
+    return stack.revisions().stream()
+        .anyMatch(revision ->
+            resource.kind() == Kind.NETWORK
+                ? revision.networks().stream()
+                    .anyMatch(it -> it.name().equals(resource.meta().name()))
+                : revision.payloads().anyMatch(it -> it.object().equals(resource.id())));
   }
 
   private static boolean hasServices(ClusterState state, String stack) {

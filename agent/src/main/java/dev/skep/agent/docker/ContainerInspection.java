@@ -13,7 +13,6 @@ import dev.skep.agent.docker.EngineModel.InspectedConfig;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.api.model.Task.HostPort;
-import dev.skep.api.value.MountCredentials;
 import dev.skep.api.value.Protocol;
 import java.time.Duration;
 import java.time.Instant;
@@ -101,7 +100,7 @@ final class ContainerInspection {
   }
 
   private static String error(ContainerState state) {
-    return MountCredentials.redact(orEmpty(state.getError()));
+    return EngineErrors.redact(orEmpty(state.getError()));
   }
 
   private static Health health(@Nullable HealthState state) {

@@ -4,7 +4,6 @@ import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.value.MountCredentials;
 import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +16,7 @@ public final class EngineApiException extends IOException {
   private final int status;
 
   EngineApiException(int status, String body) {
-    super(MountCredentials.redact(message(body).orElse("Status " + status + ": " + body).strip()));
+    super(EngineErrors.redact(message(body).orElse("Status " + status + ": " + body).strip()));
     this.status = status;
   }
 

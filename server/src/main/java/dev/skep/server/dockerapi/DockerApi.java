@@ -84,6 +84,11 @@ public final class DockerApi implements AutoCloseable {
           .handler(BodyHandler.create(false).setBodyLimit(DockerRoute.MAX_BODY_BYTES))
           .handler(context -> handle(context, route));
     }
+    for (DockerRoute route : EngineSubstitutes.routes()) {
+      router
+          .routeWithRegex(route.method(), route.pattern())
+          .handler(context -> substitute(context, route));
+    }
     router.route().handler(this::passThrough);
   }
 
@@ -131,6 +136,14 @@ public final class DockerApi implements AutoCloseable {
     DockerRequest request = request(context);
     proxy.forward(context.request(), request.ops().containers().localEngine(), request.uri());
     auditor(context).relayed();
+  }
+
+  private void substitute(RoutingContext context, DockerRoute route) {
+    if (request(context).hasEngineAccess()) {
+      passThrough(context);
+    } else {
+      handle(context, route);
+    }
   }
 
   private void handle(RoutingContext context, DockerRoute route) {

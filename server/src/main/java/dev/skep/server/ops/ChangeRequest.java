@@ -2,6 +2,7 @@ package dev.skep.server.ops;
 
 import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.PolicyViolation;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.diff.FieldChange;
@@ -92,6 +93,20 @@ record ChangeRequest(
   /** Rejects the request unless the requester manages the object. */
   void requireManaged(Resource object) {
     AccessReview.checkObject(principal.access(), object);
+  }
+
+  /**
+   * Returns a function that first checks that the requester manages an object, so that the request
+   * is reported and audited as denied even if it would also fail for another reason.
+   */
+  AdmissionFunction forManaged(Kind kind, String ref, AdmissionFunction admission) {
+    return (state, request) -> {
+      requireManaged(
+          kind == Kind.SERVICE
+              ? ObjectLookup.service(state, ref)
+              : ObjectLookup.named(state, kind, Resource.class, ref));
+      return admission.evaluate(state, request);
+    };
   }
 
   /** Returns a function that rejects a transaction that exceeds the requester's rights. */

@@ -21,6 +21,7 @@ import dev.skep.server.ops.view.ObjectViews;
 import dev.skep.server.ops.view.Redaction;
 import dev.skep.server.ops.watch.EventSink;
 import dev.skep.server.ops.watch.ObjectFeed;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -99,6 +100,10 @@ public final class ClusterReader {
 
   /** Reads the cause of a task's failure, as described in {@link ClusterLogs#readFailure}. */
   public CompletionStage<TaskFailureView> failure(Task task) {
-    return logs.readFailure(state(), task);
+    ClusterState state = state();
+    boolean revealed =
+        redaction.reveals(
+            state.serviceRevision(task.revision()).map(it -> it.spec().labels()).orElse(Map.of()));
+    return logs.readFailure(state, task).thenApply(view -> revealed ? view : Redaction.hide(view));
   }
 }

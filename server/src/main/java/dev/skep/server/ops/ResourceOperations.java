@@ -94,21 +94,27 @@ public final class ResourceOperations {
 
   /** Removes a network, secret or config. Fails if it is in use. */
   public CompletionStage<ChangeReport> remove(Kind kind, String ref) {
-    return authorizer.changeStacks().commit(removal(kind, ref));
+    ChangeRequest change = authorizer.changeStacks();
+    return change.commit(removal(change, kind, ref));
   }
 
   /** Removes a network, secret or config, after waiting for the stopping tasks that use it. */
   public CompletionStage<Void> removeWhenReleased(Kind kind, String ref) {
-    return new DeleteOperation(authorizer.changeStacks(), kind, ref, removal(kind, ref)).remove();
+    ChangeRequest change = authorizer.changeStacks();
+    return new DeleteOperation(change, kind, ref, removal(change, kind, ref)).remove();
   }
 
-  private static AdmissionFunction removal(Kind kind, String ref) {
-    return (state, request) ->
-        switch (kind) {
-          case NETWORK -> NetworkAdmission.remove(state, request, ref);
-          case SECRET, CONFIG -> PayloadAdmission.remove(state, request, kind, ref);
-          default -> throw new IllegalArgumentException("not a network, secret or config: " + kind);
-        };
+  private static AdmissionFunction removal(ChangeRequest change, Kind kind, String ref) {
+    return change.forManaged(
+        kind,
+        ref,
+        (state, request) ->
+            switch (kind) {
+              case NETWORK -> NetworkAdmission.remove(state, request, ref);
+              case SECRET, CONFIG -> PayloadAdmission.remove(state, request, kind, ref);
+              default ->
+                  throw new IllegalArgumentException("not a network, secret or config: " + kind);
+            });
   }
 
   /** Stores the credentials for a registry in the cluster. */

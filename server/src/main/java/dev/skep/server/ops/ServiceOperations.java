@@ -5,6 +5,7 @@ import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
+import dev.skep.admission.images.ResolvedImage;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceEdit;
 import dev.skep.admission.stack.StackAdmission;
@@ -78,10 +79,10 @@ public final class ServiceOperations {
                   pinning.applyTo(
                       buildSpec(() -> ServiceChange.update(current, body.flags())),
                       Optional.of(current));
-          return (state, request) -> {
-            change.requireManaged(ObjectLookup.service(state, ref));
-            return ServiceAdmission.update(state, request, ref, edit);
-          };
+          return change.forManaged(
+              Kind.SERVICE,
+              ref,
+              (state, request) -> ServiceAdmission.update(state, request, ref, edit));
         });
   }
 
@@ -139,9 +140,13 @@ public final class ServiceOperations {
 
   /** Sets the number of replicas of a replicated service. */
   public CompletionStage<ServiceView.ScaleResponse> scale(String ref, long replicas) {
-    return authorizer
-        .changeStacks()
-        .submit((state, request) -> ServiceAdmission.scale(state, request, ref, replicas))
+    ChangeRequest change = authorizer.changeStacks();
+    return change
+        .submit(
+            change.forManaged(
+                Kind.SERVICE,
+                ref,
+                (state, request) -> ServiceAdmission.scale(state, request, ref, replicas)))
         .thenApply(result -> {
           Service service = ObjectLookup.service(result.committed().state(), ref);
           return new ServiceView.ScaleResponse(
@@ -158,10 +163,10 @@ public final class ServiceOperations {
    * @param force whether to accept that the service is left without an eligible node
    */
   public CompletionStage<ChangeReport> rollback(String ref, boolean force) {
-    return authorizer
-        .changeStacks()
-        .withForce(force)
-        .commit((state, request) -> ServiceAdmission.rollback(state, request, ref));
+    ChangeRequest change = authorizer.changeStacks().withForce(force);
+    return change.commit(
+        change.forManaged(
+            Kind.SERVICE, ref, (state, request) -> ServiceAdmission.rollback(state, request, ref)));
   }
 
   /** Removes a service. Its tasks stop afterward. */
@@ -190,6 +195,27 @@ public final class ServiceOperations {
     public String toString() {
       return "ImageAuth[" + image + "]";
     }
+  }
+
+  /**
+   * Looks up an image for a client that pins the digest itself. It uses the same credentials and
+   * limits as the lookup of an apply, and so reveals nothing that a dry run does not.
+   */
+  public CompletionStage<ResolvedImage> resolveImage(ImageAuth auth) {
+    ChangeRequest change = authorizer.changeStacks();
+    String image;
+    try {
+      image = ImageName.parse(auth.image());
+    } catch (IllegalArgumentException e) {
+      throw Rejection.invalid(String.valueOf(e.getMessage()));
+    }
+    return images
+        .find(
+            Set.of(image),
+            ResolveImageMode.ALWAYS,
+            loginsOf(change, auth)
+                .withClusterFallback(change.cluster(), change.principal().access()))
+        .thenApply(pinning -> pinning.resolved().getOrDefault(image, ResolvedImage.unknown("")));
   }
 
   /**
@@ -235,13 +261,17 @@ public final class ServiceOperations {
 
   private static CompletionStage<SubmitResult> submit(
       ChangeRequest change, ImageAuth auth, AdmissionFunction admission) {
+    return withLogins(change, loginsOf(change, auth), admission).thenCompose(change::submit);
+  }
+
+  private static RequestLogins loginsOf(ChangeRequest change, ImageAuth auth) {
     RequestLogins logins = RequestLogins.empty();
     try {
       logins.add(ImageName.of(auth.image()).registry(), auth.credentials());
     } catch (RejectedException e) {
       LOG.warn("ignoring invalid registry credentials from {}: {}", change.actor(), e.getMessage());
     }
-    return withLogins(change, logins, admission).thenCompose(change::submit);
+    return logins;
   }
 
   /**

@@ -1,5 +1,7 @@
 package dev.skep.server.access;
 
+import dev.skep.admission.images.ImagePinning;
+import dev.skep.admission.images.ResolvedImage;
 import dev.skep.api.model.Access;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ImageName;
@@ -53,6 +55,14 @@ import java.util.function.Function;
 final class AccessFixture implements AutoCloseable {
   static final Access SHOP_DEPLOYER = Access.deployer(List.of("shop", "shop-*"));
 
+  /** The digest of every image whose name contains {@code pushed}. */
+  static final String DIGEST = "sha256:" + "a".repeat(64);
+
+  private static final String UNHEALTHY =
+      """
+      {"State":{"Health":{"Status":"unhealthy","Log":[{"ExitCode":1,"Output":"canary-output"}]}}}\
+      """;
+
   private static final long TIMEOUT_SECONDS = 30;
 
   /** The headers of the requests that were relayed to another node's daemon. */
@@ -85,6 +95,10 @@ final class AccessFixture implements AutoCloseable {
             vertx,
             peer,
             request -> {
+              if (request.path().matches(".*/containers/[^/]+/json")) {
+                request.response().putHeader("Content-Type", "application/json").end(UNHEALTHY);
+                return;
+              }
               if (request.path().endsWith("/logs")) {
                 logRequests.add(request.uri());
               } else if (request.path().startsWith("/skep/")) {
@@ -100,7 +114,14 @@ final class AccessFixture implements AutoCloseable {
           names.stream()
               .filter(name -> logins.apply(ImageName.of(name)).isPresent())
               .forEach(authenticatedLookups::add);
-          return ImageLookup.none().find(names, mode, logins);
+          Map<String, ResolvedImage> found = new HashMap<>();
+          names.stream()
+              .filter(name -> name.contains("pushed"))
+              .forEach(name ->
+                  found.put(name, ResolvedImage.inRegistry(DIGEST, List.of("linux/amd64"))));
+          return found.isEmpty()
+              ? ImageLookup.none().find(names, mode, logins)
+              : CompletableFuture.completedStage(new ImagePinning(mode, found));
         };
     ops =
         manager.operations(
@@ -129,6 +150,11 @@ final class AccessFixture implements AutoCloseable {
 
   ClusterState state() {
     return manager.store().state();
+  }
+
+  /** Reports the volumes of the node that serves the requests. */
+  void reportVolumes(String... names) {
+    manager.reportVolumes(manager.info().node().orElseThrow(), List.of(names));
   }
 
   /** Sends a request such as {@code GET /info}. The body of an event stream is not read. */

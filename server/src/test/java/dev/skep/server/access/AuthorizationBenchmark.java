@@ -71,6 +71,8 @@ public final class AuthorizationBenchmark {
   }
 
   private void run() {
+    // The same client on both sides shows how much of each result is noise.
+    measure(Access.ADMIN, "GET /skep/v1/services/shop_s1", _ -> "");
     measure(Access.VIEWER, "GET /skep/v1/services/shop_s1", _ -> "");
     measure(Access.VIEWER, "GET /services", _ -> "");
     // This response is identical for both clients, whereas redaction can shorten a viewer's.
@@ -93,8 +95,10 @@ public final class AuthorizationBenchmark {
       nanos[client][i / 2 % ROUNDS] = System.nanoTime() - begin;
     }
     double ratio = median(nanos[1]) / median(nanos[0]);
-    String role = limited.role().wireName();
-    MeasurementLog.cost("authorization: " + request + ", " + role + " / no token", ratio);
+    String role = limited.isAdmin() ? "no token again" : limited.role().wireName();
+    if (!limited.isAdmin()) {
+      MeasurementLog.cost("authorization: " + request + ", " + role + " / no token", ratio);
+    }
     System.out.printf(
         "%s: no token %.3f ms, %s %.3f ms, %+.1f%%%s%n",
         request,

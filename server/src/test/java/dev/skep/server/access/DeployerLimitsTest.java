@@ -241,6 +241,14 @@ class DeployerLimitsTest {
           POST /skep/v1/stacks/shop_old/rollback | `` | not one of your stacks
           POST /skep/v1/secrets | {"name":"tls_key","content":"YQ==","labels":{"NS":"shop"}} | starts with 'shop_'
           POST /skep/v1/networks | {"name":"proxy","labels":{"NS":"shop"}} | starts with 'shop_'
+          DELETE /skep/v1/secrets/billing_key | `` | belongs to stack billing
+          DELETE /skep/v1/configs/billing_settings | `` | belongs to stack billing
+          DELETE /skep/v1/networks/billing_default | `` | belongs to stack billing
+          DELETE /secrets/billing_key | `` | belongs to stack billing
+          DELETE /configs/billing_settings | `` | belongs to stack billing
+          DELETE /networks/billing_default | `` | belongs to stack billing
+          POST /skep/v1/services/billing_web/rollback | `` | belongs to stack billing
+          POST /skep/v1/services/billing_web/scale | {"replicas":1000000000} | belongs to stack billing
           DELETE /skep/v1/networks/shop_unlabeled | `` | has no com.docker.stack.namespace label
           POST /secrets/billing_key/update?version=1 | {"Name":"billing_key","Labels":{"NS":"shop"}} | belongs to stack billing
           POST /skep/v1/sets/apps/removal | {"objects":[{"kind":"stack","name":"billing"}]} | billing
@@ -441,5 +449,58 @@ class DeployerLimitsTest {
     cluster.require(SHOP_DEPLOYER, APPLY, files(both, true));
 
     assertThat(cluster.authenticatedLookups).containsExactly("shop-e.example.com/b:latest");
+
+    cluster.authenticatedLookups.clear();
+    cluster.send(SHOP_DEPLOYER, "GET /distribution/mail.example.com/a/json", "");
+    cluster.send(SHOP_DEPLOYER, "GET /distribution/shop-e.example.com/b/json", "");
+    assertThat(cluster.authenticatedLookups).containsExactly("shop-e.example.com/b:latest");
+  }
+
+  @Test
+  void dockerCliResolvesADigestWithItsOwnCredentials() {
+    RegistryName registry = RegistryName.of("own.example.com");
+
+    Response response =
+        cluster.send(
+            SHOP_DEPLOYER,
+            "GET /v1.44/distribution/own.example.com/team/pushed:1/json",
+            Map.of("X-Registry-Auth", RegistryAuth.of("ann", "secret").toHeader(registry)),
+            "",
+            reply -> reply.body().map(Object::toString));
+
+    assertThat(response.body())
+        .isEqualToIgnoringWhitespace(
+            """
+            {"Descriptor":{"digest":"%s"},"Platforms":[{"architecture":"amd64","os":"linux"}]}
+            """
+                .formatted(AccessFixture.DIGEST));
+    assertThat(cluster.authenticatedLookups).contains("own.example.com/team/pushed:1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"missing:1, 404", "pushed%3Fa=b, 400", "a%2F..%2Fpushed, 400"})
+  void digestLookupAcceptsOnlyAnImageName(String image, int status) {
+    assertThat(cluster.send(SHOP_DEPLOYER, "GET /distribution/" + image + "/json", "").status())
+        .isEqualTo(status);
+  }
+
+  @Test
+  void unusedObjectCannotBeRemovedIfTheStackDeclaresIt() {
+    cluster.apply("shop-f", compose("", "secrets: {s: {environment: SECRET}}"));
+
+    assertThat(cluster.send(SHOP_DEPLOYER, "DELETE /skep/v1/secrets/shop-f_s", "").body())
+        .contains("remove it from the stack's files");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"networks", "secrets", "configs"})
+  void objectWithAStackLabelCanBeRemovedIfTheStackDoesNotDeclareIt(String kind) {
+    String body =
+        """
+        {"name":"shop_extra","content":"YQ==","labels":{"com.docker.stack.namespace":"shop"}}\
+        """;
+    cluster.require(SHOP_DEPLOYER, "POST /skep/v1/" + kind, body);
+
+    cluster.require(SHOP_DEPLOYER, "DELETE /skep/v1/%1$s/shop_extra".formatted(kind), "");
   }
 }

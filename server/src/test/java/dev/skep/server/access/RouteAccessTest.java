@@ -15,6 +15,7 @@ import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Base64;
@@ -41,7 +42,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RouteAccessTest {
   private static final String CANARY = "canary";
   private static final Access OTHER_DEPLOYER = Access.deployer(List.of("other"), Grant.values());
-  private static final List<String> ROLES = List.of("anyone", "viewer", "deployer", "admin");
+  private static final List<String> ROLES =
+      List.of("anyone", "viewer", "any-deployer", "deployer", "admin");
 
   private static final String STACK =
       """
@@ -197,7 +199,7 @@ class RouteAccessTest {
 
     checkOutsider(Access.NONE, row.allows("anyone"), request, body);
     checkOutsider(Access.VIEWER, row.allows("viewer"), request, body);
-    checkOutsider(OTHER_DEPLOYER, row.allows("viewer"), request, body);
+    checkOutsider(OTHER_DEPLOYER, row.allows("any-deployer"), request, body);
     changed = row.role().equals("deployer") && !row.target().contains("$TASK");
     check(SHOP_DEPLOYER, row.allows("deployer"), request, body);
     check(Access.ADMIN, true, request, body);
@@ -237,6 +239,45 @@ class RouteAccessTest {
     assertThat(cluster.require(SHOP_DEPLOYER, "GET " + path, ""))
         .contains("canary-entrypoint")
         .doesNotContain("canary-mount");
+  }
+
+  @Test
+  void healthCheckOutputIsHiddenBecauseItCanQuoteTheCommand() {
+    String request = "GET /skep/v1/tasks/" + restore() + "/failure";
+
+    assertThat(cluster.require(SHOP_DEPLOYER, request, "")).contains("canary-output");
+    assertThat(cluster.require(Access.VIEWER, request, ""))
+        .contains("(hidden)")
+        .doesNotContain(CANARY);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "containers/%s/json",
+        "images/%s/json",
+        "networks/%s",
+        "volumes/%s",
+        "plugins/%s/json"
+      })
+  void dockerInspectFindsAClusterObjectBecauseTheOtherTypesAreNotFound(String path) {
+    for (String ref : List.of(restore().substring(0, 12), "shop_web", "node-2", "shop_settings")) {
+      assertThat(cluster.send(Access.VIEWER, "GET /v1.44/" + path.formatted(ref), "").status())
+          .as(ref)
+          .isEqualTo(404);
+    }
+  }
+
+  @Test
+  void viewerListsVolumesWithoutTheEngine() {
+    cluster.reportVolumes("one", "two");
+    String filtered =
+        "GET /v1.44/volumes?filters=" + URLEncoder.encode("{\"name\":[\"tw\"]}", UTF_8);
+
+    assertThat(cluster.require(Access.VIEWER, filtered, ""))
+        .isEqualToIgnoringWhitespace(
+            "{\"Volumes\":[{\"Name\":\"two\",\"Driver\":\"local\",\"Scope\":\"local\"}]}");
+    assertThat(cluster.require(Access.VIEWER, "GET /volumes/one", "")).contains("\"one\"");
   }
 
   @Test

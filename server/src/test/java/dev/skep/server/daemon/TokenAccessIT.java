@@ -294,7 +294,9 @@ class TokenAccessIT {
     try (RawHttp client = connect(leader.settings().listen(), pin)) {
       client.send("GET /info", "", RawHttp.pipelined("GET /info"), "Connection: close");
 
-      assertThat(client.read().body()).contains("authentication is required");
+      assertThat(client.read())
+          .matches(it -> it.status() == 401 && it.body().contains("\"unauthenticated\""))
+          .matches(it -> it.body().contains("authentication is required"));
       assertThat(client.awaitClose()).isEmpty();
     }
   }

@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.TaskFailureView;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -41,6 +42,12 @@ public record Redaction(Access access) {
         : spec.withUrl(HIDDEN)
             .withHeaders(hide(spec.headers()))
             .withBody(JsonWriter.compact(Tree.of(HIDDEN)));
+  }
+
+  /** Hides the output of a failed health check, which often quotes the check's command. */
+  public static TaskFailureView hide(TaskFailureView failure) {
+    String output = failure.healthOutput().isEmpty() ? "" : HIDDEN;
+    return new TaskFailureView(failure.error(), output, failure.logLines(), failure.note());
   }
 
   /** Variables are often interpolated into commands and options, so these are hidden as well. */

@@ -5,6 +5,7 @@ import static io.netty.handler.codec.http.HttpResponseStatus.FORBIDDEN;
 import static io.netty.handler.codec.http.HttpResponseStatus.INTERNAL_SERVER_ERROR;
 import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
 import static io.netty.handler.codec.http.HttpResponseStatus.TOO_MANY_REQUESTS;
+import static io.netty.handler.codec.http.HttpResponseStatus.UNAUTHORIZED;
 
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.api.model.Node;
@@ -15,6 +16,7 @@ import dev.skep.api.util.Futures;
 import dev.skep.api.util.TokenBucket;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.AuditRecord;
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.dispatcher.Dispatcher;
@@ -204,6 +206,11 @@ final class ClusterServer implements AutoCloseable {
       api.handle(request);
       return;
     }
+    if (!NODE_PATHS.contains(request.path())
+        && ClusterTls.peerChain(request.connection().sslSession()).isEmpty()) {
+      requireAuthentication(request);
+      return;
+    }
     if (!ready.getAsBoolean()) {
       // Agents try another manager and retry this one later.
       String message = String.valueOf(LifecycleException.loading().getMessage());
@@ -361,9 +368,16 @@ final class ClusterServer implements AutoCloseable {
         request,
         FORBIDDEN,
         Reason.NOT_MEMBER,
-        NODE_PATHS.contains(request.path())
-            ? "a client certificate from a current cluster member is required"
-            : "authentication is required; create an access token with 'skep token create'");
+        "a client certificate from a current cluster member is required");
+  }
+
+  /** Rejects a client without credentials, in the format that the clients of both APIs read. */
+  private void requireAuthentication(HttpServerRequest request) {
+    String message = "authentication is required; create an access token with 'skep token create'";
+    recordRejection(request, UNAUTHORIZED, message);
+    request.response().putHeader("WWW-Authenticate", "Bearer realm=\"skep\"");
+    String body = ApiCodec.encode(ErrorResponse.of(ErrorResponse.UNAUTHENTICATED, message));
+    ConnectionGuard.reject(request, UNAUTHORIZED.code(), body);
   }
 
   private Future<Void> reject(
@@ -378,21 +392,26 @@ final class ClusterServer implements AutoCloseable {
       String message,
       String dockerMessage) {
     if (status.code() < INTERNAL_SERVER_ERROR.code()) {
-      rejections.record(String.valueOf(request.remoteAddress()), message);
-      // The message of a bad request can quote its body, which contains a join token.
-      String details = status.equals(BAD_REQUEST) ? "" : message;
-      auditLog.append(
-          AuditRules.rejection(
-              ClusterTls.peerIdentity(request.connection().sslSession())
-                  .map(peer -> "node " + peer.node())
-                  .orElse(AuditRecord.ANONYMOUS),
-              request.connection().remoteAddress().hostAddress(),
-              request,
-              status.code(),
-              details));
+      recordRejection(request, status, message);
     }
     var body = new EnrollmentProtocol.ErrorResponse(reason, message, dockerMessage);
     return ConnectionGuard.reject(request, status.code(), ApiCodec.encode(body));
+  }
+
+  private void recordRejection(
+      HttpServerRequest request, HttpResponseStatus status, String message) {
+    rejections.record(String.valueOf(request.remoteAddress()), message);
+    // The message of a bad request can quote its body, which contains a join token.
+    String details = status.equals(BAD_REQUEST) ? "" : message;
+    auditLog.append(
+        AuditRules.rejection(
+            ClusterTls.peerIdentity(request.connection().sslSession())
+                .map(peer -> "node " + peer.node())
+                .orElse(AuditRecord.ANONYMOUS),
+            request.connection().remoteAddress().hostAddress(),
+            request,
+            status.code(),
+            details));
   }
 
   /** Stops listening and closes all connections. Blocks until the server has stopped. */
