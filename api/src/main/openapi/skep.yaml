@@ -860,6 +860,17 @@ paths:
           description: The terminal was resized.
         default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/forward:
+    get:
+      tags: [containers]
+      operationId: checkPortForwarding
+      summary: Check whether the client may connect to a task's container
+      description: This request opens no connection to the container.
+      parameters:
+        - $ref: "#/components/parameters/TaskId"
+      responses:
+        "204":
+          description: The client may connect.
+        default: { $ref: "#/components/responses/Error" }
     post:
       tags: [containers]
       operationId: forwardPort

@@ -2,19 +2,16 @@ package dev.skep.cli;
 
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
-import java.io.BufferedOutputStream;
+import dev.skep.cli.command.base.StandardOutput;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 
 /** Entry point of the {@code skep} command. */
 public final class Skep {
-  private static final int OUT_BUFFER_BYTES = 16 * 1024;
 
   private Skep() {}
 
@@ -29,25 +26,14 @@ public final class Skep {
   static Invocation invocation() {
     return new Invocation(
         System.in,
-        stream(FileDescriptor.out),
-        stream(FileDescriptor.err),
+        new StandardOutput(new FileOutputStream(FileDescriptor.out)),
+        new StandardOutput(new FileOutputStream(FileDescriptor.err)),
         isTerminal(),
         System.getenv(),
         Path.of("").toAbsolutePath(),
         InstantSource.system(),
         Thread::sleep,
         Skep::onInterrupt);
-  }
-
-  /**
-   * Creates a stream that writes UTF-8 regardless of the locale. It is buffered so that a table is
-   * printed in a single write.
-   */
-  private static PrintStream stream(FileDescriptor descriptor) {
-    return new PrintStream(
-        new BufferedOutputStream(new FileOutputStream(descriptor), OUT_BUFFER_BYTES),
-        false,
-        StandardCharsets.UTF_8);
   }
 
   /**

@@ -38,8 +38,17 @@ public final class CaPin {
         return chain[i];
       }
     }
-    throw new CertificateException(
-        "the server's CA does not match the token, which belongs to another cluster or predates"
-            + " its last five CA rotations; check the address and the token");
+    throw new MismatchException();
+  }
+
+  /** Thrown if a server's certificate chain does not contain the pinned key. */
+  public static final class MismatchException extends CertificateException {
+    private static final long serialVersionUID = 1L;
+
+    private MismatchException() {
+      super(
+          "the server's CA does not match the token, which belongs to another cluster or predates"
+              + " its last five CA rotations; check the address and the token");
+    }
   }
 }

@@ -23,6 +23,20 @@ abstract class DaemonChannel extends InputStream {
   /** Returns the address that this channel is connected to. */
   abstract DaemonAddress address();
 
+  /** Describes the daemon in the same way as the connector that opened this channel. */
+  abstract String describeTarget();
+
+  /** Returns the reason for a failed read or write. This can send a request to the daemon. */
+  String explain(IOException failure) {
+    return String.valueOf(failure.getMessage());
+  }
+
+  /** Converts a failed read or write to the error that the user sees. */
+  final DaemonException failure(IOException cause) {
+    return DaemonException.unreachable(
+        "connection to " + describeTarget() + " failed: " + explain(cause));
+  }
+
   /**
    * Returns whether the connection can be reused, which requires that the daemon has neither closed
    * it nor sent unexpected data.

@@ -11,12 +11,14 @@ import dev.skep.api.wire.rest.TaskView;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 
 /** Client for the native API of skepd. All methods throw {@link DaemonException} on failure. */
 public final class DaemonClient {
@@ -124,6 +126,11 @@ public final class DaemonClient {
   /** Returns the hosts that this client can connect to. */
   public List<DaemonHost> hosts() {
     return target.hosts();
+  }
+
+  /** Returns whether this client authenticates with an access token. */
+  public boolean usesToken() {
+    return target.token().isPresent();
   }
 
   /** Returns the API path of the service with the given name or ID. */
@@ -235,9 +242,15 @@ public final class DaemonClient {
     return status < HTTP_BAD_REQUEST;
   }
 
-  /** Sends a GET request and returns the raw response body. The caller must close the stream. */
+  /**
+   * Sends a GET request and returns the raw response body. The caller must close the stream, whose
+   * reads throw {@link DaemonException} if the connection fails.
+   */
   public InputStream read(String path) {
-    return open("GET", path).body();
+    return requests.open(channel -> {
+      HttpResponse response = HttpRequestSender.request(channel, "GET", PREFIX + path, null);
+      return new UncheckedInputStream(response.requireSuccess().body(), channel::failure);
+    });
   }
 
   /** Sends a POST request and returns the raw response body. The caller must close the stream. */
@@ -256,11 +269,19 @@ public final class DaemonClient {
     });
   }
 
-  /** Uploads a stream of any length to a path. */
+  /**
+   * Uploads a stream of any length to a path.
+   *
+   * @throws IOException if the content cannot be read
+   */
   public void write(String path, InputStream content) throws IOException {
-    try (DaemonChannel channel = connector.connect()) {
-      HttpRequestSender.upload(channel, PREFIX + path, "application/x-tar", content)
-          .requireSuccess();
+    InputStream body = new UncheckedInputStream(content, UncheckedIOException::new);
+    try {
+      requests.call(channel ->
+          HttpRequestSender.upload(channel, PREFIX + path, "application/x-tar", body)
+              .requireSuccess());
+    } catch (UncheckedIOException e) {
+      throw Objects.requireNonNull(e.getCause());
     }
   }
 

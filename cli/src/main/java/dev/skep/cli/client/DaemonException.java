@@ -17,6 +17,11 @@ public final class DaemonException extends RuntimeException {
    */
   public static final String UNREACHABLE = "unreachable";
 
+  /**
+   * Error code used when the server's CA does not match the token, which was therefore not sent.
+   */
+  static final String WRONG_CLUSTER = "wrong-cluster";
+
   private final transient ErrorResponse error;
 
   public DaemonException(ErrorResponse error) {
@@ -72,6 +77,13 @@ public final class DaemonException extends RuntimeException {
   /** Returns whether the error code is one of the given codes. */
   public boolean hasCode(String... codes) {
     return List.of(codes).contains(error.code());
+  }
+
+  /**
+   * Returns whether the token is revoked, expired or incorrect, so that every manager rejects it.
+   */
+  public boolean isTokenRejected() {
+    return hasCode(ErrorResponse.UNAUTHENTICATED);
   }
 
   /**

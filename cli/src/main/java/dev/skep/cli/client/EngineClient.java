@@ -56,7 +56,8 @@ public final class EngineClient {
   }
 
   private <T> T send(String method, String path, @Nullable Tree body, ResponseReader<T> reader) {
-    try (DaemonChannel channel = UnixChannel.connect(socket, REQUEST_TIMEOUT)) {
+    try (DaemonChannel channel =
+        UnixChannel.connect(socket, "the Docker Engine", REQUEST_TIMEOUT)) {
       HttpResponse response = HttpRequestSender.request(channel, method, path, body);
       if (response.status() >= HTTP_BAD_REQUEST) {
         String message = response.json().at("message").text();

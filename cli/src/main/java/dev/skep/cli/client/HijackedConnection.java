@@ -38,6 +38,11 @@ public final class HijackedConnection implements Closeable {
     channel.shutdownOutput();
   }
 
+  /** Returns the reason for a failed read or write, including the revocation of the token. */
+  public String explain(IOException failure) {
+    return channel.explain(failure);
+  }
+
   @Override
   public void close() throws IOException {
     channel.close();

@@ -15,7 +15,11 @@ final class KeepAliveConnector implements Connector {
   @Override
   public DaemonChannel connect() {
     @Nullable DaemonChannel channel = idleChannel.getAndSet(null);
-    if (channel != null && delegate.allowsReuse() && channel.isIdle()) {
+    // Another thread may have failed over since the channel was opened.
+    if (channel != null
+        && delegate.allowsReuse()
+        && channel.describeTarget().equals(delegate.describeTarget())
+        && channel.isIdle()) {
       return channel;
     }
     close(channel);

@@ -7,7 +7,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * Connects to one of the managers that a user has listed, and stays with it until it fails a health
@@ -70,6 +69,7 @@ final class ManagerListConnector implements Connector {
   private Connector findManager() {
     List<Connector> responding = new ArrayList<>();
     List<String> reasons = new ArrayList<>();
+    boolean allForeign = true;
     int start = managers.indexOf(current);
     for (int i = 0; i < managers.size(); i++) {
       Connector manager = managers.get((start + i) % managers.size());
@@ -79,7 +79,8 @@ final class ManagerListConnector implements Connector {
       } catch (DaemonException e) {
         if (e.hasCode(ErrorResponse.UNAUTHENTICATED, ErrorResponse.RATE_LIMITED)) {
           throw e; // Every manager would reject the token, and count it as a failed attempt.
-        } else if (e.hasCode(DaemonException.UNREACHABLE)) {
+        } else if (e.hasCode(DaemonException.UNREACHABLE, DaemonException.WRONG_CLUSTER)) {
+          allForeign &= e.hasCode(DaemonException.WRONG_CLUSTER);
           reasons.add(e.getMessage());
         } else {
           responding.add(manager);
@@ -87,8 +88,9 @@ final class ManagerListConnector implements Connector {
       }
     }
     if (responding.isEmpty()) {
-      throw DaemonException.unreachable(
-          reasons.stream().collect(Collectors.joining("\n  ", "no manager is reachable:\n  ", "")));
+      String code = allForeign ? DaemonException.WRONG_CLUSTER : DaemonException.UNREACHABLE;
+      throw new DaemonException(
+          ErrorResponse.of(code, "no manager is reachable:\n  " + String.join("\n  ", reasons)));
     }
     return responding.getFirst();
   }

@@ -64,7 +64,7 @@ record RequestExecutor(Connector connector, Runnable retryDelay) {
       return exchange.run(channel);
     } catch (IOException e) {
       channel.disconnect();
-      throw connectionFailure(e);
+      throw channel.failure(e);
     } catch (DaemonException e) {
       channel.disconnect();
       throw e;
@@ -73,10 +73,11 @@ record RequestExecutor(Connector connector, Runnable retryDelay) {
 
   /** Runs an exchange on a connection, and then closes the connection. */
   <T> T call(Exchange<T> exchange) {
-    try (DaemonChannel channel = connector.connect()) {
+    DaemonChannel channel = connector.connect();
+    try (channel) {
       return exchange.run(channel);
     } catch (IOException e) {
-      throw connectionFailure(e);
+      throw channel.failure(e);
     }
   }
 
@@ -94,23 +95,18 @@ record RequestExecutor(Connector connector, Runnable retryDelay) {
       kept = response.isKeepAlive() && connector.offerForReuse(channel);
       return json;
     } catch (IOException e) {
-      DaemonException failure = connectionFailure(e);
+      DaemonException failure = channel.failure(e);
       throw method.equals("GET")
           ? failure
           : failure.withMessage(
               failure.getMessage() + "; the change may have been applied; check before retrying");
     } catch (IllegalArgumentException e) {
       throw DaemonException.unreachable(
-          connector.describeTarget() + " sent an invalid response: " + e.getMessage());
+          channel.describeTarget() + " sent an invalid response: " + e.getMessage());
     } finally {
       if (!kept) {
         channel.disconnect();
       }
     }
-  }
-
-  private DaemonException connectionFailure(IOException e) {
-    return DaemonException.unreachable(
-        "connection to " + connector.describeTarget() + " failed: " + e.getMessage());
   }
 }

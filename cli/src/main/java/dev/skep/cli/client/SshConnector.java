@@ -43,7 +43,7 @@ final class SshConnector implements Connector {
       if (tunnel == null || !tunnel.isOpen()) {
         tunnel = openTunnel(local);
       }
-      return UnixChannel.connect(local, timeout);
+      return UnixChannel.connect(local, describeTarget(), timeout);
     } catch (IOException e) {
       disconnect();
       throw DaemonException.unreachable(
@@ -67,7 +67,7 @@ final class SshConnector implements Connector {
     Files.deleteIfExists(local);
     SshTunnel opened = SshTunnel.open(host, local, environment, interactive);
     try (DaemonChannel channel =
-        UnixChannel.connect(local, interactive ? CHECK_TIMEOUT : timeout)) {
+        UnixChannel.connect(local, describeTarget(), interactive ? CHECK_TIMEOUT : timeout)) {
       HttpRequestSender.request(channel, "GET", DaemonClient.PREFIX + "/info", null);
       return opened;
     } catch (IOException e) {

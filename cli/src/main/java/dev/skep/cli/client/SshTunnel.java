@@ -30,7 +30,8 @@ final class SshTunnel {
 
   /**
    * Options that take precedence over the user's configuration. Connection sharing is disabled,
-   * because a shared connection would keep the forwarding and hide its errors.
+   * because a shared connection would keep the forwarding and hide its errors. ssh cannot clear
+   * only the user's own forwardings, so it must continue if their ports are in use.
    */
   private static final List<String> OPTIONS =
       List.of(
@@ -40,6 +41,7 @@ final class SshTunnel {
           "-oControlPath=none",
           "-oRemoteCommand=none",
           "-oClearAllForwardings=no",
+          "-oExitOnForwardFailure=no",
           "-oConnectTimeout=10",
           "-oServerAliveInterval=10");
 

@@ -7,12 +7,13 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import jdk.net.ExtendedSocketOptions;
 
 /** A TLS connection to a manager on another host. */
-final class TlsChannel extends DaemonChannel {
+final class TlsChannel extends DaemonChannel implements LivenessMonitor.Connection {
   /**
    * The TLS 1.3 cipher suites that every Java platform supports, in the order of preference used
    * for node-to-node traffic. ChaCha20 comes first because AES is fast only after JIT compilation,
@@ -25,13 +26,15 @@ final class TlsChannel extends DaemonChannel {
   private final Socket connection;
   private final SSLSocket sslSocket;
   private final InputStream in;
-  private final RemoteManager manager;
+  private final TlsConnector connector;
+  private final AtomicBoolean active = new AtomicBoolean();
+  private volatile boolean aborted;
   private Duration readTimeout;
 
   private TlsChannel(
-      Socket connection, SSLSocket sslSocket, RemoteManager manager, Duration readTimeout)
+      Socket connection, SSLSocket sslSocket, TlsConnector connector, Duration readTimeout)
       throws IOException {
-    this.manager = manager;
+    this.connector = connector;
     this.connection = connection;
     this.sslSocket = sslSocket;
     this.in = new BufferedInputStream(sslSocket.getInputStream(), BUFFER_BYTES);
@@ -45,9 +48,9 @@ final class TlsChannel extends DaemonChannel {
    * @param readTimeout the read timeout after the handshake
    */
   static TlsChannel connect(
-      SSLContext tls, RemoteManager manager, Duration handshakeTimeout, Duration readTimeout)
+      SSLContext tls, TlsConnector connector, Duration handshakeTimeout, Duration readTimeout)
       throws IOException {
-    String address = manager.address();
+    String address = connector.manager().address();
     int colon = address.lastIndexOf(':');
     String host = address.substring(0, colon).replaceAll("[\\[\\]]", "");
     int port = Integer.parseInt(address.substring(colon + 1));
@@ -63,14 +66,14 @@ final class TlsChannel extends DaemonChannel {
       sslSocket.setEnabledCipherSuites(CIPHER_SUITES);
       sslSocket.startHandshake();
       sslSocket.setSoTimeout((int) readTimeout.toMillis());
-      return new TlsChannel(connection, sslSocket, manager, readTimeout);
+      return new TlsChannel(connection, sslSocket, connector, readTimeout);
     } catch (IOException | RuntimeException e) {
       connection.close();
       throw e;
     }
   }
 
-  /** Ends a stream without a read timeout, such as exec, 30 s after its manager disappears. */
+  /** Keeps an idle stream open through NAT, and detects a host that has lost the connection. */
   private static void enableKeepAlive(Socket connection) throws IOException {
     connection.setKeepAlive(true);
     connection.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, 15);
@@ -81,6 +84,10 @@ final class TlsChannel extends DaemonChannel {
   @Override
   void send(byte[] bytes, int count) throws IOException {
     sslSocket.getOutputStream().write(bytes, 0, count);
+    // The kernel buffers small writes, such as keystrokes, for long after the peer is gone.
+    if (count >= BUFFER_BYTES) {
+      active.set(true);
+    }
   }
 
   @Override
@@ -90,7 +97,32 @@ final class TlsChannel extends DaemonChannel {
 
   @Override
   DaemonAddress address() {
-    return manager;
+    return connector.manager();
+  }
+
+  @Override
+  String describeTarget() {
+    return connector.describeTarget();
+  }
+
+  /** A manager that closes the connections of a revoked token cannot send the reason on them. */
+  @Override
+  String explain(IOException failure) {
+    if (aborted) {
+      return "the manager stopped responding";
+    }
+    return super.explain(failure) + connector.findTokenRejection().map(": "::concat).orElse("");
+  }
+
+  @Override
+  public boolean pollActivity() {
+    return active.getAndSet(false);
+  }
+
+  @Override
+  public void abort() {
+    aborted = true;
+    disconnect();
   }
 
   @Override
@@ -124,7 +156,7 @@ final class TlsChannel extends DaemonChannel {
   @Override
   public int read() throws IOException {
     try {
-      return in.read();
+      return recordActivity(in.read());
     } catch (SocketTimeoutException e) {
       throw timedOut(readTimeout);
     }
@@ -133,10 +165,15 @@ final class TlsChannel extends DaemonChannel {
   @Override
   public int read(byte[] target, int offset, int length) throws IOException {
     try {
-      return in.read(target, offset, length);
+      return recordActivity(in.read(target, offset, length));
     } catch (SocketTimeoutException e) {
       throw timedOut(readTimeout);
     }
+  }
+
+  private int recordActivity(int result) {
+    active.set(true);
+    return result;
   }
 
   /**
@@ -145,6 +182,7 @@ final class TlsChannel extends DaemonChannel {
    */
   @Override
   public void close() throws IOException {
+    connector.onClosed(this);
     connection.close();
   }
 }

@@ -1,13 +1,16 @@
 package dev.skep.cli.client;
 
+import dev.skep.api.pki.CaPin;
 import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.value.AccessToken;
+import dev.skep.api.wire.rest.ErrorResponse;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,15 +22,27 @@ import javax.net.ssl.TrustManager;
 /**
  * Connects to a manager on another host over TLS, authenticating with a token or as the local
  * manager.
- *
- * @param timeout the read timeout
  */
-record TlsConnector(RemoteManager manager, Duration timeout) implements Connector {
+final class TlsConnector implements Connector {
   /**
    * Handshake timeout for a token's client, which often knows only one manager. After an election,
    * its handshake can wait behind those of all nodes. Managers allow the same time.
    */
   private static final Duration TOKEN_HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Timeout for the request that checks a token after a connection has failed. */
+  private static final Duration TOKEN_CHECK_TIMEOUT = Duration.ofSeconds(2);
+
+  private final RemoteManager manager;
+  private final Duration timeout;
+  private final LivenessMonitor monitor;
+
+  /** Creates a connector whose connections have the given read timeout. */
+  TlsConnector(RemoteManager manager, Duration timeout) {
+    this.manager = manager;
+    this.timeout = timeout;
+    this.monitor = new LivenessMonitor(this::acceptsConnections);
+  }
 
   /**
    * Returns a connector that verifies the manager against the token's CA pin before it sends the
@@ -79,6 +94,51 @@ record TlsConnector(RemoteManager manager, Duration timeout) implements Connecto
 
   @Override
   public DaemonChannel connect() {
+    TlsChannel channel = open(timeout);
+    monitor.add(channel);
+    return channel;
+  }
+
+  /** Stops monitoring a channel that has been closed. */
+  void onClosed(TlsChannel channel) {
+    monitor.remove(channel);
+  }
+
+  private boolean acceptsConnections() {
+    try {
+      open(timeout).disconnect();
+      return true;
+    } catch (DaemonException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns the manager's reason for rejecting the token. The result is empty if there is no token,
+   * the manager accepts it, or the manager does not respond.
+   */
+  Optional<String> findTokenRejection() {
+    if (manager.token().isEmpty()) {
+      return Optional.empty();
+    }
+    try (DaemonChannel channel = open(TOKEN_CHECK_TIMEOUT)) {
+      HttpRequestSender.request(channel, "GET", DaemonClient.PREFIX + "/whoami", null)
+          .requireSuccess();
+      return Optional.empty();
+    } catch (DaemonException e) {
+      return e.hasCode(DaemonException.UNREACHABLE)
+          ? Optional.empty()
+          : Optional.of(e.error().message());
+    } catch (IOException e) {
+      return Optional.empty(); // The caller reports the original failure.
+    }
+  }
+
+  RemoteManager manager() {
+    return manager;
+  }
+
+  private TlsChannel open(Duration timeout) {
     try {
       SSLContext tls = SSLContext.getInstance("TLSv1.3");
       tls.init(
@@ -88,12 +148,22 @@ record TlsConnector(RemoteManager manager, Duration timeout) implements Connecto
       // Shell completion has a shorter timeout than either.
       Duration limit =
           manager.token().isPresent() ? TOKEN_HANDSHAKE_TIMEOUT : RemoteManager.CONNECT_TIMEOUT;
-      return TlsChannel.connect(
-          tls, manager, limit.compareTo(timeout) < 0 ? limit : timeout, timeout);
+      return TlsChannel.connect(tls, this, limit.compareTo(timeout) < 0 ? limit : timeout, timeout);
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      String reason = e instanceof UnknownHostException ? "unknown host" : e.getMessage();
-      throw DaemonException.unreachable("cannot connect to " + describeTarget() + ": " + reason);
+      throw connectFailure(e);
     }
+  }
+
+  private DaemonException connectFailure(Exception failure) {
+    // The message of a failed handshake starts with the name of a TLS alert, unlike its cause.
+    Throwable cause = failure.getCause() instanceof CertificateException e ? e : failure;
+    String reason = cause instanceof UnknownHostException ? "unknown host" : cause.getMessage();
+    String code =
+        cause instanceof CaPin.MismatchException
+            ? DaemonException.WRONG_CLUSTER
+            : DaemonException.UNREACHABLE;
+    return new DaemonException(
+        ErrorResponse.of(code, "cannot connect to " + describeTarget() + ": " + reason));
   }
 
   @Override

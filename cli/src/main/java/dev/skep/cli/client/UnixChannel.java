@@ -18,11 +18,14 @@ final class UnixChannel extends DaemonChannel {
   private final SocketChannel channel;
   private final Selector selector;
   private final Path socket;
+  private final String target;
   private Duration timeout;
   private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
 
-  private UnixChannel(SocketChannel channel, Selector selector, Path socket, Duration timeout) {
+  private UnixChannel(
+      SocketChannel channel, Selector selector, Path socket, String target, Duration timeout) {
     this.socket = socket;
+    this.target = target;
     this.channel = channel;
     this.selector = selector;
     this.timeout = timeout;
@@ -31,14 +34,15 @@ final class UnixChannel extends DaemonChannel {
   /**
    * Connects to a Unix socket.
    *
+   * @param target describes the daemon for error messages
    * @param timeout the timeout for each read or write
    */
-  static UnixChannel connect(Path socket, Duration timeout) throws IOException {
+  static UnixChannel connect(Path socket, String target, Duration timeout) throws IOException {
     SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
     try {
       channel.connect(UnixDomainSocketAddress.of(socket));
       channel.configureBlocking(false);
-      return new UnixChannel(channel, Selector.open(), socket, timeout);
+      return new UnixChannel(channel, Selector.open(), socket, target, timeout);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
@@ -72,7 +76,7 @@ final class UnixChannel extends DaemonChannel {
   }
 
   @Override
-  public int read(byte[] target, int offset, int length) throws IOException {
+  public int read(byte[] bytes, int offset, int length) throws IOException {
     if (length == 0) {
       return 0;
     }
@@ -80,13 +84,18 @@ final class UnixChannel extends DaemonChannel {
       return -1;
     }
     int count = Math.min(length, buffer.remaining());
-    buffer.get(target, offset, count);
+    buffer.get(bytes, offset, count);
     return count;
   }
 
   @Override
   DaemonAddress address() {
     return new DaemonAddress.LocalSocket(socket);
+  }
+
+  @Override
+  String describeTarget() {
+    return target;
   }
 
   @Override

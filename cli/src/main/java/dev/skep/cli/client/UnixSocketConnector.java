@@ -19,7 +19,7 @@ record UnixSocketConnector(Path socket, Duration timeout) implements Connector {
   @Override
   public DaemonChannel connect() {
     try {
-      return UnixChannel.connect(socket, timeout);
+      return UnixChannel.connect(socket, describeTarget(), timeout);
     } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
       throw DaemonException.unreachable("cannot connect to " + describeTarget() + ": " + reason(e));
     }
@@ -32,7 +32,8 @@ record UnixSocketConnector(Path socket, Duration timeout) implements Connector {
       case SocketException _ when message.contains("ermission denied") -> PERMISSION_DENIED;
       case SocketException _ when message.contains("too long") -> "socket path is too long";
       case SocketException _ ->
-          "is skepd running? start it with 'systemctl start skepd' or use --socket";
+          "is skepd running? start it with 'systemctl start skepd', or select another daemon with"
+              + " -H or 'skep context use'";
       default -> failure.toString();
     };
   }

@@ -1,6 +1,7 @@
 package dev.skep.cli.command;
 
 import dev.skep.cli.command.backup.BackupCommands;
+import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
@@ -155,7 +156,13 @@ public final class RootCommand extends CommandGroup {
     HelpPage.install(skep, root::heading);
     try {
       Suggestions.checkCommands(skep, ordered);
-      return skep.execute(ordered);
+      int exitCode = skep.execute(ordered);
+      if (exitCode == ok()) {
+        invocation.flushOutput();
+      }
+      return exitCode;
+    } catch (CliException outputFailure) {
+      return ErrorHandler.report(outputFailure, invocation);
     } catch (ParameterException unknownCommand) {
       ErrorHandler.printUsageError(unknownCommand, invocation);
       return ExitCode.USAGE.number();

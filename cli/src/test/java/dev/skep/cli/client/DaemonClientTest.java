@@ -144,7 +144,8 @@ class DaemonClientTest {
         .hasMessage(
             "cannot connect to skepd at "
                 + missing
-                + ": is skepd running? start it with 'systemctl start skepd' or use --socket");
+                + ": is skepd running? start it with 'systemctl start skepd', or select another"
+                + " daemon with -H or 'skep context use'");
   }
 
   @Test
@@ -164,7 +165,7 @@ class DaemonClientTest {
     Path socket = tempDir.resolve("silent");
     try (ServerSocketChannel unresponsive = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       unresponsive.bind(UnixDomainSocketAddress.of(socket));
-      try (UnixChannel channel = UnixChannel.connect(socket, Duration.ofMillis(20))) {
+      try (UnixChannel channel = UnixChannel.connect(socket, "skepd", Duration.ofMillis(20))) {
         assertThatThrownBy(channel::read).hasMessageContaining("no response within");
       }
     }

@@ -57,6 +57,11 @@ class FailoverConnectorTest {
 
   private static final class EmptyChannel extends DaemonChannel {
     @Override
+    String describeTarget() {
+      return "skepd";
+    }
+
+    @Override
     void send(byte[] bytes, int count) throws IOException {}
 
     @Override

@@ -3,6 +3,7 @@ package dev.skep.cli.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,6 +36,25 @@ class ManagerListConnectorTest {
 
       first.json("GET /cluster", 503, "{\"code\":\"no-quorum\",\"message\":\"no quorum\"}");
       now = now.plusSeconds(1);
+
+      assertThat(requests.json("GET", "/name", null).text()).isEqualTo("second");
+      connector.disconnect();
+    }
+  }
+
+  @Test
+  void idleConnectionIsNotReusedAfterAnotherThreadFailedOver(@TempDir Path directory)
+      throws IOException {
+    try (ScriptedDaemon first = manager(directory, "first");
+        ScriptedDaemon second = manager(directory, "second")) {
+      List<Connector> managers = List.of(connectorFor(first), connectorFor(second));
+      Connector list = new ManagerListConnector(managers, () -> now);
+      Connector connector = new KeepAliveConnector(list);
+      RequestExecutor requests = new RequestExecutor(connector, () -> {});
+      assertThat(requests.json("GET", "/name", null).text()).isEqualTo("first");
+
+      Files.delete(first.socket()); // The idle connection stays open.
+      list.connect().disconnect();
 
       assertThat(requests.json("GET", "/name", null).text()).isEqualTo("second");
       connector.disconnect();

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.value.AccessToken;
 import dev.skep.cli.client.ScriptedDaemon;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.base.StandardOutput;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests contexts, the selection of a daemon, failover, and SSH with a fake {@code ssh}. */
+/**
+ * Tests contexts, the selection of a daemon, failover, output errors, and SSH with a fake {@code
+ * ssh}.
+ */
 class RemoteAccessTest {
   private static final AccessToken TOKEN = new AccessToken("p".repeat(50), "s".repeat(25));
   private static final String DELETE = "DELETE /services/web";
@@ -42,6 +48,7 @@ class RemoteAccessTest {
   private final Map<String, String> environment = new HashMap<>();
   private final ScriptedDaemon first;
   private final ScriptedDaemon second;
+  private String outputError = "";
 
   private record Result(int code, String out, String err) {}
 
@@ -69,11 +76,21 @@ class RemoteAccessTest {
   /** Runs a command with the token as its standard input, and checks that it is not printed. */
   private Result skep(String line) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
+    OutputStream device =
+        new FilterOutputStream(out) {
+          @Override
+          public void write(int value) throws IOException {
+            if (!outputError.isEmpty()) {
+              throw new IOException(outputError);
+            }
+            super.write(value);
+          }
+        };
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     Invocation invocation =
         new Invocation(
             new ByteArrayInputStream((TOKEN.text() + "\n").getBytes(UTF_8)),
-            new PrintStream(out, true, UTF_8),
+            new StandardOutput(device),
             new PrintStream(err, true, UTF_8),
             false,
             environment,
@@ -240,6 +257,47 @@ class RemoteAccessTest {
   }
 
   @Test
+  void warnsThatTokenDoesNotLimitSocket() {
+    environment.put("SKEP_TOKEN", TOKEN.text());
+    assertThat(skep("-H " + url(first) + " service rm web web").err())
+        .containsOnlyOnce("warning: SKEP_TOKEN is ignored for " + url(first));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"context ls", "service ls -q", "service rm web", "--help", "version"})
+  void failedWriteToStandardOutputIsAnError(String command) {
+    useBothManagers();
+    outputError = "No space left on device";
+    assertThat(skep(command))
+        .isEqualTo(
+            new Result(1, "", "Error: cannot write to standard output: " + outputError + "\n"));
+
+    outputError = "Broken pipe";
+    assertThat(skep(command)).isEqualTo(new Result(141, "", ""));
+  }
+
+  @Test
+  void tokenThatCannotBePrintedIsRevoked() {
+    useBothManagers();
+    first.json("POST /tokens", 200, "{\"token\":\"%s\",\"ca\":\"\"}".formatted(TOKEN.text()));
+    outputError = "Broken pipe";
+    assertThat(skep("token create ci --role viewer").err()).contains("run 'skep token revoke ci'");
+
+    first.json("DELETE /tokens/ci", 200, "{}");
+    assertThat(skep("token create ci --role viewer"))
+        .isEqualTo(
+            new Result(
+                1,
+                "",
+                "Error: cannot write the token to standard output; the token was revoked\n"));
+  }
+
+  @Test
+  void invalidLifetimeListsTheUnits() {
+    assertThat(skep("token create ci --role viewer --ttl 1y").err()).contains("s, m, h or d");
+  }
+
+  @Test
   void commandLogsInOnceAndStopsSsh() throws IOException {
     installSsh(FORWARDING_SSH);
     environment.put("SKEP_TOKEN", TOKEN.text());
@@ -250,7 +308,7 @@ class RemoteAccessTest {
     assertThat(Files.readAllLines(home.resolve("calls")))
         .singleElement()
         .asString()
-        .contains("-l ann -p 2222 -L ", " -- node ")
+        .contains("-l ann -p 2222 -L ", " -- node ", "ExitOnForwardFailure=no")
         .endsWith("token=");
     long pid = Long.parseLong(Files.readString(home.resolve("pid")).strip());
     assertThat(ProcessHandle.of(pid)).isEmpty();

@@ -66,6 +66,15 @@ public final class ContainerOperations {
     return new Location(container.id(), engineOf(container));
   }
 
+  /**
+   * Checks that a task has a container that the client may enter, without contacting its node.
+   *
+   * @throws RuntimeException the exception with which {@link #forwardPort} would reject the client
+   */
+  public void checkAccess(String task) {
+    container(task);
+  }
+
   /** Opens a tunnel to a port in a task's container. */
   public CompletionStage<PendingTunnel> forwardPort(String task, int port) {
     TaskContainer container = audited(task, "connection to port " + port);

@@ -12,6 +12,7 @@ import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.ops.ContainerOperations;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Stream;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Optional;
@@ -51,6 +52,7 @@ final class ContainerRoutes {
         new Stream(POST, "/tasks/{ref}/exec/{exec}/resize", ContainerRoutes::resizeExec),
         new Stream(GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerRoutes::openTerminal),
         new Stream(POST, "/node/exec/{exec}/start", ContainerRoutes::startLocalExec),
+        new Stream(GET, "/tasks/{ref}/forward", ContainerRoutes::checkForwarding),
         new Stream(POST, "/tasks/{ref}/forward", MAX_COMMAND_BYTES, ContainerRoutes::forwardPort),
         new Stream(HEAD, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
         new Stream(GET, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
@@ -109,6 +111,11 @@ final class ContainerRoutes {
         .onFailure(context.routing()::fail)
         .onSuccess(
             browser -> context.terminals().attach(browser, daemon, startExecPath(execId), size));
+  }
+
+  private static void checkForwarding(RequestContext context) {
+    context.ops().containers().checkAccess(context.ref());
+    context.routing().response().setStatusCode(HttpResponseStatus.NO_CONTENT.code()).end();
   }
 
   private static void forwardPort(RequestContext context) {

@@ -306,10 +306,12 @@ class TokenAccessIT {
     String token = create("leaked", "viewer").token();
     String secret = AccessToken.parse(token).secret();
 
-    for (String command : List.of("token revoke ", "token ls ", "service rm ")) {
+    for (String command : List.of("token ls ", "service rm ")) {
       assertThat(leader.skep(command + token).stderr()).isNotEmpty().doesNotContain(secret);
     }
-    await().until(() -> leader.run("audit").contains("/services/SKEPTKN"));
+    assertThat(leader.run("token revoke " + token).strip()).isEqualTo("leaked");
+    await().until(() -> leader.run("audit").contains("/tokens/leaked"));
+    assertThat(leader.run("audit")).contains("/services/SKEPTKN");
     assertThat(leader.run("audit -o json")).doesNotContain(secret);
   }
 

@@ -17,13 +17,13 @@ import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.progress.ConvergenceWaiter;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.RawHttp;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.TestCertificateAuthority;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.ReverseTunnelConnector;
-import dev.skep.server.dashboard.DashboardCommandRunner;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.ops.images.ImageLookup;
@@ -46,7 +46,10 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -158,6 +161,10 @@ class CliRemoteStreamsTest {
     private final FutureTask<Integer> exitCode;
 
     RunningCommand(String line) {
+      this(line, delay -> Thread.sleep(delay.dividedBy(20)));
+    }
+
+    RunningCommand(String line, ConvergenceWaiter.Sleeper sleeper) {
       PrintStream stream = new PrintStream(output, true, UTF_8);
       Invocation invocation =
           new Invocation(
@@ -168,7 +175,7 @@ class CliRemoteStreamsTest {
               environment,
               directory,
               InstantSource.system(),
-              delay -> Thread.sleep(delay.dividedBy(20)),
+              sleeper,
               _ -> () -> {});
       exitCode = new FutureTask<>(() -> RootCommand.run(invocation, line.split(" ")));
       Thread.ofPlatform().daemon().start(exitCode);
@@ -210,7 +217,7 @@ class CliRemoteStreamsTest {
   }
 
   @Test
-  void portForwardFailsOverAndRevocationClosesBothEnds() throws IOException {
+  void portForwardFailsOverAndRevocationClosesBothEnds() throws Exception {
     try (ServerSocketChannel container = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         RunningCommand forward = new RunningCommand("port-forward web 0:80")) {
       container.bind(UnixDomainSocketAddress.of(directory.resolve("container")));
@@ -236,7 +243,31 @@ class CliRemoteStreamsTest {
         assertThat(new RawHttp(client).awaitClose()).isEmpty();
         assertThat(Channels.newInputStream(server).readAllBytes()).isEmpty();
       }
+      assertThat(forward.exitCode.get()).isOne();
+      forward.awaitOutput("revoked");
     }
+  }
+
+  @Test
+  void portForwardReportsDenialBeforeItListens() {
+    AccessToken deployer = AccessToken.generate(token.caPin(), new SecureRandom());
+    Access access = new Access(Access.Role.DEPLOYER, List.of("shop"), Set.of());
+    Metadata meta = Metadata.of(deployer.id(), "ci", Map.of());
+    cli.manager().commit(new Mutation.Put(new Token(meta, access, deployer.hash(), "", "", null)));
+    Map<String, String> asDeployer =
+        Map.of("SKEP_HOST", "https://" + addressOf(first), "SKEP_TOKEN", deployer.text());
+
+    var result = new InProcessCli(directory, asDeployer).run("port-forward", "web", "0:80");
+
+    assertThat(result.exitCode()).isOne();
+    assertThat(result.stdout()).isEmpty();
+    assertThat(result.stderr()).contains("permission denied");
+  }
+
+  @Test
+  void revokesLeakedTokenByItsValue() {
+    assertThat(cli.runOk("token", "revoke", token.text())).isEqualTo("ann\n");
+    assertThat(new InProcessCli(directory, environment).run("info").stderr()).contains("revoked");
   }
 
   @Test
@@ -248,8 +279,19 @@ class CliRemoteStreamsTest {
   }
 
   @Test
-  void dashboardStreamReconnectsToAnotherManagerAndEndsOnRevocation() throws IOException {
-    URI link = URI.create(new DashboardCommandRunner(environment).link());
+  void dashboardStreamReconnectsToAnotherManagerAndEndsOnRevocation() throws Exception {
+    CountDownLatch tokenCheck = new CountDownLatch(1);
+    try (RunningCommand dashboard =
+        new RunningCommand("dashboard --port 0", _ -> tokenCheck.await())) {
+      streamUntilRevoked(URI.create(dashboard.awaitOutput("\n").strip()));
+
+      tokenCheck.countDown();
+      assertThat(dashboard.exitCode.get()).isOne();
+      dashboard.awaitOutput("revoked");
+    }
+  }
+
+  private void streamUntilRevoked(URI link) throws IOException {
     String cookie;
     try (RawHttp browser = browse(link, link.getPath() + "?" + link.getQuery(), "a=b")) {
       cookie = browser.read().head().replaceFirst("(?is).*set-cookie: ([^;]+).*", "$1");
@@ -266,7 +308,7 @@ class CliRemoteStreamsTest {
       stream.awaitClose();
     }
     try (RawHttp stream = browse(link, "/skep/v1/watch", cookie)) {
-      assertThat(stream.read().body()).contains("revoked");
+      assertThat(stream.read().body()).contains("unauthenticated", "revoked");
     }
   }
 

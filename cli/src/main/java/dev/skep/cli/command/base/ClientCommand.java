@@ -3,12 +3,14 @@ package dev.skep.cli.command.base;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.DaemonHost;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +18,9 @@ import picocli.CommandLine.Option;
 
 /** Base class for commands that connect to a daemon. */
 public abstract class ClientCommand extends Subcommand implements Callable<Integer> {
+  /** Interval at which an idle command checks its token. The manager enforces a revocation. */
+  private static final Duration TOKEN_CHECK_INTERVAL = Duration.ofSeconds(5);
+
   @Option(
       names = ConnectionOptions.CONTEXT,
       paramLabel = "CONTEXT",
@@ -45,8 +50,24 @@ public abstract class ClientCommand extends Subcommand implements Callable<Integ
       putIfSet(options, ConnectionOptions.HOST, host);
       putIfSet(options, ConnectionOptions.SOCKET, socket);
       daemon = invocation().daemon(options).withKeepAlive();
+      warnAboutIgnoredToken(daemon.hosts());
     }
     return daemon;
+  }
+
+  /** A user who sets a token expects its role to limit the command. */
+  private void warnAboutIgnoredToken(List<DaemonHost> hosts) {
+    if (invocation().environment().getOrDefault("SKEP_TOKEN", "").isEmpty()) {
+      return;
+    }
+    hosts.stream()
+        .filter(host -> !(host instanceof DaemonHost.Https))
+        .findFirst()
+        .ifPresent(host ->
+            invocation()
+                .printNotice(
+                    "warning: SKEP_TOKEN is ignored for %s, where you act as an administrator"
+                        .formatted(host.url())));
   }
 
   /** Returns the current context, unless an option or environment variable selects the daemon. */
@@ -93,6 +114,26 @@ public abstract class ClientCommand extends Subcommand implements Callable<Integ
    */
   protected DaemonClient clusterClient() {
     return daemon().withFailover(invocation().clock());
+  }
+
+  /**
+   * Blocks until the process is interrupted, for a command that serves local connections.
+   *
+   * @throws DaemonException if the command's token is revoked or expires
+   */
+  protected void awaitInterrupt() throws InterruptedException {
+    while (daemon().usesToken()) {
+      invocation().sleeper().sleep(TOKEN_CHECK_INTERVAL);
+      try {
+        daemon().get("/whoami");
+      } catch (DaemonException e) {
+        // The command outlives other failures, which its own requests report.
+        if (e.isTokenRejected()) {
+          throw e;
+        }
+      }
+    }
+    new CountDownLatch(1).await();
   }
 
   public Instant now() {

@@ -14,7 +14,9 @@ public enum ExitCode {
   /** The change was committed, but it did not converge in time or cannot converge. */
   NOT_CONVERGED(3),
   /** The daemon is unreachable or still loading, or the cluster has no quorum. */
-  UNREACHABLE(4);
+  UNREACHABLE(4),
+  /** The reader of the output closed the pipe. Shells report this code for SIGPIPE. */
+  BROKEN_PIPE(141);
 
   private final int number;
 

@@ -69,6 +69,21 @@ public record Invocation(
     return new DaemonClient(ConnectionOptions.resolve(options, environment));
   }
 
+  /**
+   * Flushes standard output.
+   *
+   * @throws CliException if this or an earlier write failed; it has no message if the reader closed
+   *     the pipe, as in {@code skep logs web | head}
+   */
+  public void flushOutput() {
+    if (out.checkError()) {
+      String reason = StandardOutput.errorOf(out);
+      throw reason.equals("Broken pipe")
+          ? new CliException(ExitCode.BROKEN_PIPE, "")
+          : CliException.failed("cannot write to standard output: " + reason);
+    }
+  }
+
   /** Prints a line to standard error immediately. */
   public void printNotice(String line) {
     err.println(line);

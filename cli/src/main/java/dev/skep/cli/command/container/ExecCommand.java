@@ -41,9 +41,6 @@ public final class ExecCommand extends ClientCommand {
    */
   private static final int MAX_EXIT_POLLS = 200;
 
-  /** The exit code that shells report for a process that was terminated by SIGPIPE. */
-  private static final int BROKEN_PIPE = 141;
-
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   @Option(
@@ -107,14 +104,17 @@ public final class ExecCommand extends ClientCommand {
             new EnvironmentResolver(invocation()).resolve(variables));
     String execsPath = "/tasks/" + task.id() + "/exec";
     String execPath = execsPath + "/" + daemon.post(execsPath, request, ExecView.class).id();
-    try (HijackedConnection connection = daemon.hijack(execPath + "/start", startRequest())) {
+    HijackedConnection connection = daemon.hijack(execPath + "/start", startRequest());
+    try (connection) {
       attach(daemon, execPath, connection);
     } catch (OutputClosedException e) {
-      return BROKEN_PIPE;
+      invocation().flushOutput();
+      return ExitCode.BROKEN_PIPE.number(); // Standard error was closed.
     } catch (IOException e) {
       throw new CliException(
           ExitCode.UNREACHABLE,
-          "lost connection to %s on %s: %s".formatted(task.name(), task.node(), e.getMessage()));
+          "lost connection to %s on %s: %s"
+              .formatted(task.name(), task.node(), connection.explain(e)));
     }
     return exitCode(daemon, execPath, task);
   }

@@ -21,7 +21,6 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -84,6 +83,8 @@ public final class PortForwardCommand extends ClientCommand {
     List<PortMapping> mappings = ports.stream().map(PortMapping::parse).toList();
     DaemonClient daemon = daemon();
     TaskView runningTask = RunningTaskResolver.find(daemon, task, invocation().err());
+    String forwardPath = "/tasks/" + runningTask.id() + "/forward";
+    daemon.get(forwardPath); // Report a denial now, instead of when a client connects.
     try (Listeners listeners = new Listeners()) {
       for (PortMapping mapping : mappings) {
         ServerSocket server = listeners.listen(mapping.local());
@@ -94,11 +95,11 @@ public final class PortForwardCommand extends ClientCommand {
                     mapping.remote(),
                     runningTask.name(),
                     runningTask.node()));
-        String path = "/tasks/" + runningTask.id() + "/forward?port=" + mapping.remote();
+        String path = forwardPath + "?port=" + mapping.remote();
         Thread.startVirtualThread(() -> accept(server, daemon, path));
       }
-      invocation().out().flush();
-      new CountDownLatch(1).await(); // Block until Ctrl-C.
+      invocation().flushOutput();
+      awaitInterrupt();
     }
     return ok();
   }

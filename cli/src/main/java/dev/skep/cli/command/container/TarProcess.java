@@ -1,5 +1,6 @@
 package dev.skep.cli.command.container;
 
+import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -75,9 +76,14 @@ final class TarProcess {
     Process tar = start(arguments.toArray(String[]::new));
     try (OutputStream in = tar.getOutputStream()) {
       archive.transferTo(in);
-    } finally {
-      awaitExit(tar);
+    } catch (IOException e) {
+      awaitExit(tar); // If tar has failed, that is the cause.
+      throw e;
+    } catch (DaemonException e) {
+      tar.onExit().join(); // It exits because its input is closed, and reports a truncated archive.
+      throw e;
     }
+    awaitExit(tar);
   }
 
   /**

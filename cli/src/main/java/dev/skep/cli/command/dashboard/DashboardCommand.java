@@ -7,7 +7,6 @@ import dev.skep.cli.command.base.ClientCommand;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -44,13 +43,9 @@ public final class DashboardCommand extends ClientCommand {
       String signInUrl =
           "http://" + filter.host() + ":" + proxy.listen(port) + BrowserRequestFilter.SIGN_IN;
       printSignInLink(signInUrl, sessions);
-      // Print a new link for each line of input. After the input ends, keep serving until Ctrl-C.
-      for (int key = invocation().in().read(); key >= 0; key = invocation().in().read()) {
-        if (key == '\n') {
-          printSignInLink(signInUrl, sessions);
-        }
-      }
-      new CountDownLatch(1).await();
+      invocation().flushOutput();
+      Thread.ofPlatform().daemon().start(() -> printLinksOnRequest(signInUrl, sessions));
+      awaitInterrupt();
     }
     return ok();
   }
@@ -63,6 +58,19 @@ public final class DashboardCommand extends ClientCommand {
               + info.managers().stream()
                   .map(manager -> manager.address().replaceFirst(":\\d+$", ""))
                   .collect(Collectors.joining(" or ")));
+    }
+  }
+
+  /** Prints a new link for each line of input, until the input ends. */
+  private void printLinksOnRequest(String signInUrl, SessionStore sessions) {
+    try {
+      for (int key = invocation().in().read(); key >= 0; key = invocation().in().read()) {
+        if (key == '\n') {
+          printSignInLink(signInUrl, sessions);
+        }
+      }
+    } catch (IOException e) {
+      invocation().printNotice("warning: cannot read standard input: " + e.getMessage());
     }
   }
 

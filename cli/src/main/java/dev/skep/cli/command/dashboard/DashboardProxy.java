@@ -4,6 +4,7 @@ import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.cli.client.DaemonAddress;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.RemoteManager;
 import dev.skep.cli.command.dashboard.BrowserRequestFilter.Decision;
 import dev.skep.cli.command.dashboard.SessionStore.Session;
@@ -127,6 +128,13 @@ final class DashboardProxy implements AutoCloseable {
     return AccessToken.parse(form.replaceFirst("^token=", "").replaceAll("\\+|%09", " "));
   }
 
+  private static Decision.Respond errorResponseFor(Throwable failure) {
+    String message = String.valueOf(failure.getMessage());
+    return failure instanceof DaemonException e && e.isTokenRejected()
+        ? BrowserRequestFilter.errorResponse(401, e.error().code(), message)
+        : BrowserRequestFilter.errorResponse(503, DaemonException.UNREACHABLE, message);
+  }
+
   /** Adds the TLS settings that an address requires to the options, and returns the address. */
   private static SocketAddress configure(HttpClientOptions options, DaemonAddress address) {
     return switch (address) {
@@ -176,11 +184,7 @@ final class DashboardProxy implements AutoCloseable {
               .executeBlocking(daemon::selectManager, false)
               .compose(address -> forward(request, address, session.token()))
               .onSuccess(response -> relay(request, response))
-              .onFailure(e ->
-                  respond(
-                      request,
-                      BrowserRequestFilter.errorResponse(
-                          503, "unreachable", String.valueOf(e.getMessage()))));
+              .onFailure(e -> respond(request, errorResponseFor(e)));
         }
       }
     }

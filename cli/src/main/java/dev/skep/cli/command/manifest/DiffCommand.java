@@ -64,6 +64,7 @@ public final class DiffCommand extends ClientCommand {
       } else {
         print(DiffFormatter.format(changes));
       }
+      invocation().flushOutput();
       return DiffFormatter.isEmpty(changes) ? EXIT_NO_CHANGES : EXIT_CHANGES;
     } catch (CliException | DaemonException failure) {
       ErrorHandler.report(failure, invocation());

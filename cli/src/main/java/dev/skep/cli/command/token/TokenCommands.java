@@ -1,6 +1,7 @@
 package dev.skep.cli.command.token;
 
 import dev.skep.api.value.AccessToken;
+import dev.skep.api.wire.rest.TokenView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
@@ -31,16 +32,38 @@ public final class TokenCommands extends CommandGroup {
 
   @Command(name = "revoke", description = "Revoke access tokens and close their connections")
   static final class Revoke extends ClientCommand {
-    @Parameters(paramLabel = "NAME", arity = "1..*", description = "Names of the tokens")
+    @Parameters(
+        paramLabel = "NAME",
+        arity = "1..*",
+        description = "Names of the tokens, or the tokens themselves")
     private List<String> names = new ArrayList<>();
 
     @Override
     public Integer call() {
-      if (names.stream().anyMatch(name -> !AccessToken.redact(name).equals(name))) {
-        throw CliException.usage(
-            "specify the token's name, not the token itself; 'skep token ls' lists the names");
+      return forEachArgument(
+          names,
+          argument -> {
+            String name =
+                AccessToken.redact(argument).equals(argument) ? argument : nameOf(argument);
+            daemon().delete(Listing.TOKENS.path(name));
+            println(name);
+          });
+    }
+
+    /** Finds a token by its ID, so that the secret is not part of a request. */
+    private String nameOf(String token) {
+      String id;
+      try {
+        id = AccessToken.parse(token).id().toString();
+      } catch (IllegalArgumentException e) {
+        throw CliException.usage(String.valueOf(e.getMessage()));
       }
-      return removeAll(names, Listing.TOKENS::path);
+      return daemon().list(Listing.TOKENS.path(), TokenView.class).stream()
+          .filter(view -> view.id().equals(id))
+          .map(TokenView::name)
+          .findFirst()
+          .orElseThrow(() ->
+              CliException.failed("token not found: it was revoked or belongs to another cluster"));
     }
   }
 }

@@ -1,9 +1,12 @@
 package dev.skep.cli.command.token;
 
 import dev.skep.api.wire.rest.TokenView;
+import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.DurationConverter;
+import dev.skep.cli.command.list.Listing;
+import dev.skep.manifests.values.GoDuration;
+import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -64,15 +67,24 @@ final class TokenCreateCommand extends ClientCommand {
   static final class TtlConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      Duration ttl =
-          text.matches("[0-9]{1,6}d")
-              ? Duration.ofDays(Long.parseLong(text.substring(0, text.length() - 1)))
-              : new DurationConverter().convert(text);
+      Duration ttl = parse(text);
       if (ttl.toSeconds() < 1) {
         throw new TypeConversionException(
             "invalid duration '" + text + "': it must be at least 1s; omit --ttl for no expiry");
       }
       return ttl;
+    }
+
+    private static Duration parse(String text) {
+      if (text.matches("[0-9]{1,6}d")) {
+        return Duration.ofDays(Long.parseLong(text.substring(0, text.length() - 1)));
+      }
+      try {
+        return GoDuration.parse(text);
+      } catch (InvalidValueException e) {
+        throw new TypeConversionException(
+            "invalid duration '" + text + "': use the unit s, m, h or d, as in 8h or 90d");
+      }
     }
   }
 
@@ -81,7 +93,12 @@ final class TokenCreateCommand extends ClientCommand {
     @Nullable Path file = dockerContext;
     TokenView.Credentials credentials = file == null ? create(false) : createWithContext(file);
     println(credentials.token());
-    invocation().out().flush();
+    if (invocation().out().checkError()) {
+      if (file != null) {
+        delete(file);
+      }
+      throw revokeAfter("cannot write the token to standard output");
+    }
     String hosts =
         credentials.managers().stream()
             .map(address -> "https://" + address)
@@ -118,14 +135,29 @@ final class TokenCreateCommand extends ClientCommand {
           Files.newOutputStream(path), name, credentials.managers().getFirst(), credentials);
       return credentials;
     } catch (IOException e) {
-      throw CliException.failed(
-          "cannot write %s: %s; run 'skep token revoke %s' and try again"
-              .formatted(file, describe(e), name));
+      delete(file);
+      throw revokeAfter("cannot write " + file + ": " + describe(e));
     } catch (RuntimeException e) {
-      if (!path.toFile().delete()) {
-        invocation().printNotice("cannot remove the empty file " + file);
-      }
+      delete(file);
       throw e;
+    }
+  }
+
+  private void delete(Path file) {
+    if (!invocation().directory().resolve(file).toFile().delete()) {
+      invocation().printNotice("warning: cannot remove " + file);
+    }
+  }
+
+  /** Revokes the new token because the user did not receive it, and returns the error to report. */
+  private CliException revokeAfter(String problem) {
+    try {
+      daemon().delete(Listing.TOKENS.path(name));
+      return CliException.failed(problem + "; the token was revoked");
+    } catch (DaemonException e) {
+      return CliException.failed(
+          "%s; run 'skep token revoke %s', because the automatic revocation failed: %s"
+              .formatted(problem, name, e.getMessage()));
     }
   }
 

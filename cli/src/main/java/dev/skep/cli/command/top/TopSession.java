@@ -5,6 +5,7 @@ import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.InteractiveTerminal;
 import dev.skep.cli.command.base.InteractiveTerminal.Size;
 import dev.skep.cli.command.base.Invocation;
@@ -13,6 +14,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the interactive {@link TopState} view on the terminal until the user quits. */
@@ -56,7 +60,7 @@ final class TopSession {
   private boolean exited;
   private @Nullable ServiceLogTail log;
 
-  private TopSession(Invocation invocation, DaemonClient daemon) {
+  TopSession(Invocation invocation, DaemonClient daemon) {
     this.invocation = invocation;
     this.daemon = daemon;
     this.snapshot = fetchSnapshot(daemon, usage(daemon));
@@ -80,18 +84,42 @@ final class TopSession {
         + Columns.table("SERVICE", state.services(snapshot));
   }
 
-  /** Takes over the terminal until the user quits. */
+  /**
+   * Takes over the terminal until the user quits.
+   *
+   * @throws DaemonException if the token is revoked or expires
+   */
   static void run(Invocation invocation, DaemonClient daemon) throws IOException {
     TopSession session = new TopSession(invocation, daemon);
     try (var _ = invocation.interrupts().register(session::leave);
         var _ = InteractiveTerminal.enterRawMode(session::onResize)) {
-      session.enter();
-      Thread.ofPlatform().daemon().start(session::refreshLoop);
-      while (!session.hasQuit()) {
-        session.onKey(Key.read(invocation.in()));
-      }
+      session.interact();
     } finally {
       session.leave();
+    }
+  }
+
+  /** Handles keys and refreshes the screen, until either activity ends. */
+  void interact() {
+    enter();
+    Executor threads = task -> Thread.ofPlatform().daemon().start(task);
+    try {
+      CompletableFuture.anyOf(
+              CompletableFuture.runAsync(this::keyLoop, threads),
+              CompletableFuture.runAsync(this::refreshLoop, threads))
+          .join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+
+  private void keyLoop() {
+    try {
+      while (!hasQuit()) {
+        onKey(Key.read(invocation.in()));
+      }
+    } catch (IOException e) {
+      throw CliException.failed("cannot read from the terminal: " + e.getMessage());
     }
   }
 
@@ -192,6 +220,9 @@ final class TopSession {
           fetched = Optional.of(fetchSnapshot(daemon, usage));
           elapsed = Duration.between(start, invocation.clock().instant());
         } catch (DaemonException e) {
+          if (e.isTokenRejected()) {
+            throw e;
+          }
           problem = String.valueOf(e.getMessage());
         }
         onRefresh(fetched, problem);

@@ -63,6 +63,11 @@ public final class NodeTunnels implements AutoCloseable {
       "the node did not connect in time; it may be overloaded, unable to reach this manager, or"
           + " running an older version of skepd";
 
+  /** A node inspects the container first, which blocks while the Docker Engine copies files. */
+  private static final String PORT_TIMEOUT_MESSAGE =
+      "the node did not connect in time; a file copy may be blocking the container, or the node"
+          + " may be overloaded or unable to reach this manager";
+
   /** Delay before a request is repeated while this manager or the node reconnects to the leader. */
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
@@ -141,10 +146,11 @@ public final class NodeTunnels implements AutoCloseable {
     random.nextBytes(tokenBytes);
     String token = HexFormat.of().formatHex(tokenBytes);
     CompletableFuture<PendingTunnel> tunnel = new CompletableFuture<>();
-    pendingRequests.put(
-        token, new PendingRequest(requestFactory.apply(token), tunnel, new AtomicInteger()));
+    TunnelRequest request = requestFactory.apply(token);
+    pendingRequests.put(token, new PendingRequest(request, tunnel, new AtomicInteger()));
+    String message = request instanceof PortTunnelRequest ? PORT_TIMEOUT_MESSAGE : TIMEOUT_MESSAGE;
     CompletableFuture.delayedExecutor(timeout.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
-        .execute(() -> fail(token, TIMEOUT_MESSAGE));
+        .execute(() -> fail(token, message));
     send(token);
     return tunnel;
   }

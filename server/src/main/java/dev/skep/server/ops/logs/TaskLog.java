@@ -161,7 +161,10 @@ final class TaskLog implements ContainerLogStream.Listener {
       onEnd(
           Optional.of(
               new ContainerLogStream.ReadFailure(
-                  0, responded, unreachableReason.orElse("the engine is not responding"))));
+                  0,
+                  responded,
+                  unreachableReason.orElse(
+                      "the engine is not responding, or a file copy is blocking the container"))));
     } else if (open
         && responded
         && query.hasEnded(now - GRACE_PERIOD_MILLIS)

@@ -191,6 +191,6 @@ class CliFailoverTest {
   void doesNotFailOverWhenNodeIsNotInCluster() throws IOException {
     Files.delete(runDirectory.resolve("identity/node.pem"));
     assertThatThrownBy(() -> cluster.get("/nodes"))
-        .hasMessageEndingWith("start it with 'systemctl start skepd' or use --socket");
+        .hasMessageEndingWith("or select another daemon with -H or 'skep context use'");
   }
 }

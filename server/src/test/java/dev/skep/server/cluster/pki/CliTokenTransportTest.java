@@ -8,6 +8,7 @@ import dev.skep.api.pki.CaPin;
 import dev.skep.api.value.AccessToken;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.dashboard.DashboardCommandRunner;
+import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
@@ -89,5 +90,22 @@ class CliTokenTransportTest {
     assertThat(CliFailoverTest.get(link.getPort(), "/skep/v1/nodes", cookie))
         .startsWith("HTTP/1.1 200");
     assertThat(authorizations).containsOnly("Bearer " + token.text());
+  }
+
+  @Test
+  void tokenOfAnotherClusterIsRejectedInsteadOfUnreachable() {
+    String foreign = serve(new TestCertificateAuthority(CLUSTER).tls(NODE, Role.MANAGER));
+    String own = serve(authority.tls(NODE, Role.MANAGER));
+
+    var result = run(environment(foreign), "service", "rm", "a");
+
+    assertThat(result.exitCode()).isOne();
+    assertThat(result.stderr()).contains("another cluster").doesNotContain("certificate_unknown");
+    assertThat(run(environment(foreign, own), "service", "rm", "a").exitCode()).isZero();
+    assertThat(run(environment(foreign, "https://127.0.0.1:1"), "info").exitCode()).isEqualTo(4);
+  }
+
+  private static ExecResult run(Map<String, String> environment, String... arguments) {
+    return new InProcessCli(Path.of(""), environment).run(arguments);
   }
 }

@@ -1,0 +1,51 @@
+package dev.skep.cli.command.base;
+
+import java.io.BufferedOutputStream;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * An output stream of the CLI. It writes UTF-8 regardless of the locale, and is buffered so that a
+ * table is printed in a single write. Unlike its superclass, it records why a write failed.
+ */
+public final class StandardOutput extends PrintStream {
+  private static final int BUFFER_BYTES = 16 * 1024;
+
+  private final ErrorRecorder recorder;
+
+  /** Creates a stream that writes to an unbuffered target. */
+  public StandardOutput(OutputStream target) {
+    this(new ErrorRecorder(target));
+  }
+
+  private StandardOutput(ErrorRecorder recorder) {
+    super(new BufferedOutputStream(recorder, BUFFER_BYTES), false, StandardCharsets.UTF_8);
+    this.recorder = recorder;
+  }
+
+  /** Returns the reason for a stream's last failed write, such as {@code Broken pipe}. */
+  static String errorOf(PrintStream stream) {
+    return stream instanceof StandardOutput output ? output.recorder.error : "I/O error";
+  }
+
+  private static final class ErrorRecorder extends FilterOutputStream {
+    private volatile String error = "the stream is closed";
+
+    ErrorRecorder(OutputStream target) {
+      super(target);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      try {
+        out.write(bytes, offset, length);
+      } catch (IOException e) {
+        error = String.valueOf(e.getMessage());
+        throw e;
+      }
+    }
+  }
+}
