@@ -202,6 +202,7 @@ class LayeringTest {
         "org.jline.terminal..",
         "io.vertx.core..",
         "io.netty..",
+        "jdk.net..",
         "javax.security.auth.x500..");
   }
 
