@@ -96,7 +96,7 @@ final class TaskWorkers {
       lastNumber = message.number();
       payloads.add(message.payloads());
       scanned &= !message.complete();
-      message.put().forEach(task -> affected.add(assignTask(task)));
+      message.put().forEach(task -> affected.add(assignTask(task, message.complete())));
       affected.addAll(unassignRemoved(message));
       payloads.prune(assigned());
       assignmentSource = AssignmentSource.MANAGER;
@@ -111,7 +111,7 @@ final class TaskWorkers {
     return true;
   }
 
-  private TaskWorker assignTask(AssignedTask task) {
+  private TaskWorker assignTask(AssignedTask task, boolean resendStatus) {
     // After a full scan, every local container has a worker, so a task without a worker has no
     // container.
     boolean isNew =
@@ -126,10 +126,9 @@ final class TaskWorkers {
       worker.record().markNoEarlierStart();
     }
     Task.Status lastStatus = worker.record().lastStatus();
-    if (assignmentSource != AssignmentSource.MANAGER
-        && lastStatus.state().isAfter(TaskState.ASSIGNED)) {
-      // This status predates the agent's restart, so the managers may never have received it. If
-      // the agent has been running offline, the worker may already have queued a newer one.
+    if (resendStatus && lastStatus.state().isAfter(TaskState.ASSIGNED)) {
+      // The managers may not have this status, because it predates the agent's restart or because
+      // they were restored from a backup. The worker may already have queued a newer one.
       outbox.putIfAbsent(task.id(), lastStatus);
     }
     return worker;

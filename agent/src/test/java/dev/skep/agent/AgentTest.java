@@ -93,6 +93,21 @@ class AgentTest {
   }
 
   @Test
+  void acknowledgedStatusesAreSentAgainToManagersThatWereRestoredFromABackup() {
+    SimulatedNode node = new SimulatedNode();
+    node.agent.assign(fullAssignment(ONE, TWO));
+    node.runtime.exit(ONE.id(), 3);
+    assertThat(node.state(ONE)).startsWith("failed");
+
+    node.agent.onSessionStart();
+    node.agent.assign(fullAssignment(ONE, TWO));
+
+    assertThat(node.agent.outbox().poll().stream().flatMap(message -> message.tasks().stream()))
+        .extracting(report -> report.status().state())
+        .containsExactlyInAnyOrder(TaskState.FAILED, TaskState.RUNNING);
+  }
+
+  @Test
   void taskStateFollowsHealthCheckResult() {
     SimulatedNode node = node(new Behavior("", "", true, false, false));
     node.agent.assign(fullAssignment(ONE));
