@@ -129,7 +129,8 @@ public final class EnrollmentService {
    * @param presented the member's certificate, which may have expired during a recovery
    */
   public EnrollmentProtocol.Response renew(
-      Id member, X509Certificate presented, EnrollmentProtocol.Request request) {
+      NodeIdentity peer, X509Certificate presented, EnrollmentProtocol.Request request) {
+    Id member = peer.node();
     Optional<EnrollmentProtocol.Response> redirect = redirectToLeader();
     if (redirect.isPresent()) {
       return redirect.get();
@@ -142,7 +143,9 @@ public final class EnrollmentService {
     if (node.role() == Node.Role.WORKER && node.manager() != null) {
       throw new LifecycleException(Reason.TIMEOUT, "the node is being demoted; try again");
     }
-    if (node.role() == Node.Role.MANAGER && node.manager() == null) {
+    // A node that still has the certificate of an earlier promotion may also have a Raft log from
+    // before a restore or a forced new cluster. It first becomes a worker, which deletes that log.
+    if (node.role() == Node.Role.MANAGER && node.manager() == null && !peer.isManager()) {
       if (!request.readyForProbe()) {
         return EnrollmentProtocol.Response.requireProbe(member, leader());
       }
@@ -211,8 +214,8 @@ public final class EnrollmentService {
     // A leader that has been replaced could otherwise send the node back to an earlier root.
     ClusterState state = Await.on(access.store().latest());
     Cluster cluster = JoinTokens.cluster(state);
-    Node.Role role = NodeIdentity.roleFor(node(state, member));
-    boolean isManager = role == Node.Role.MANAGER;
+    boolean isManager = node(state, member).manager() != null;
+    Node.Role role = isManager ? Node.Role.MANAGER : Node.Role.WORKER;
     if (isManager) {
       Await.on(addRaftMember.apply(member));
     }

@@ -424,6 +424,10 @@ public final class Member implements AutoCloseable {
         if (role.manager().isEmpty()) {
           files.save(response.managerKeys());
         }
+        if (!identity().isManager()) {
+          // A crash during a demotion can leave the previous Raft log behind.
+          files.deleteStore();
+        }
         record.update(current -> current.withPeers(response.peers()));
       }
       files.save(renewed);

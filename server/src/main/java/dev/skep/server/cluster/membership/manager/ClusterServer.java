@@ -249,7 +249,7 @@ final class ClusterServer implements AutoCloseable {
 
   private void renew(NodeIdentity peer, HttpServerRequest request) {
     X509Certificate presented = ClusterTls.peerChain(request.connection().sslSession()).getFirst();
-    readAndRespond(request, renewal -> enrollment.renew(peer.node(), presented, renewal));
+    readAndRespond(request, renewal -> enrollment.renew(peer, presented, renewal));
   }
 
   private void serveApi(NodeIdentity peer, HttpServerRequest request) {
