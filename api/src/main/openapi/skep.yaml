@@ -351,7 +351,7 @@ paths:
       parameters:
         - name: advertiseAddress
           in: query
-          description: The address advertised to other nodes.
+          description: The address advertised to other nodes. The host must have it, unless `listenAddress` is set.
           schema: { type: string }
         - name: listenAddress
           in: query
@@ -375,7 +375,7 @@ paths:
           schema: { type: boolean }
       requestBody:
         required: true
-        description: The decrypted content of a backup file, at most 1 GiB.
+        description: The decrypted content of a backup file.
         content: { application/octet-stream: {} }
       responses:
         "200":
@@ -2619,6 +2619,9 @@ components:
           type: array
           items: { type: string }
           description: The hostnames of the workers whose tasks are not replaced until the reconnect timeout expires.
+        autolock:
+          type: boolean
+          description: Whether the manager needs the unlock key after a restart.
     JoinToken:
       description: The token and manager address that a node needs to join the cluster.
       type: object

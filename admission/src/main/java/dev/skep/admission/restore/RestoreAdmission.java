@@ -8,6 +8,7 @@ import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
+import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ApplyResult;
@@ -70,6 +71,7 @@ public final class RestoreAdmission {
         new RestoreAdmission(Snapshot.fork(backup.state(), revision), request);
     List<Node> previous =
         backup.state().nodesById().stream().filter(node -> isSameHost(node, manager)).toList();
+    restore.recordRestore(backup, skipped);
     restore.cancelVolumeMoves();
     restore.awaitWorkers(now.plus(reconnectTimeout), manager);
     restore.apply((state, step) -> ManagerAdmission.demoteOthers(state, step, manager.id()));
@@ -77,14 +79,20 @@ public final class RestoreAdmission {
     if (previous.size() == 1) {
       restore.replace(previous.getFirst(), manager.id());
     }
-    restore.apply((_, step) ->
-        new TransactionBuilder(step, OPERATION)
-            .event(
-                backup.cluster(),
-                "ClusterRestored",
-                "restored from a backup that was created at " + format(backup.createdAt()))
-            .build());
     return restore.state;
+  }
+
+  /** Skips event numbers too, because webhook receivers discard a number that they have seen. */
+  private void recordRestore(Backup backup, long skipped) {
+    String message = "restored from a backup that was created at " + format(backup.createdAt());
+    Event event =
+        Event.of(OPERATION, backup.cluster(), "ClusterRestored", message)
+            .withNumber(state.events().mapToLong(Event::number).max().orElse(0) + skipped);
+    apply((_, step) -> {
+      TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
+      tx.mutate(new Mutation.EmitEvent(event));
+      return tx.build();
+    });
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.node.NewNode;
 import dev.skep.api.Id;
+import dev.skep.api.model.Event;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
@@ -104,6 +105,15 @@ class RestoreAdmissionTest {
   void revisionsOfLostCommitsAreNotReused() {
     assertThat(restoreOn("new", "10.0.0.9").revision().value())
         .isGreaterThan(fixture.state().revision().value() + AGE.toMillis());
+  }
+
+  @Test
+  void numbersOfLostEventsAreNotReused() {
+    long last = fixture.state().events().mapToLong(Event::number).max().orElse(0);
+
+    assertThat(restoreOn("new", "10.0.0.9").events().filter(event -> event.number() > last))
+        .isNotEmpty()
+        .allMatch(event -> event.number() > last + AGE.toMillis());
   }
 
   @Test

@@ -10,7 +10,8 @@ import java.util.Map;
 /**
  * A record of an action that the cluster took on an object, and the reason for it.
  *
- * @param number the sequence number, assigned when the event is applied
+ * @param number the sequence number, assigned when the event is applied; in an uncommitted event,
+ *     the lowest number to assign
  * @param revision the revision of the commit that contains the event, assigned when the event is
  *     applied
  * @param at the commit time, assigned when the event is applied

@@ -101,6 +101,15 @@ public final class Snapshot {
 
   /** Rebuilds a state from a snapshot header and its resources. */
   public static ClusterState restore(Header header, Iterable<Resource> resources) {
+    return extend(ClusterState.EMPTY, header, resources);
+  }
+
+  /**
+   * Adds the next part of a snapshot to a partially rebuilt state, and replaces its header. A
+   * service revision must not be in a later part than its service or its tasks.
+   */
+  public static ClusterState extend(
+      ClusterState partial, Header header, Iterable<Resource> resources) {
     StateTables tables =
         new StateTables(
             header.revision(),
@@ -118,6 +127,6 @@ public final class Snapshot {
                     RecordedOutcome::transaction,
                     RecordedOutcome::outcome),
                 Queue.ofAll(header.window().stream().map(RecordedOutcome::transaction))));
-    return StateDraft.restore(tables, resources);
+    return StateDraft.restore(partial, tables, resources);
   }
 }

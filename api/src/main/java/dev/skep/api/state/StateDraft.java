@@ -245,7 +245,8 @@ final class StateDraft {
   }
 
   void emit(Event uncommitted) {
-    Event event = uncommitted.committed(lastEventNumber() + 1, revision.value(), time);
+    long number = Math.max(lastEventNumber() + 1, uncommitted.number());
+    Event event = uncommitted.committed(number, revision.value(), time);
     events = events.enqueue(event);
     if (events.size() > ClusterState.MAX_EVENTS) {
       events = events.tail();
@@ -315,9 +316,9 @@ final class StateDraft {
     return null;
   }
 
-  /** Rebuilds a state, including its indexes, from the contents of a snapshot. */
-  static ClusterState restore(StateTables header, Iterable<Resource> all) {
-    StateDraft draft = new StateDraft(ClusterState.EMPTY);
+  /** Adds the contents of a snapshot to a partially rebuilt state, and updates its indexes. */
+  static ClusterState restore(ClusterState partial, StateTables header, Iterable<Resource> all) {
+    StateDraft draft = new StateDraft(partial);
     // Insert revisions first because the task and service indexes look them up.
     List<Resource> remaining = new ArrayList<>();
     for (Resource resource : all) {

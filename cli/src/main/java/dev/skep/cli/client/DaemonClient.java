@@ -8,7 +8,6 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -259,12 +258,11 @@ public final class DaemonClient {
   }
 
   /** Sends a PUT request with a binary body, and waits without a timeout for the response. */
-  public <T extends Record> T upload(String path, byte[] content, Class<T> type) {
+  public <T extends Record> T upload(String path, InputStream content, Class<T> type) {
     return requests.call(channel -> {
       channel.disableTimeout();
-      InputStream body = new ByteArrayInputStream(content);
       HttpResponse response =
-          HttpRequestSender.upload(channel, PREFIX + path, "application/octet-stream", body);
+          HttpRequestSender.upload(channel, PREFIX + path, "application/octet-stream", content);
       return RecordMapper.read(response.requireSuccess().json(), type);
     });
   }

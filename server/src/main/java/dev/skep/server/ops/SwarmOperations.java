@@ -122,7 +122,8 @@ public final class SwarmOperations {
                     .filter(other -> other.status().reconnectBy() != null)
                     .map(other -> other.meta().name())
                     .sorted()
-                    .toList()));
+                    .toList(),
+                backup.cluster().unlockKey() != null));
   }
 
   /** Connects this node to a manager whose address it does not know. */

@@ -1,23 +1,24 @@
 package dev.skep.server.rest;
 
 import dev.skep.api.state.Backup;
+import dev.skep.api.util.Futures;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.codec.BackupCodec;
+import dev.skep.api.wire.rest.RestoreView;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.RestoreRequest;
 import dev.skep.server.http.HttpExchanges;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
+import java.io.InputStream;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** Receives the decrypted content of a backup, and restores the cluster from it. */
 final class BackupUpload {
-  /** Maximum size of the content. It is kept in memory, because it contains the cluster key. */
-  private static final int MAX_BYTES = 1 << 30;
-
   private static final Duration DEFAULT_RECONNECT_TIMEOUT = Duration.ofHours(1);
 
   private BackupUpload() {}
@@ -34,28 +35,16 @@ final class BackupUpload {
       request.resume();
       throw e;
     }
-    Buffer content = Buffer.buffer();
-    request.handler(chunk -> {
-      if (content.length() + chunk.length() <= MAX_BYTES) {
-        content.appendBuffer(chunk);
-      } else {
-        request.handler(null).endHandler(null);
-        routing.fail(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE.code());
-      }
-    });
-    request.endHandler(_ ->
-        routing
-            .vertx()
-            .executeBlocking(() -> decode(content), false)
-            .compose(backup ->
-                Future.fromCompletionStage(
-                    context.ops().swarm().restore(backup, restore),
-                    routing.vertx().getOrCreateContext()))
-            .onSuccess(result ->
-                HttpExchanges.sendJson(
-                    routing.response(), HttpResponseStatus.OK.code(), ApiCodec.encode(result)))
-            .onFailure(routing::fail));
-    request.resume();
+    // The content has the cluster key, so it is decoded as it arrives and never written to a file.
+    InputStream content = RequestBodyStream.of(request);
+    CompletionStage<RestoreView> restored =
+        CompletableFuture.supplyAsync(() -> decode(content), Thread::startVirtualThread)
+            .thenCompose(backup -> context.ops().swarm().restore(backup, restore));
+    Future.fromCompletionStage(restored, routing.vertx().getOrCreateContext())
+        .onSuccess(result ->
+            HttpExchanges.sendJson(
+                routing.response(), HttpResponseStatus.OK.code(), ApiCodec.encode(result)))
+        .onFailure(failure -> routing.fail(Futures.unwrap(failure)));
   }
 
   private static RestoreRequest parse(RequestContext context) {
@@ -82,9 +71,9 @@ final class BackupUpload {
     return Duration.ofSeconds(Long.parseLong(text));
   }
 
-  private static Backup decode(Buffer content) {
+  private static Backup decode(InputStream content) {
     try {
-      return BackupCodec.read(content.getBytes());
+      return BackupCodec.read(content);
     } catch (IllegalArgumentException e) {
       throw ApiException.invalid("cannot restore the backup: " + e.getMessage());
     }

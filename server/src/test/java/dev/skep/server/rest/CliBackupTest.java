@@ -1,10 +1,15 @@
 package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.exceptionfactory.jagged.framework.stream.StandardEncryptingChannelFactory;
+import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaWriterFactory;
+import dev.skep.api.model.Resource;
+import dev.skep.api.value.Kind;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,6 +106,37 @@ class CliBackupTest {
   }
 
   @Test
+  void restoreUploadsTheWholeStateAndMentionsTheUnlockKey() throws IOException {
+    cli.runOk("swarm", "update", "--autolock");
+    createBackup();
+    List<Resource> blobs = cli.manager().cluster().store().state().resources(Kind.BLOB).toList();
+    cli.runOk("swarm", "leave", "--force");
+
+    assertThat(cli.runOk("backup", "restore", "-i", "key", "backup"))
+        .contains("is now a manager", "skep swarm unlock-key");
+    assertThat(cli.manager().restored().state().resources(Kind.BLOB))
+        .isNotEmpty()
+        .containsExactlyInAnyOrderElementsOf(blobs);
+  }
+
+  @Test
+  void daemonRejectsAnAgeFileThatIsNotABackup() throws Exception {
+    try (OutputStream out =
+        Channels.newOutputStream(
+            new StandardEncryptingChannelFactory()
+                .newEncryptingChannel(
+                    Channels.newChannel(Files.newOutputStream(directory.resolve("other"))),
+                    List.of(
+                        X25519RecipientStanzaWriterFactory.newRecipientStanzaWriter(recipient))))) {
+      out.write(new byte[20 * CHUNK_BYTES]);
+    }
+    cli.runOk("swarm", "leave", "--force");
+
+    assertFails("is not a skep backup", "backup", "verify", "-i", "key", "other");
+    assertFails("is not a skep backup", "backup", "restore", "-i", "key", "other");
+  }
+
+  @Test
   void restoreOnAClusterMemberIsRejected() throws IOException {
     createBackup();
 
@@ -116,26 +152,5 @@ class CliBackupTest {
     assertFails("key already exists", "backup", "keygen", "-o", "key");
 
     assertThat(directory.resolve("backup")).doesNotExist();
-  }
-
-  @Test
-  void keysAndFilesAreCompatibleWithAge() throws Exception {
-    assumeTrue(Files.isExecutable(Path.of("/usr/bin/age")), "requires the age package");
-    createBackup();
-    String script =
-        """
-        age-keygen -o age.key
-        age -d -i key backup | age -r "$(age-keygen -y age.key)" -o again
-        """;
-
-    Process age =
-        new ProcessBuilder("sh", "-ec", script)
-            .directory(directory.toFile())
-            .redirectErrorStream(true)
-            .start();
-
-    String output = new String(age.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(age.waitFor()).as(output).isZero();
-    assertThat(cli.runOk("backup", "verify", "-i", "age.key", "again")).contains("Secrets:   1");
   }
 }

@@ -89,6 +89,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private static final RandomGenerator RANDOM = new SecureRandom();
 
   private volatile Duration skipped = Duration.ZERO;
+  private final CompletableFuture<Backup> restored = new CompletableFuture<>();
   private final InstantSource clock = () -> Instant.now().plus(skipped);
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
   private final Store store = new InMemoryStore(SELF, clock, thread);
@@ -497,7 +498,17 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   @Override
   public CompletionStage<Id> restore(Backup backup, RestoreRequest request) {
-    return CompletableFuture.failedStage(LifecycleException.alreadyMember());
+    if (unavailableReason == null) {
+      return CompletableFuture.failedStage(LifecycleException.alreadyMember());
+    }
+    unavailableReason = null;
+    restored.complete(backup);
+    return CompletableFuture.completedStage(SELF);
+  }
+
+  /** Returns the backup that this node was restored from. The store ignores its content. */
+  Backup restored() {
+    return restored.resultNow();
   }
 
   @Override

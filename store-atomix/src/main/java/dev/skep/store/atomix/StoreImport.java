@@ -1,12 +1,8 @@
 package dev.skep.store.atomix;
 
-import dev.skep.api.Id;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.LogEntry;
-import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Snapshot;
-import dev.skep.api.state.Transaction;
 import dev.skep.api.util.Futures;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.StoreCodec;
@@ -18,21 +14,27 @@ import dev.skep.store.atomix.transport.PeerTransport;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Gatherers;
 
 /**
  * Creates a single-member store that starts from an existing cluster state. The state is written to
- * the Raft log, so managers that join later receive it like any other change.
+ * the Raft log in parts, so its size is not limited, and managers that join later receive it like
+ * any other change.
  */
 public final class StoreImport {
-  /** Number of blobs per transaction. It keeps a transaction far below the size limit. */
-  private static final int BLOBS_PER_TRANSACTION = 16;
+  /**
+   * Size in bytes at which a command is complete. Even with the largest possible resource as its
+   * last one, it stays within the size limit of a command.
+   */
+  static final int PART_BYTES = 1 << 20;
 
   /** Timeout for the election and for each command. Reaching it indicates a stalled disk. */
   private static final Duration STEP_TIMEOUT = Duration.ofMinutes(2);
@@ -55,30 +57,33 @@ public final class StoreImport {
         RaftNode raft = RaftNode.open(settings.raft(), transport, machine, listener)) {
       await(raft.start(new StartMode.Bootstrap(Set.of(settings.self().toString()))));
       await(listener.elected);
-      await(raft.propose(snapshotWithoutBlobs(state)));
-      // Secrets and configs can exceed the size limit of a command, so they follow in batches.
-      for (List<Resource> blobs :
-          state
-              .resources(Kind.BLOB)
-              .gather(Gatherers.windowFixed(BLOBS_PER_TRANSACTION))
-              .toList()) {
-        Id id = Id.derive(settings.self(), "import/" + blobs.getFirst().id());
-        Transaction puts =
-            Transaction.of(id, blobs.stream().<Mutation>map(Mutation.Put::new).toList());
-        await(raft.propose(StoreCodec.encode(new LogEntry(puts, state.time()))));
+      Iterator<Resource> resources =
+          Snapshot.resources(state)
+              .sorted(Comparator.comparing(resource -> resource.kind() != Kind.SERVICE_REVISION))
+              .iterator();
+      Snapshot.Header incomplete = Snapshot.header(ClusterState.EMPTY);
+      while (resources.hasNext()) {
+        await(raft.propose(command(incomplete, nextPart(resources))));
       }
-    }
-    if (machine.state().count(Kind.BLOB) != state.count(Kind.BLOB)) {
-      throw new IllegalStateException("the store rejected the content of a secret or config");
+      await(raft.propose(command(Snapshot.header(state), List.of())));
     }
   }
 
-  private static byte[] snapshotWithoutBlobs(ClusterState state) throws IOException {
-    List<Resource> resources =
-        Snapshot.resources(state).filter(resource -> resource.kind() != Kind.BLOB).toList();
+  private static List<Resource> nextPart(Iterator<Resource> resources) {
+    List<Resource> part = new ArrayList<>();
+    int bytes = 0;
+    while (bytes < PART_BYTES && resources.hasNext()) {
+      part.add(resources.next());
+      bytes += StoreCodec.snapshotSize(part.getLast());
+    }
+    return part;
+  }
+
+  private static byte[] command(Snapshot.Header header, List<Resource> resources)
+      throws IOException {
     ByteArrayOutputStream command = new ByteArrayOutputStream();
     command.write(StoreStateMachine.IMPORT);
-    StoreCodec.writeSnapshot(Snapshot.restore(Snapshot.header(state), resources), command);
+    StoreCodec.writeSnapshot(header, resources.stream(), command);
     return command.toByteArray();
   }
 

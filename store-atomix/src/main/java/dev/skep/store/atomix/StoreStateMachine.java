@@ -1,11 +1,13 @@
 package dev.skep.store.atomix;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Resource;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Revision;
+import dev.skep.api.state.Snapshot;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.store.CommitResult;
@@ -17,6 +19,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 
@@ -26,8 +29,9 @@ import java.util.concurrent.Executor;
  */
 final class StoreStateMachine implements ReplicatedStateMachine {
   /**
-   * The first byte of a command that consists of a snapshot. Only the first command of a Raft log
-   * can be one. Transactions start with their format version, which is never 0.
+   * The first byte of a command that contains a part of an imported snapshot. These commands come
+   * first in a Raft log, and only the last one sets the revision. Transactions start with their
+   * format version, which is never 0.
    */
   static final byte IMPORT = 0;
 
@@ -52,8 +56,8 @@ final class StoreStateMachine implements ReplicatedStateMachine {
 
   @Override
   public byte[] apply(long index, byte[] command) {
-    if (state == ClusterState.EMPTY && command[0] == IMPORT) {
-      importSnapshot(command);
+    if (command[0] == IMPORT && state.revision().equals(Revision.ZERO)) {
+      importPart(command);
       return new byte[0];
     }
     LogEntry entry = localEntries.read(command);
@@ -73,9 +77,11 @@ final class StoreStateMachine implements ReplicatedStateMachine {
     return StoreCodec.encode(applied.outcome());
   }
 
-  private void importSnapshot(byte[] command) {
+  private void importPart(byte[] command) {
     try {
-      restore(new ByteArrayInputStream(command, 1, command.length - 1));
+      List<Resource> resources = new ArrayList<>();
+      InputStream part = new ByteArrayInputStream(command, 1, command.length - 1);
+      install(Snapshot.extend(state, StoreCodec.readSnapshot(part, resources::add), resources));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -98,7 +104,10 @@ final class StoreStateMachine implements ReplicatedStateMachine {
 
   @Override
   public void restore(InputStream in) throws IOException {
-    ClusterState restored = StoreCodec.readSnapshot(in);
+    install(StoreCodec.readSnapshot(in));
+  }
+
+  private void install(ClusterState restored) {
     state = restored;
     watches.reset(restored.revision());
     pending.onSnapshotRestored(restored);

@@ -199,6 +199,11 @@ public final class Prerequisites {
     ensure("the terminal test", () -> findMissing(List.of(TERMINAL)));
   }
 
+  /** Installs {@code age}, the reference implementation of the format of backup files. */
+  public static void ensureForBackups() {
+    ensure("the backup format test", () -> findMissing(List.of(new Tool("age", "age"))));
+  }
+
   /** Installs {@code curl}, which the tutorial uses. */
   public static void ensureForTutorial() {
     ensure("the tutorial test", () -> findMissing(List.of(new Tool("curl", "curl"))));

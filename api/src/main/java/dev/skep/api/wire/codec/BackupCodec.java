@@ -1,14 +1,29 @@
 package dev.skep.api.wire.codec;
 
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
 import dev.skep.api.state.Backup;
+import dev.skep.api.state.Revision;
+import dev.skep.api.state.Snapshot;
 import dev.skep.api.state.UnknownFeatureException;
-import java.io.ByteArrayInputStream;
+import dev.skep.api.value.Kind;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
@@ -41,46 +56,113 @@ public final class BackupCodec {
   }
 
   /**
-   * Reads a backup and verifies its checksum.
+   * An overview of a backup.
+   *
+   * @param cluster the cluster's ID
+   * @param skepVersion the version of the manager that created the backup
+   * @param stacks the number of stacks that have services
+   * @param services the number of services that are not being removed
+   */
+  public record Summary(
+      Id cluster,
+      Instant createdAt,
+      String skepVersion,
+      Revision revision,
+      int nodes,
+      int stacks,
+      int services,
+      int secrets,
+      int configs) {}
+
+  /** Everything in a backup except its resources. It is never logged, because it has the key. */
+  private record Headers(
+      String skepVersion, Instant createdAt, String clusterKey, Snapshot.Header snapshot) {}
+
+  /**
+   * Reads a backup to the end of the stream, verifies its checksum, and closes the stream.
    *
    * @throws IllegalArgumentException if the content is damaged or requires a newer version; the
    *     message is a clause for users that contains no key
    */
-  public static Backup read(byte[] content) {
-    try {
-      // Verify the checksum first, so that damage is not reported as an unknown feature.
-      try (InputStream in = decompress(content)) {
-        in.transferTo(OutputStream.nullOutputStream());
+  public static Backup read(InputStream content) {
+    List<Resource> resources = new ArrayList<>();
+    Headers headers = scan(content, resources::add);
+    return new Backup(
+        headers.createdAt(),
+        headers.skepVersion(),
+        headers.clusterKey(),
+        Snapshot.restore(headers.snapshot(), resources));
+  }
+
+  /**
+   * Decodes a backup like {@link #read}, but does not keep its resources in memory.
+   *
+   * @throws IllegalArgumentException if the content is damaged or requires a newer version
+   */
+  public static Summary summarize(InputStream content) {
+    Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+    Set<String> stacks = new HashSet<>();
+    List<Id> clusters = new ArrayList<>();
+    Headers headers =
+        scan(
+            content,
+            resource -> {
+              if (resource instanceof Service service) {
+                if (service.isRemoving()) {
+                  return;
+                }
+                Optional.ofNullable(service.meta().labels().get(Stack.NAMESPACE_LABEL))
+                    .ifPresent(stacks::add);
+              } else if (resource instanceof Cluster) {
+                clusters.add(resource.id());
+              }
+              counts.merge(resource.kind(), 1, Integer::sum);
+            });
+    if (clusters.isEmpty()) {
+      throw new IllegalArgumentException(DAMAGED);
+    }
+    return new Summary(
+        clusters.getFirst(),
+        headers.createdAt(),
+        headers.skepVersion(),
+        headers.snapshot().revision(),
+        counts.getOrDefault(Kind.NODE, 0),
+        stacks.size(),
+        counts.getOrDefault(Kind.SERVICE, 0),
+        counts.getOrDefault(Kind.SECRET, 0),
+        counts.getOrDefault(Kind.CONFIG, 0));
+  }
+
+  private static Headers scan(InputStream content, Consumer<Resource> resources) {
+    try (content;
+        InputStream decompressed = new GZIPInputStream(content, BUFFER_BYTES)) {
+      DataInputStream in =
+          new DataInputStream(decompressed) {
+            @Override
+            public void close() {
+              // The snapshot's parser closes its input, but the rest is needed after a failure.
+            }
+          };
+      String format = in.readUTF();
+      if (!format.startsWith(FORMAT_PREFIX)) {
+        throw new IOException("unknown format");
       }
-      try (DataInputStream in = new DataInputStream(decompress(content))) {
-        return read(in);
+      String version = in.readUTF().replaceAll("\\p{Cc}", " ");
+      try {
+        if (!format.equals(FORMAT)) {
+          throw new UnknownFeatureException("unknown backup format");
+        }
+        Instant createdAt = Instant.ofEpochMilli(in.readLong());
+        return new Headers(
+            version, createdAt, in.readUTF(), StoreCodec.readSnapshot(in, resources));
+      } catch (UnknownFeatureException e) {
+        // Verify the checksum, so that damage is not reported as an unknown feature.
+        in.transferTo(OutputStream.nullOutputStream());
+        throw new IllegalArgumentException(
+            "it has a format that this version of skep cannot read; use skep " + version, e);
       }
     } catch (IOException e) {
       throw new IllegalArgumentException(DAMAGED, e);
-    }
-  }
-
-  private static InputStream decompress(byte[] content) throws IOException {
-    return new GZIPInputStream(new ByteArrayInputStream(content), BUFFER_BYTES);
-  }
-
-  private static Backup read(DataInputStream in) throws IOException {
-    String format = in.readUTF();
-    if (!format.startsWith(FORMAT_PREFIX)) {
-      throw new IOException("unknown format");
-    }
-    String version = in.readUTF().replaceAll("\\p{Cc}", " ");
-    String unsupported =
-        "it has a format that this version of skep cannot read; use skep " + version;
-    if (!format.equals(FORMAT)) {
-      throw new IllegalArgumentException(unsupported);
-    }
-    Instant createdAt = Instant.ofEpochMilli(in.readLong());
-    String clusterKey = in.readUTF();
-    try {
-      return new Backup(createdAt, version, clusterKey, StoreCodec.readSnapshot(in));
-    } catch (UnknownFeatureException e) {
-      throw new IllegalArgumentException(unsupported, e);
     }
   }
 }

@@ -16,6 +16,8 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
@@ -90,16 +92,26 @@ public final class StoreCodec {
    * not close the stream.
    */
   public static void writeSnapshot(ClusterState state, OutputStream out) throws IOException {
+    writeSnapshot(Snapshot.header(state), Snapshot.resources(state), out);
+  }
+
+  /** Writes a snapshot, or a part of one. This method does not close the stream. */
+  public static void writeSnapshot(
+      Snapshot.Header header, Stream<Resource> resources, OutputStream out) throws IOException {
     out.write(FORMAT_VERSION);
     try (JsonGenerator generator =
         Mappers.STRICT
             .writer()
             .without(StreamWriteFeature.AUTO_CLOSE_TARGET)
             .createGenerator(out)) {
-      HEADER_WRITER.writeValue(generator, Snapshot.header(state));
-      Snapshot.resources(state)
-          .forEach(resource -> RESOURCE_WRITER.writeValue(generator, resource));
+      HEADER_WRITER.writeValue(generator, header);
+      resources.forEach(resource -> RESOURCE_WRITER.writeValue(generator, resource));
     }
+  }
+
+  /** Returns the number of bytes that a resource takes in a snapshot. */
+  public static int snapshotSize(Resource resource) {
+    return RESOURCE_WRITER.writeValueAsBytes(resource).length;
   }
 
   /**
@@ -108,6 +120,17 @@ public final class StoreCodec {
    * @throws UnknownFeatureException if the snapshot uses a feature that this build does not support
    */
   public static ClusterState readSnapshot(InputStream in) throws IOException {
+    List<Resource> resources = new ArrayList<>();
+    return Snapshot.restore(readSnapshot(in, resources::add), resources);
+  }
+
+  /**
+   * Passes each resource of a snapshot to a consumer, and returns the snapshot's header.
+   *
+   * @throws UnknownFeatureException if the snapshot uses a feature that this build does not support
+   */
+  public static Snapshot.Header readSnapshot(InputStream in, Consumer<Resource> resources)
+      throws IOException {
     checkFormat(in.read(), "snapshot");
     try (JsonParser parser = Mappers.STRICT.createParser(in)) {
       Snapshot.Header header = HEADER_READER.readValue(parser);
@@ -115,9 +138,8 @@ public final class StoreCodec {
         throw new UnknownFeatureException(
             "the snapshot requires feature level " + header.featureLevel());
       }
-      List<Resource> resources = new ArrayList<>();
-      RESOURCE_READER.<Resource>readValues(parser).forEachRemaining(resources::add);
-      return Snapshot.restore(header, resources);
+      RESOURCE_READER.<Resource>readValues(parser).forEachRemaining(resources);
+      return header;
     } catch (JacksonException e) {
       throw new UnknownFeatureException("cannot decode snapshot: " + e.getOriginalMessage(), e);
     }

@@ -10,8 +10,10 @@ import java.util.List;
  * @param address the address at which other nodes reach the new manager, as {@code host:port}
  * @param awaitedNodes the hostnames of the workers whose tasks are not replaced until the reconnect
  *     timeout expires
+ * @param autolock whether the manager needs the unlock key after a restart
  */
-public record RestoreView(String nodeId, String address, List<String> awaitedNodes) {
+public record RestoreView(
+    String nodeId, String address, List<String> awaitedNodes, boolean autolock) {
   public RestoreView {
     awaitedNodes = Immutable.list(awaitedNodes);
   }

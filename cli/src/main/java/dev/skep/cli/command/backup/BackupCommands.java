@@ -1,10 +1,8 @@
 package dev.skep.cli.command.backup;
 
 import com.exceptionfactory.jagged.x25519.X25519KeyPairGenerator;
-import dev.skep.api.state.Backup;
-import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.AtomicFile;
-import dev.skep.api.value.Kind;
+import dev.skep.api.wire.codec.BackupCodec;
 import dev.skep.api.wire.rest.RestoreView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
@@ -21,6 +19,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -54,6 +53,7 @@ public final class BackupCommands extends CommandGroup {
     return switch (failure) {
       case NoSuchFileException _ -> "no such file or directory";
       case AccessDeniedException _ -> "permission denied";
+      case FileAlreadyExistsException _ -> "the file already exists";
       case FileSystemException other -> String.valueOf(other.getReason());
       default -> String.valueOf(failure.getMessage());
     };
@@ -62,12 +62,16 @@ public final class BackupCommands extends CommandGroup {
   /** Writes a new file that only its owner can read. The file appears only when it is complete. */
   private static void writeNew(Path file, InputStream content) throws IOException {
     Path partial = Files.createTempFile(file.getParent(), ".skep-", ".partial");
+    // An interrupt ends the process without running the finally block.
+    partial.toFile().deleteOnExit();
     try {
       try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.WRITE)) {
         content.transferTo(Channels.newOutputStream(channel));
         channel.force(true);
       }
-      AtomicFile.rename(partial, file);
+      // Unlike an atomic move, this fails if the file has been created in the meantime.
+      Files.move(partial, file);
+      AtomicFile.syncParent(file);
     } finally {
       Files.deleteIfExists(partial);
     }
@@ -177,17 +181,16 @@ public final class BackupCommands extends CommandGroup {
 
     @Override
     public Integer call() {
-      Backup backup = file.read(invocation());
-      ClusterState state = backup.state();
-      println("Cluster:   " + backup.cluster().id());
+      BackupCodec.Summary backup = file.verify(invocation());
+      println("Cluster:   " + backup.cluster());
       println("Created:   " + backup.createdAt().truncatedTo(ChronoUnit.SECONDS));
       println("Version:   " + backup.skepVersion());
-      println("Revision:  " + state.revision());
-      println("Nodes:     " + state.count(Kind.NODE));
-      println("Stacks:    " + state.activeStackNames().size());
-      println("Services:  " + state.activeServices().count());
-      println("Secrets:   " + state.count(Kind.SECRET));
-      println("Configs:   " + state.count(Kind.CONFIG));
+      println("Revision:  " + backup.revision());
+      println("Nodes:     " + backup.nodes());
+      println("Stacks:    " + backup.stacks());
+      println("Services:  " + backup.services());
+      println("Secrets:   " + backup.secrets());
+      println("Configs:   " + backup.configs());
       println("The backup is valid.");
       return ok();
     }
@@ -211,8 +214,7 @@ public final class BackupCommands extends CommandGroup {
     private boolean force;
 
     @Override
-    public Integer call() {
-      byte[] content = file.decrypt(invocation());
+    public Integer call() throws IOException {
       String path =
           "/backup?advertiseAddress=%s&listenAddress=%s&dataPathAddress=%s&availability=%s&reconnectSeconds=%s&force=%s"
               .formatted(
@@ -222,17 +224,27 @@ public final class BackupCommands extends CommandGroup {
                   DaemonClient.encode(node.availability()),
                   reconnectTimeout.toSeconds(),
                   force);
-      RestoreView result = nodeClient().upload(path, content, RestoreView.class);
+      try (InputStream content = file.open(invocation())) {
+        printResult(nodeClient().upload(path, content, RestoreView.class));
+      }
+      return ok();
+    }
+
+    private void printResult(RestoreView result) {
       println("Cluster restored: current node (" + result.nodeId() + ") is now a manager.\n");
       if (!result.awaitedNodes().isEmpty()) {
         println("Waiting for these workers: " + String.join(", ", result.awaitedNodes()));
         println("Unless this node has a previous manager's address, run this command on each:\n");
         println("    skep swarm reconnect " + result.address() + "\n");
       }
-      println(
-          "Changes made after the backup are lost. Revoke any tokens and remove any nodes that you"
-              + " revoked or removed since then.");
-      return ok();
+      if (result.autolock()) {
+        println(
+            "Autolock is on, with the unlock key that the cluster had at the time of the backup.");
+        println("Save that key before skepd restarts. To print it, run:\n");
+        println("    skep swarm unlock-key\n");
+      }
+      println("Changes made after the backup are lost.");
+      println("Revoke any tokens and remove any nodes that you revoked or removed since then.");
     }
   }
 }

@@ -4,14 +4,13 @@ import com.exceptionfactory.jagged.RecipientStanzaReader;
 import com.exceptionfactory.jagged.UnsupportedRecipientStanzaException;
 import com.exceptionfactory.jagged.framework.stream.StandardDecryptingChannelFactory;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
-import dev.skep.api.state.Backup;
 import dev.skep.api.wire.codec.BackupCodec;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.Invocation;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -30,8 +29,6 @@ final class BackupFile {
   /** Maximum size of an identity file. A larger file was passed by mistake. */
   private static final int MAX_IDENTITY_BYTES = 64 * 1024;
 
-  private static final int BUFFER_BYTES = 64 * 1024;
-
   @Option(
       names = {"-i", "--identity"},
       paramLabel = "FILE",
@@ -43,19 +40,21 @@ final class BackupFile {
   private String file = "";
 
   /**
-   * Decrypts and authenticates the whole file.
+   * Authenticates the whole file, and then returns a stream of its decrypted content.
    *
    * @throws CliException if the identity does not match or the file is damaged
    */
-  byte[] decrypt(Invocation invocation) {
+  InputStream open(Invocation invocation) {
     List<RecipientStanzaReader> identities = readIdentities(invocation);
     Path path = invocation.directory().resolve(file);
     if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
       throw CliException.failed("cannot read " + file + ": it is not a readable file");
     }
-    try (ReadableByteChannel encrypted = Files.newByteChannel(path)) {
-      return readAll(
-          new StandardDecryptingChannelFactory().newDecryptingChannel(encrypted, identities));
+    try {
+      try (InputStream content = decrypt(path, identities)) {
+        content.transferTo(OutputStream.nullOutputStream());
+      }
+      return decrypt(path, identities);
     } catch (UnsupportedRecipientStanzaException e) {
       throw CliException.failed(
           "cannot decrypt %s: it was not encrypted to the key in %s; use the identity of a recipient that was passed to 'skep backup create'"
@@ -71,24 +70,24 @@ final class BackupFile {
    *
    * @throws CliException if the file is not a complete backup
    */
-  Backup read(Invocation invocation) {
+  BackupCodec.Summary verify(Invocation invocation) {
     try {
-      return BackupCodec.read(decrypt(invocation));
+      return BackupCodec.summarize(open(invocation));
     } catch (IllegalArgumentException e) {
       throw invalid(String.valueOf(e.getMessage()));
     }
   }
 
-  /** Also keeps any bytes that the channel delivers together with the end of the stream. */
-  private static byte[] readAll(ReadableByteChannel channel) throws IOException {
-    ByteArrayOutputStream content = new ByteArrayOutputStream();
-    ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
-    int count;
-    do {
-      count = channel.read(buffer.clear());
-      content.write(buffer.array(), 0, buffer.position());
-    } while (count >= 0);
-    return content.toByteArray();
+  private static InputStream decrypt(Path path, List<RecipientStanzaReader> identities)
+      throws IOException, GeneralSecurityException {
+    ReadableByteChannel encrypted = Files.newByteChannel(path);
+    try {
+      return Channels.newInputStream(
+          new StandardDecryptingChannelFactory().newDecryptingChannel(encrypted, identities));
+    } catch (IOException | GeneralSecurityException | RuntimeException e) {
+      encrypted.close();
+      throw e;
+    }
   }
 
   private CliException invalid(String reason) {

@@ -119,14 +119,14 @@ public final class MemberFiles {
     AtomicFile.directory(staging);
     try {
       store.write(staging.resolve(STORE_DIRECTORY));
+      writeJson(staging.resolve(RECORD_FILE), record);
+      keyFiles.create(staging, credentials, keys);
+      if (bootstrapRecord != null) {
+        writeJson(staging.resolve(BOOTSTRAP_FILE), bootstrapRecord);
+      }
     } catch (IOException | RuntimeException e) {
       AtomicFile.deleteTree(staging);
       throw e;
-    }
-    writeJson(staging.resolve(RECORD_FILE), record);
-    keyFiles.create(staging, credentials, keys);
-    if (bootstrapRecord != null) {
-      writeJson(staging.resolve(BOOTSTRAP_FILE), bootstrapRecord);
     }
     AtomicFile.rename(staging, member);
     deleteJoinAttempt();

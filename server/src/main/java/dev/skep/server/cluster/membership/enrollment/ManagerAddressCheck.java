@@ -77,7 +77,7 @@ public final class ManagerAddressCheck {
    * Returns whether a hostname or address belongs to this host. Also returns true if this cannot be
    * determined.
    */
-  static boolean isLocalAddress(String host) {
+  public static boolean isLocalAddress(String host) {
     try {
       for (InetAddress address : InetAddress.getAllByName(host)) {
         if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {

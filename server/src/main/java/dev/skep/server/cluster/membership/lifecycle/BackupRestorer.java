@@ -52,6 +52,10 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
    */
   Id restore(RestoreRequest request) throws IOException {
     MemberRecord record = new ClusterBootstrap(environment, files).selectAddresses(request.node());
+    if (request.node().listenAddress().isBlank()) {
+      requireLocalAddress(record.advertiseHost(), "--advertise-addr");
+      requireLocalAddress(record.dataPathAddress(), "--data-path-addr");
+    }
     if (!request.force()) {
       requireNoRunningManager();
     }
@@ -77,6 +81,16 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
         null,
         store -> StoreImport.run(ForceNewCluster.withoutPeers(node, store), state));
     return node;
+  }
+
+  /** Rejects a mistyped address, to which the surviving nodes could never reconnect. */
+  private static void requireLocalAddress(String host, String option) {
+    if (!host.isEmpty() && !ManagerAddressCheck.isLocalAddress(host)) {
+      throw new LifecycleException(
+          Reason.BAD_ADDRESS,
+          "cannot restore the backup: this host does not have the address %s; correct %s. If the other nodes reach this host through NAT, add '--listen-addr 0.0.0.0:2377'"
+              .formatted(host, option));
+    }
   }
 
   /** Prevents a second cluster from competing for the same nodes. */

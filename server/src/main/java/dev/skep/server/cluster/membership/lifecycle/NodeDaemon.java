@@ -185,7 +185,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   private void startFirstManager(Duration timeout) throws IOException {
     try {
       Await.on(startMember().ready(), timeout);
-    } catch (RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       // The cluster was never available, so remove it. The user can then correct the request and
       // retry.
       removeMembership();

@@ -18,6 +18,7 @@ import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.pki.ClusterCa;
+import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
@@ -337,9 +338,13 @@ class CertificateLifecycleIT {
   /** Returns expired credentials that were issued some time before the node's current ones. */
   private Credentials expired(String name, TestNode manager, Duration earlier) throws Exception {
     Cluster.Trust trust = state(manager).cluster().orElseThrow().trust();
-    EnvelopeCipher cipher =
-        new EnvelopeCipher(new MemberFiles(files.resolve("m1")).clusterKey(), new SecureRandom());
-    Credentials current = credentials(name);
+    ClusterKey key = new MemberFiles(files.resolve("m1")).clusterKey();
+    return expired(credentials(name), trust, key, earlier);
+  }
+
+  static Credentials expired(
+      Credentials current, Cluster.Trust trust, ClusterKey key, Duration earlier) throws Exception {
+    EnvelopeCipher cipher = new EnvelopeCipher(key, new SecureRandom());
     Instant from = current.certificate().getNotBefore().toInstant().minus(earlier);
     List<X509Certificate> chain = new ArrayList<>(current.chain());
     chain.set(
@@ -390,9 +395,12 @@ class CertificateLifecycleIT {
   }
 
   private void rotate(TestNode manager, Instant rootCreatedAt) throws IOException {
+    rotate(manager, new MemberFiles(files.resolve("m1")).clusterKey(), rootCreatedAt);
+  }
+
+  static void rotate(TestNode manager, ClusterKey key, Instant rootCreatedAt) {
     SecureRandom random = new SecureRandom();
-    EnvelopeCipher cipher =
-        new EnvelopeCipher(new MemberFiles(files.resolve("m1")).clusterKey(), random);
+    EnvelopeCipher cipher = new EnvelopeCipher(key, random);
     submit(
         manager,
         (state, request) -> {
@@ -415,7 +423,7 @@ class CertificateLifecycleIT {
     return node(name).info().error();
   }
 
-  private static void awaitRotated(TestNode manager) {
+  static void awaitRotated(TestNode manager) {
     eventually()
         .until(
             () -> view(manager),

@@ -4,16 +4,27 @@ import static dev.skep.server.cluster.membership.lifecycle.TestNode.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.state.Backup;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.SealedValue;
+import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.MemberFiles;
+import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.RestoreRequest;
 import dev.skep.server.cluster.pki.ClusterKey;
+import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.cluster.store.AdmissionFunction;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -21,14 +32,18 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests restores with real stores and real TLS over loopback. */
 class RestoreIT {
@@ -97,8 +112,7 @@ class RestoreIT {
     old.close();
     TestNode first = node("restored");
     restore(first, backup, false);
-    TestNode restored = first.restart();
-    nodes.add(restored);
+    TestNode restored = restart(first);
     eventually().until(() -> restored.info().leader());
 
     TestNode second = node("second");
@@ -109,6 +123,120 @@ class RestoreIT {
           .isEqualTo(secret.sizeBytes());
     }
     eventually().until(() -> digest(second).equals(digest(restored)));
+  }
+
+  @Test
+  @Tag("soak")
+  void previousManagerThatWasPromotedWhileDownDiscardsItsRaftLog() throws IOException {
+    TestNode first = node("first");
+    first.init();
+    TestNode second = node("second");
+    second.join(first, Role.MANAGER);
+    Id secondId = second.id();
+    Backup backup = await(first.daemon.backup());
+    PayloadVersion lost = await(first.daemon.cluster().stage("test", SECRET));
+    second.close();
+    await(first.daemon.leave(true));
+    // The second manager knows this address, so it connects as soon as it starts.
+    restore(first, backup, false);
+    NodeUpdate promotion = NodeUpdate.role(Role.MANAGER);
+    submit(
+        first,
+        (state, request) -> NodeAdmission.update(state, request, secondId.toString(), promotion));
+
+    TestNode returned = restart(second);
+
+    eventually()
+        .ignoreExceptionsInstanceOf(LifecycleException.class)
+        .until(() -> digest(returned).equals(digest(first)));
+    assertThat(nodeOf(first, returned).manager()).isNotNull();
+    assertThatThrownBy(() -> returned.daemon.cluster().decrypt(lost));
+  }
+
+  @Test
+  void managerRestoredWithAutolockIsLockedWithTheKeyInTheBackup() throws IOException {
+    TestNode old = node("old");
+    await(old.daemon.init(addressesOf(old).withAutolock(true)));
+    Backup backup = await(old.daemon.backup());
+    SealedValue encrypted = Objects.requireNonNull(backup.cluster().unlockKey());
+    UnlockKey key = UnlockKey.parse(old.daemon.cluster().decryptString(encrypted));
+    TestNode restored = node("restored");
+
+    restore(restored, backup, true);
+    TestNode locked = restart(restored);
+
+    assertThat(locked.info().state()).isEqualTo(NodeInfo.State.LOCKED);
+    assertThat(files.resolve("restored/member/cluster.key"))
+        .content()
+        .doesNotContain(backup.clusterKey().strip());
+    assertThatThrownBy(() -> await(locked.daemon.backup())).isInstanceOf(LifecycleException.class);
+    assertThat(new MemberFiles(files.resolve("restored")).unlock(key)).isTrue();
+  }
+
+  @ParameterizedTest(name = "finished after the backup: {0}")
+  @ValueSource(booleans = {false, true})
+  @Tag("soak")
+  void rotationInTheBackupIsCompleted(boolean finishedAfterBackup) throws IOException {
+    TestNode old = node("old");
+    old.init();
+    TestNode stopped = node("worker");
+    stopped.join(old, Role.WORKER);
+    stopped.close();
+    CertificateLifecycleIT.rotate(
+        old, new MemberFiles(files.resolve("old")).clusterKey(), Instant.now());
+    Backup backup = await(old.daemon.backup());
+    Cluster.Trust trust = backup.cluster().trust();
+    assertThat(trust.signingCertificate()).isNotEqualTo(trust.caCertificate());
+    Id oldId = old.id();
+    if (!finishedAfterBackup) {
+      old.close();
+    }
+    TestNode worker = restart(stopped);
+    if (finishedAfterBackup) {
+      CertificateLifecycleIT.awaitRotated(old);
+      old.close();
+    }
+    TestNode restored = node("restored");
+
+    restore(restored, backup, false);
+    reconnect(worker, restored, false);
+    submit(
+        restored, (state, request) -> NodeAdmission.remove(state, request, oldId.toString(), true));
+
+    CertificateLifecycleIT.awaitRotated(restored);
+    eventually().until(() -> nodeOf(restored, worker).acceptsTasks());
+    assertThat(new MemberFiles(files.resolve("worker")).credentials().root())
+        .isEqualTo(Pem.certificate(trust.signingCertificate()));
+  }
+
+  @Test
+  @Tag("soak")
+  void workerWithAnExpiredCertificateReconnectsOnlyDuringARecovery() throws Exception {
+    TestNode old = node("old");
+    old.init();
+    TestNode stopped = node("worker");
+    stopped.join(old, Role.WORKER);
+    Backup backup = await(old.daemon.backup());
+    stopped.close();
+    old.close();
+    MemberFiles workerFiles = new MemberFiles(files.resolve("worker"));
+    workerFiles.save(
+        CertificateLifecycleIT.expired(
+            workerFiles.credentials(),
+            backup.cluster().trust(),
+            ClusterKey.parse(backup.clusterKey()),
+            Duration.ZERO));
+    TestNode worker = restart(stopped);
+    TestNode restored = node("restored");
+    restore(restored, backup, false);
+
+    assertThatThrownBy(() -> reconnect(worker, restored, false))
+        .hasMessageContaining("run 'skep swarm ca --recover' on the manager");
+    restored.daemon.acceptExpiredCertificates(Duration.ofMinutes(10));
+    reconnect(worker, restored, false);
+
+    eventually().until(() -> nodeOf(restored, worker).acceptsTasks());
+    assertThat(worker.info().error()).isEmpty();
   }
 
   @Test
@@ -132,15 +260,51 @@ class RestoreIT {
     assertThat(old.info().leader()).isTrue();
   }
 
+  @Test
+  void addressOfAnotherHostIsRejectedUnlessTheListenAddressIsSpecified() throws IOException {
+    TestNode old = node("old");
+    old.init();
+    Backup backup = await(old.daemon.backup());
+    TestNode target = node("target");
+    InitRequest advertised = InitRequest.defaults().withAdvertiseAddress("203.0.113.9");
+    InitRequest dataPath = addressesOf(target).withDataPathAddress("203.0.113.9");
+
+    for (InitRequest mistyped : List.of(advertised, dataPath)) {
+      assertThatThrownBy(() -> restore(target, backup, mistyped))
+          .hasMessageContaining("this host does not have the address 203.0.113.9");
+    }
+
+    assertThat(files.resolve("target")).isEmptyDirectory();
+    restore(target, backup, dataPath.withListenAddress(target.listen.toString()));
+  }
+
   private TestNode node(String name) throws IOException {
     TestNode node = TestNode.start(vertx, files.resolve(name));
     nodes.add(node);
     return node;
   }
 
+  private TestNode restart(TestNode node) throws IOException {
+    TestNode restarted = node.restart();
+    nodes.add(restarted);
+    return restarted;
+  }
+
+  private static InitRequest addressesOf(TestNode node) {
+    return InitRequest.defaults().withAdvertiseAddress(node.listen.toString());
+  }
+
   private static void restore(TestNode node, Backup backup, boolean force) {
-    InitRequest addresses = InitRequest.defaults().withAdvertiseAddress(node.listen.toString());
-    await(node.daemon.restore(backup, new RestoreRequest(addresses, Duration.ofHours(1), force)));
+    RestoreRequest request = new RestoreRequest(addressesOf(node), Duration.ofHours(1), force);
+    await(node.daemon.restore(backup, request));
+  }
+
+  private static void restore(TestNode node, Backup backup, InitRequest addresses) {
+    await(node.daemon.restore(backup, new RestoreRequest(addresses, Duration.ofHours(1), true)));
+  }
+
+  private static void submit(TestNode manager, AdmissionFunction admission) {
+    await(manager.daemon.cluster().submit("test", admission));
   }
 
   private static void reconnect(TestNode node, TestNode manager, boolean force) {
