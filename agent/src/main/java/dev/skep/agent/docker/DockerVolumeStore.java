@@ -69,14 +69,18 @@ public final class DockerVolumeStore implements VolumeStore {
   @Override
   public List<VolumeSize> measure() throws RuntimeFailure {
     // Engines before version 23 ignore the query and also measure images and containers.
-    VolumeListing listing = engine.get("/system/df?type=volume&verbose=true", VolumeListing.class);
+    return sizesOf(engine.get("/system/df?type=volume&verbose=true", VolumeListing.class));
+  }
+
+  static List<VolumeSize> sizesOf(VolumeListing listing) {
+    Set<String> incomplete = listing.incomplete();
     return listing.named().stream()
         .filter(Entry::isLocal)
         .map(volume ->
             new VolumeSize(
                 volume.name(),
                 volume.usageData() == null ? -1 : volume.usageData().size(),
-                listing.isIncomplete(volume)))
+                incomplete.contains(volume.name())))
         .toList();
   }
 

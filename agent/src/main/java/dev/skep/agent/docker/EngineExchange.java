@@ -26,6 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The transport for a single engine call. Closing it cancels the call at any stage, whereas
@@ -34,6 +35,9 @@ import java.util.function.Consumer;
  */
 final class EngineExchange implements DockerHttpClient {
   private static final int CHUNK_BYTES = 8 * 1024;
+
+  /** Maximum size of an error response, which applies even to calls without a size limit. */
+  private static final int MAX_ERROR_BYTES = 1024 * 1024;
 
   private final EngineClientConfig config;
   private final DockerHttpClient pool;
@@ -79,7 +83,11 @@ final class EngineExchange implements DockerHttpClient {
       request.putHeader("X-Registry-Auth", registryAuth);
     }
     try (Response response = execute(request.build())) {
-      return config.getObjectMapper().readValue(response.getBody(), type);
+      @Nullable T value = config.getObjectMapper().readValue(response.getBody(), type);
+      if (value == null) {
+        throw new ProtocolException("the body is null");
+      }
+      return value;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -149,7 +157,7 @@ final class EngineExchange implements DockerHttpClient {
       }
       throw new EngineApiException(
           response.getStatusCode(),
-          new String(response.getBody().readAllBytes(), StandardCharsets.UTF_8));
+          new String(response.getBody().readNBytes(MAX_ERROR_BYTES), StandardCharsets.UTF_8));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (ExecutionException e) {

@@ -39,11 +39,10 @@ final class LocalVolumes {
     VolumeListing listing = engine.get("/volumes", "", VolumeListing.class);
     List<String> local = new ArrayList<>();
     List<String> nonLocal = new ArrayList<>();
-    Set<String> unfinished = new HashSet<>();
+    Set<String> unfinished = listing.incomplete();
     Set<String> copies = new HashSet<>();
     for (Entry volume : listing.named()) {
-      if (listing.isIncomplete(volume)) {
-        unfinished.add(volume.name());
+      if (unfinished.contains(volume.name())) {
         continue;
       }
       (volume.isLocal() ? local : nonLocal).add(volume.name());

@@ -5,8 +5,12 @@ import static dev.skep.agent.docker.EngineModel.orEmpty;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.skep.api.model.Volume;
 import dev.skep.api.validation.engine.VolumeOptions;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +30,15 @@ record VolumeListing(
 
   private static final String MARKER_PREFIX = "skep-incomplete-";
 
-  record Usage(@JsonProperty("Items") @Nullable List<Entry> items) {}
+  VolumeListing {
+    requireNames(orEmpty(volumes));
+  }
+
+  record Usage(@JsonProperty("Items") @Nullable List<Entry> items) {
+    Usage {
+      requireNames(orEmpty(items));
+    }
+  }
 
   record UsageData(@JsonProperty("Size") long size) {}
 
@@ -38,6 +50,11 @@ record VolumeListing(
       @JsonProperty("Labels") @Nullable Map<String, String> labels,
       @JsonProperty("Options") @Nullable Map<String, String> options,
       @JsonProperty("UsageData") @Nullable UsageData usageData) {
+    Entry {
+      requireValues(orEmpty(labels).values());
+      requireValues(orEmpty(options).values());
+    }
+
     boolean isLocal() {
       return VolumeOptions.storesDataOnNode(orEmpty(driver), orEmpty(options));
     }
@@ -61,9 +78,23 @@ record VolumeListing(
         .toList();
   }
 
-  boolean isIncomplete(Entry volume) {
-    String marker = markerOf(volume.copy());
-    return !volume.copy().isEmpty() && all().stream().map(Entry::name).anyMatch(marker::equals);
+  /** Returns the names of the volumes that are incomplete copies. */
+  Set<String> incomplete() {
+    Set<String> names = all().stream().map(Entry::name).collect(Collectors.toSet());
+    return named().stream()
+        .filter(volume -> !volume.copy().isEmpty() && names.contains(markerOf(volume.copy())))
+        .map(Entry::name)
+        .collect(Collectors.toSet());
+  }
+
+  private static void requireNames(List<Entry> volumes) {
+    requireValues(volumes);
+    requireValues(volumes.stream().map(Entry::name).toList());
+  }
+
+  /** Makes decoding fail if a value is null. The response can come from a compromised worker. */
+  private static void requireValues(Collection<?> values) {
+    values.forEach(value -> Objects.requireNonNull(value, "a value is null"));
   }
 
   private List<Entry> all() {

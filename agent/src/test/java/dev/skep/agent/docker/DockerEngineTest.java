@@ -26,6 +26,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 class DockerEngineTest {
@@ -222,6 +224,32 @@ class DockerEngineTest {
 
     fake.stub("/images/create", 200, item.formatted("a".repeat(9_000_000)));
     assertThatThrownBy(() -> pull(Duration.ofMinutes(1))).hasMessageContaining("response exceeds");
+  }
+
+  @Test
+  void limitsSizeOfErrorEvenIfTheBodyHasNoLimit() {
+    fake.stub("/archive", 400, "a".repeat(2_000_000));
+
+    assertThatThrownBy(() -> engine.open("/archive"))
+        .satisfies(e -> assertThat(String.valueOf(e.getMessage()).length()).isLessThan(1_100_000));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "null",
+        "{'Volumes': [null]}",
+        "{'VolumeUsage': {'Items': [{}]}}",
+        "{'Volumes': [{'Name': 'a', 'Options': {'type': null}}]}"
+      })
+  void volumeListingWithMissingValuesIsAnInvalidResponse(String body) {
+    fake.stub("/system/df", 200, body.replace('\'', '"'));
+
+    try (DockerVolumeStore volumes = new DockerVolumeStore(fake.address())) {
+      assertThatThrownBy(volumes::measure)
+          .isInstanceOf(RuntimeFailure.Unavailable.class)
+          .hasMessageContaining("invalid response");
+    }
   }
 
   @Test

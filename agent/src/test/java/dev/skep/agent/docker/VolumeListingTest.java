@@ -24,7 +24,7 @@ class VolumeListingTest {
         EngineModel.MAPPER.readValue(response.formatted(VOLUMES), VolumeListing.class);
 
     assertThat(listing.named())
-        .extracting(volume -> volume.name() + " " + listing.isIncomplete(volume))
+        .extracting(volume -> volume.name() + " " + listing.incomplete().contains(volume.name()))
         .containsExactly("plain false", "copied false", "partial true");
   }
 }

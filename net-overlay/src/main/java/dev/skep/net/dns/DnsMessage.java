@@ -73,7 +73,8 @@ record DnsMessage(
     int questions = in.readUnsignedShort();
     int records = in.readUnsignedShort() + in.readUnsignedShort() + in.readUnsignedShort();
     DnsMessage malformed = new DnsMessage(id, flags, null, 0, new byte[0], null);
-    if (questions != 1) {
+    // A response echoes the question, so the question must not point to other parts of the query.
+    if (questions != 1 || !DnsName.startsWithPlainName(in)) {
       return Optional.of(malformed);
     }
     try {

@@ -4,8 +4,8 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Encodes domain names in DNS wire format: a sequence of length-prefixed labels, terminated by an
- * empty label.
+ * Encodes and checks domain names in DNS wire format: a sequence of length-prefixed labels,
+ * terminated by an empty label.
  */
 final class DnsName {
   /** Maximum lengths of a label and of a complete name, in bytes (RFC 1035 §2.3.4). */
@@ -14,6 +14,23 @@ final class DnsName {
   private static final int MAX_NAME_BYTES = 255;
 
   private DnsName() {}
+
+  /**
+   * Returns whether the buffer starts with a name that is within the length limits and has no
+   * compression pointer. Does not consume any bytes.
+   */
+  static boolean startsWithPlainName(ByteBuf in) {
+    int limit = Math.min(in.readableBytes(), MAX_NAME_BYTES);
+    int offset = 0;
+    while (offset < limit) {
+      int length = in.getUnsignedByte(in.readerIndex() + offset);
+      if (length == 0 || length > MAX_LABEL_BYTES) {
+        return length == 0;
+      }
+      offset += 1 + length;
+    }
+    return false;
+  }
 
   /**
    * Returns whether a name can be encoded in a DNS message. Network names can exceed the DNS length

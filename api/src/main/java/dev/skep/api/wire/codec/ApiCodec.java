@@ -50,6 +50,16 @@ public final class ApiCodec {
     throw new IllegalArgumentException("at the top level: expected " + describeType(type));
   }
 
+  /**
+   * Deserializes a JSON string from a node that may be compromised or is not authenticated.
+   *
+   * @throws IllegalArgumentException as for {@link #decode}, and if a required field is missing, a
+   *     string is not valid Unicode, or a time is out of range
+   */
+  public static <T extends Record> T decodeUntrusted(String json, Class<T> type) {
+    return UntrustedValues.requireValid(decode(json, type));
+  }
+
   private static String describeError(JacksonException failure) {
     String path =
         failure.getPath().stream().map(ApiCodec::pathSegment).collect(Collectors.joining());

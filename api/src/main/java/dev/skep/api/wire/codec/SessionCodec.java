@@ -18,6 +18,11 @@ public final class SessionCodec {
    */
   private static final Pattern TYPE_NAME_PATTERN = Pattern.compile("[a-zA-Z-]{1,40}");
 
+  /** The bits of a CBOR item's first byte that hold its major type (RFC 8949 §3.1). */
+  private static final int MAJOR_TYPE_MASK = 0xe0;
+
+  private static final int MAJOR_TYPE_MAP = 0xa0;
+
   private static final ObjectWriter WRITER = Mappers.LENIENT.writerFor(SessionMessage.class);
   private static final ObjectReader READER = Mappers.LENIENT.readerFor(SessionMessage.class);
 
@@ -43,7 +48,23 @@ public final class SessionCodec {
           : invalidMessage(e);
     } catch (JacksonException e) {
       throw invalidMessage(e);
+    } catch (RuntimeException e) {
+      // Callers close the session only for the documented exception.
+      throw new IllegalArgumentException("invalid session message", e);
     }
+  }
+
+  /**
+   * Decodes a message from a node that may be compromised.
+   *
+   * @throws IllegalArgumentException as for {@link #decode}, and if a required field is missing, a
+   *     string is not valid Unicode, or a time is out of range
+   */
+  public static SessionMessage decodeUntrusted(byte[] bytes) {
+    if (bytes.length == 0 || (bytes[0] & MAJOR_TYPE_MASK) != MAJOR_TYPE_MAP) {
+      throw new IllegalArgumentException("invalid session message: expected a map");
+    }
+    return UntrustedValues.requireValid(decode(bytes));
   }
 
   /**

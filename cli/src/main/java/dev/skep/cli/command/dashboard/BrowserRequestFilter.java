@@ -6,13 +6,12 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.command.dashboard.SessionStore.Session;
-import io.netty.handler.codec.http.cookie.Cookie;
-import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import io.vertx.core.MultiMap;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Decides which browser requests are forwarded to the daemon. A valid session is not enough,
@@ -62,11 +61,13 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
       return values.size() == 1 ? Optional.of(values.getFirst()) : Optional.empty();
     }
 
+    /** Ignores all other cookies, which other applications set and which can be malformed. */
     Optional<String> cookie(String name) {
       return header("cookie").stream()
-          .flatMap(cookies -> ServerCookieDecoder.LAX.decodeAll(cookies).stream())
-          .filter(cookie -> cookie.name().equals(name))
-          .map(Cookie::value)
+          .flatMap(cookies -> Stream.of(cookies.split(";", -1)))
+          .map(String::strip)
+          .filter(cookie -> cookie.startsWith(name + "="))
+          .map(cookie -> cookie.substring(name.length() + 1))
           .findFirst();
     }
 

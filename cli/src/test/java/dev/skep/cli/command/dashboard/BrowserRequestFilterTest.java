@@ -67,6 +67,12 @@ class BrowserRequestFilterTest {
   }
 
   @Test
+  void cookiesOfOtherApplicationsDoNotHideTheSession() {
+    String cookie = sessionCookie().replace("other=1", "flag; size=\"5");
+    assertThat(status("GET /", LOCAL_HOST_HEADER + cookie)).isZero();
+  }
+
+  @Test
   void signingOutEndsTheSession() {
     String headers = LOCAL_HOST_HEADER + sessionCookie();
     assertThat(status("POST /sign-out", headers)).isEqualTo(200);

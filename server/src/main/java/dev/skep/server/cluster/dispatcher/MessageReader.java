@@ -4,6 +4,7 @@ import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.codec.SessionCodec;
 import dev.skep.api.wire.codec.UnknownMessageException;
 import java.util.Optional;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,13 +17,16 @@ public final class MessageReader {
   private static final Logger LOG = LoggerFactory.getLogger(MessageReader.class);
 
   private final String peer;
+  private final Function<byte[], SessionMessage> decoder;
   private boolean logged;
 
   /**
    * @param peer a description of the peer for log messages
+   * @param decoder one of the decoding methods of {@link SessionCodec}
    */
-  public MessageReader(String peer) {
+  public MessageReader(String peer, Function<byte[], SessionMessage> decoder) {
     this.peer = peer;
+    this.decoder = decoder;
   }
 
   /**
@@ -32,7 +36,7 @@ public final class MessageReader {
    */
   public Optional<SessionMessage> read(byte[] bytes) {
     try {
-      return Optional.of(SessionCodec.decode(bytes));
+      return Optional.of(decoder.apply(bytes));
     } catch (UnknownMessageException e) {
       if (!logged) {
         logged = true;

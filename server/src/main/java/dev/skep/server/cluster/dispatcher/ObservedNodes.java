@@ -3,6 +3,7 @@ package dev.skep.server.cluster.dispatcher;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
 import dev.skep.api.wire.agent.SessionMessage.Hello;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
@@ -74,7 +75,7 @@ final class ObservedNodes {
   }
 
   private static String truncate(String error) {
-    return error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH));
+    return Strings.truncate(error, MAX_ERROR_LENGTH);
   }
 
   /** Replaces a node's description, except for the parts that are recorded separately. */

@@ -44,7 +44,7 @@ public record SessionSocket(NodeIdentity peer, Optional<Node.Tls> roots, ServerW
       NodeIdentity peer, Optional<Node.Tls> roots, ServerWebSocket socket, Dispatcher dispatcher) {
     socket.setWriteQueueMaxSize(MAX_QUEUED_BYTES);
     SessionConnection connection = dispatcher.onConnected(new SessionSocket(peer, roots, socket));
-    MessageReader reader = new MessageReader("node " + peer.node());
+    MessageReader reader = new MessageReader("node " + peer.node(), SessionCodec::decodeUntrusted);
     socket.binaryMessageHandler(bytes -> {
       try {
         reader.read(bytes.getBytes()).ifPresent(connection::onMessage);

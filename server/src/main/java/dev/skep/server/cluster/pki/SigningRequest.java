@@ -8,6 +8,7 @@ import java.security.KeyPair;
 import java.security.MessageDigest;
 import java.security.PublicKey;
 import java.security.interfaces.ECPublicKey;
+import java.util.Objects;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -26,6 +27,9 @@ import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 public record SigningRequest(PublicKey publicKey) {
   private static final String TYPE = "CERTIFICATE REQUEST";
   private static final int KEY_BITS = 256;
+
+  /** Maximum size of a decoded request. A node's request has about 200 bytes. */
+  private static final int MAX_BYTES = 1024;
 
   /** Creates a PEM-encoded signing request for a key pair. */
   public static String pem(KeyPair pair) {
@@ -51,21 +55,33 @@ public record SigningRequest(PublicKey publicKey) {
    */
   public static SigningRequest parse(String pem) {
     byte[] encoded = Pem.requireSingle("request", Pem.decodeBlocks(TYPE, pem));
-    try {
-      JcaPKCS10CertificationRequest request = new JcaPKCS10CertificationRequest(encoded);
-      PublicKey key = request.getPublicKey();
-      if (!(key instanceof ECPublicKey ec)
-          || ec.getParams().getCurve().getField().getFieldSize() != KEY_BITS) {
-        throw new IllegalArgumentException("the key is not a P-256 key");
-      }
-      if (!request.isSignatureValid(new JcaContentVerifierProviderBuilder().build(key))) {
-        throw new IllegalArgumentException("the request signature does not match its public key");
-      }
-      return new SigningRequest(key);
-    } catch (IOException | GeneralSecurityException | OperatorCreationException | PKCSException e) {
-      throw new IllegalArgumentException(
-          "invalid certificate signing request: " + e.getMessage(), e);
+    if (encoded.length > MAX_BYTES) {
+      throw new IllegalArgumentException("the request is larger than " + MAX_BYTES + " bytes");
     }
+    try {
+      return verify(new JcaPKCS10CertificationRequest(encoded));
+    } catch (IOException
+        | GeneralSecurityException
+        | OperatorCreationException
+        | PKCSException
+        | RuntimeException e) {
+      // Bouncy Castle reports some malformed data with unchecked exceptions.
+      throw new IllegalArgumentException(
+          Objects.requireNonNullElse(e.getMessage(), "the request is malformed"), e);
+    }
+  }
+
+  private static SigningRequest verify(JcaPKCS10CertificationRequest request)
+      throws GeneralSecurityException, OperatorCreationException, PKCSException {
+    PublicKey key = request.getPublicKey();
+    if (!(key instanceof ECPublicKey ec)
+        || ec.getParams().getCurve().getField().getFieldSize() != KEY_BITS) {
+      throw new GeneralSecurityException("the key is not a P-256 key");
+    }
+    if (!request.isSignatureValid(new JcaContentVerifierProviderBuilder().build(key))) {
+      throw new GeneralSecurityException("the request signature does not match its public key");
+    }
+    return new SigningRequest(key);
   }
 
   /**

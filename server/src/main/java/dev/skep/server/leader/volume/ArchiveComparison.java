@@ -2,13 +2,11 @@ package dev.skep.server.leader.volume;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
-import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,21 +22,21 @@ final class ArchiveComparison {
   /** The latest time that Go can represent in nanoseconds since the epoch, in seconds. */
   private static final long MAX_SECONDS = TimeUnit.NANOSECONDS.toSeconds(Long.MAX_VALUE);
 
-  private final TarArchiveInputStream original;
-  private final TarArchiveInputStream copy;
+  private final ArchiveReader original;
+  private final ArchiveReader copy;
   private final byte[] originalChunk = new byte[CHUNK_BYTES];
   private final byte[] copyChunk = new byte[CHUNK_BYTES];
 
   private ArchiveComparison(InputStream original, InputStream copy) {
-    this.original = new TarArchiveInputStream(original, StandardCharsets.UTF_8.name());
-    this.copy = new TarArchiveInputStream(copy, StandardCharsets.UTF_8.name());
+    this.original = new ArchiveReader(original);
+    this.copy = new ArchiveReader(copy);
   }
 
   /**
    * Describes the first difference in names, types, owners, modes, modification times, link targets
    * or contents. Returns empty if there is none. Does not close the streams.
    *
-   * @throws IOException if an archive cannot be read or is truncated
+   * @throws IOException if an archive cannot be read, is truncated, or is invalid
    */
   static Optional<String> findDifference(InputStream original, InputStream copy)
       throws IOException {
@@ -46,13 +44,13 @@ final class ArchiveComparison {
   }
 
   private Optional<String> compare() throws IOException {
-    @Nullable TarArchiveEntry expected = original.getNextEntry();
+    @Nullable TarArchiveEntry expected = original.nextEntry();
     if (expected == null) {
       // Even an empty volume has an entry for its root directory.
       throw new IOException("the archive is empty");
     }
-    for (; expected != null; expected = original.getNextEntry()) {
-      @Nullable TarArchiveEntry actual = copy.getNextEntry();
+    for (; expected != null; expected = original.nextEntry()) {
+      @Nullable TarArchiveEntry actual = copy.nextEntry();
       if (actual == null || !actual.getName().equals(expected.getName())) {
         return Optional.of("the list of files differs at " + path(expected));
       }
@@ -63,7 +61,7 @@ final class ArchiveComparison {
         return Optional.of("the content of " + path(expected) + " differs");
       }
     }
-    return Optional.ofNullable(copy.getNextEntry())
+    return Optional.ofNullable(copy.nextEntry())
         .map(extra -> "the list of files differs at " + path(extra));
   }
 
@@ -89,8 +87,8 @@ final class ArchiveComparison {
   private boolean hasSameContent() throws IOException {
     int count;
     do {
-      count = original.readNBytes(originalChunk, 0, CHUNK_BYTES);
-      int copied = copy.readNBytes(copyChunk, 0, CHUNK_BYTES);
+      count = original.read(originalChunk);
+      int copied = copy.read(copyChunk);
       if (!Arrays.equals(originalChunk, 0, count, copyChunk, 0, copied)) {
         return false;
       }

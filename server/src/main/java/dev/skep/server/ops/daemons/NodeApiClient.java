@@ -85,6 +85,6 @@ public final class NodeApiClient {
     if (!reply.isOk()) {
       throw new UnreachableException(JsonReader.read(reply.body().toString()).at("message").text());
     }
-    return ApiCodec.decode(reply.body().toString(), type);
+    return ApiCodec.decodeUntrusted(reply.body().toString(), type);
   }
 }

@@ -140,13 +140,13 @@ final class LogDecoder {
     }
     int length =
         Buffer.buffer(Arrays.copyOfRange(data, readIndex + 4, readIndex + HEADER_BYTES)).getInt(0);
-    if (length < 0 || length > MAX_FRAME_BYTES || data[readIndex] > ENGINE_ERROR) {
+    int stream = Byte.toUnsignedInt(data[readIndex]);
+    if (length < 0 || length > MAX_FRAME_BYTES || stream > ENGINE_ERROR) {
       throw new InvalidLogStreamException("the engine sent an invalid log stream");
     }
     if (bufferedBytes() < HEADER_BYTES + length) {
       return false;
     }
-    int stream = data[readIndex];
     readIndex += HEADER_BYTES;
     if (stream == ENGINE_ERROR) {
       throw new InvalidLogStreamException(
@@ -161,7 +161,7 @@ final class LogDecoder {
    * size.
    */
   private boolean decodeRaw(boolean ended) {
-    LinePrefix prefix = prefix(writeIndex);
+    LinePrefix prefix = prefix(Math.min(writeIndex, readIndex + PART_BYTES));
     int limit = Math.min(writeIndex, prefix.end() + PART_BYTES);
     for (int i = prefix.end(); i < limit; i++) {
       if (data[i] == '\n') {
@@ -189,7 +189,7 @@ final class LogDecoder {
     int timestampEnd = indexOfSpace(readIndex, end);
     OptionalLong nanos =
         timestampEnd < 0 ? OptionalLong.empty() : LogTime.parse(data, readIndex, timestampEnd);
-    int text = detailed ? indexOfSpace(timestampEnd + 1, end) : timestampEnd;
+    int text = detailed && nanos.isPresent() ? indexOfSpace(timestampEnd + 1, end) : timestampEnd;
     return nanos.isEmpty() || text < 0
         ? new LinePrefix(lastTimestamp, "", readIndex)
         : new LinePrefix(
@@ -201,8 +201,9 @@ final class LogDecoder {
             text + 1);
   }
 
+  /** Searches only the current line. Otherwise, short lines would take quadratic time. */
   private int indexOfSpace(int start, int end) {
-    for (int i = start; i < end; i++) {
+    for (int i = start; i < end && data[i] != '\n'; i++) {
       if (data[i] == ' ') {
         return i;
       }

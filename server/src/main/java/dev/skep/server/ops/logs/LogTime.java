@@ -24,6 +24,8 @@ public final class LogTime {
   /** The length of a UTC timestamp. */
   static final int LENGTH = UTC_TEMPLATE.length();
 
+  private static final int MIN_LENGTH = "2026-01-01T00:00:00Z".length();
+
   private LogTime() {}
 
   /** Converts nanoseconds since the epoch to an instant. */
@@ -44,6 +46,10 @@ public final class LogTime {
   static OptionalLong parse(byte[] data, int from, int to) {
     if (to - from == LENGTH && matchesUtcTemplate(data, from)) {
       return parseUtc(data, from);
+    }
+    if (to - from < MIN_LENGTH) {
+      // An exception for each of many short lines would keep the event loop busy.
+      return OptionalLong.empty();
     }
     try {
       Instant time =

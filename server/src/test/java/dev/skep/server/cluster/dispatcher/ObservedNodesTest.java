@@ -44,6 +44,15 @@ class ObservedNodesTest {
   }
 
   @Test
+  void truncatingAnEngineErrorDoesNotSplitACharacter() {
+    open();
+    observed.recordHeartbeat(NODE, new Heartbeat(0, List.of(), "x" + "😀".repeat(500), 0), LEASE);
+    assertThat(observed.observations().node(NODE).orElseThrow().engineOutage())
+        .isNotNull()
+        .satisfies(outage -> assertThat(outage.error()).doesNotContainPattern("\\p{Cs}"));
+  }
+
+  @Test
   void heartbeatReportsConflictingPorts() {
     open();
     List<Node.Port> conflicting = List.of(new Node.Port(Protocol.TCP, 80));

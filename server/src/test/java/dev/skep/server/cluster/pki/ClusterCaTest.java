@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
+import java.io.IOException;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
@@ -14,6 +15,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.DERBitString;
+import org.bouncycastle.asn1.pkcs.CertificationRequest;
 import org.junit.jupiter.api.Test;
 
 class ClusterCaTest {
@@ -78,6 +81,28 @@ class ClusterCaTest {
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> SigningRequest.parse("nonsense"))
         .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void rejectsSigningRequestWithMalformedEncoding() throws IOException {
+    String type = "CERTIFICATE REQUEST";
+    String pem = SigningRequest.pem(EcKeys.generate());
+    CertificationRequest valid =
+        CertificationRequest.getInstance(Pem.decodeBlocks(type, pem).getFirst());
+    byte[] unsigned =
+        new CertificationRequest(
+                valid.getCertificationRequestInfo(),
+                valid.getSignatureAlgorithm(),
+                new DERBitString(new byte[1]))
+            .getEncoded();
+    assertThatThrownBy(() -> SigningRequest.parse(Pem.encodeBlock(type, unsigned)))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void rejectsOversizedSigningRequestBeforeDecodingIt() {
+    String pem = Pem.encodeBlock("CERTIFICATE REQUEST", new byte[2_000]);
+    assertThatThrownBy(() -> SigningRequest.parse(pem)).hasMessageContaining("larger than");
   }
 
   @Test

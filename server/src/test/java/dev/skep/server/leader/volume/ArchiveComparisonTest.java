@@ -69,6 +69,24 @@ class ArchiveComparisonTest {
   }
 
   @Test
+  void rejectsOversizedHeaders() {
+    byte[] archive = archive("", file -> file.addPaxHeader("comment", CONTENT));
+    assertThatIOException()
+        .isThrownBy(() -> compare(archive, archive))
+        .withMessageContaining("header");
+  }
+
+  @Test
+  void rejectsSparseFiles() {
+    byte[] archive = archive("", _ -> {});
+    int typeOfSecondEntry = 512 + 156;
+    archive[typeOfSecondEntry] = 'S';
+    assertThatIOException()
+        .isThrownBy(() -> compare(archive, archive))
+        .withMessageContaining("sparse");
+  }
+
+  @Test
   void rejectsTruncatedAndEmptyArchives() {
     byte[] truncated = Arrays.copyOf(ORIGINAL, 5_000);
 

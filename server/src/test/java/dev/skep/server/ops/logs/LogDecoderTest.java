@@ -27,7 +27,7 @@ class LogDecoderTest {
     return Buffer.buffer().appendInt(stream << 24).appendInt(text.length()).appendString(text);
   }
 
-  private static List<LogLine> read(LogDecoder decoder, Buffer stream, int chunk) {
+  static List<LogLine> read(LogDecoder decoder, Buffer stream, int chunk) {
     List<LogLine> lines = new ArrayList<>();
     for (int from = 0; from < stream.length(); from += chunk) {
       decoder.feed(stream.getBuffer(from, Math.min(stream.length(), from + chunk)));
@@ -66,6 +66,19 @@ class LogDecoderTest {
             .appendBuffer(frame(1, TIME + PART))
             .appendBuffer(frame(1, TIME + "end\n"));
     assertThat(texts(read(framed, stream, 1000))).containsExactly("err\n", PART + PART + "end\n");
+  }
+
+  @Test
+  void rejectsStreamTypeWithTheHighestBitSet() {
+    framed.feed(frame(0x80, TIME + "out\n"));
+    assertThatThrownBy(framed::next).isInstanceOf(LogDecoder.InvalidLogStreamException.class);
+  }
+
+  @Test
+  void detailsEndAtTheEndOfTheLine() {
+    LogDecoder detailed = new LogDecoder(TASK, false, true);
+    Buffer stream = Buffer.buffer(TIME + "one\n" + TIME + "a=b two\n");
+    assertThat(texts(read(detailed, stream, 1_000))).containsExactly(TIME + "one\n", "two\n");
   }
 
   @Test

@@ -52,7 +52,7 @@ final class WebSocketLink implements ManagerLink {
 
   private WebSocketLink(ClientWebSocket socket, String address) {
     this.socket = socket;
-    this.reader = new MessageReader("manager " + address);
+    this.reader = new MessageReader("manager " + address, SessionCodec::decode);
     socket.binaryMessageHandler(this::onMessage);
     socket.pongHandler(pong -> lastReceivedNanos = System.nanoTime());
     socket.closeHandler(end -> {

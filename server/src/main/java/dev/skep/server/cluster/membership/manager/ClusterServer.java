@@ -341,7 +341,7 @@ final class ClusterServer implements AutoCloseable {
   private Future<Void> respond(
       HttpServerRequest request, String body, Function<Request, Response> handler) {
     try {
-      Response response = handler.apply(ApiCodec.decode(body, Request.class));
+      Response response = handler.apply(ApiCodec.decodeUntrusted(body, Request.class));
       return request.response().end(ApiCodec.encode(response));
     } catch (LifecycleException e) {
       HttpResponseStatus status = e.reason() == Reason.TIMEOUT ? SERVICE_UNAVAILABLE : BAD_REQUEST;
