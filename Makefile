@@ -6,6 +6,7 @@ SEEDS ?= 200
 FROM ?= 0
 BUGS ?=
 ROUNDS ?= 200
+FUZZ_SECONDS ?= 120
 MVN ?= mvn
 MVN_FLAGS ?= --batch-mode
 
@@ -26,7 +27,7 @@ ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario -Dskep.soak=true -pl agent,s
 LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
 
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
-  soak-scenarios soak-ipvs soak-simulation mutations
+  soak-scenarios soak-ipvs soak-simulation soak-fuzz mutations
 
 .PHONY: help build test e2e test-one test-engine test-corpus coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist demo demo-down format clean require-root
@@ -108,6 +109,9 @@ soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IP
 
 soak-simulation: ## Run the simulations with 10,000 seeds
 	@$(MAKE) simulate SEEDS=10000
+
+soak-fuzz: ## Fuzz each decoder of untrusted input with Jazzer (FUZZ_SECONDS=120 per decoder; TEST=NAME selects one)
+	@$(UNIT_TESTS) -pl cli,server -am -Dgroups=fuzz '-Dtest=$(or $(TEST),*FuzzTest)' -Dskep.fuzz.seconds=$(FUZZ_SECONDS)
 
 require-root:
 	@[ "$$(id -u)" = 0 ] || { echo 'these tests create network namespaces and mounts: run make as root' >&2; exit 2; }

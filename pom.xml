@@ -50,6 +50,7 @@
     <jackson3.version>3.1.4</jackson3.version>
     <jacoco.version>0.8.16</jacoco.version>
     <jagged.version>1.0.0</jagged.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <jline.version>4.6.0</jline.version>
     <jmh.version>1.37</jmh.version>
     <jna.version>5.18.1</jna.version>
@@ -404,6 +405,19 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- The fuzz tests start Jazzer in a child process, and only if this property is set. -->
+      <id>fuzz</id>
+      <activation><property><name>skep.fuzz.seconds</name></property></activation>
+      <dependencies>
+        <dependency>
+          <groupId>com.code-intelligence</groupId>
+          <artifactId>jazzer</artifactId>
+          <version>${jazzer.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
     </profile>
     <profile>
       <!-- All modules append to one file, so a module's report includes the tests of the modules that use it. -->

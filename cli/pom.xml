@@ -43,6 +43,12 @@
       <groupId>org.jline</groupId>
       <artifactId>jline-terminal-ffm</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.skep</groupId>
+      <artifactId>skep-api</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -30,6 +30,12 @@
 
     <dependency>
       <groupId>dev.skep</groupId>
+      <artifactId>skep-api</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.skep</groupId>
       <artifactId>skep-testbed</artifactId>
       <scope>test</scope>
     </dependency>
