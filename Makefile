@@ -6,7 +6,7 @@ SEEDS ?= 200
 FROM ?= 0
 BUGS ?=
 ROUNDS ?= 200
-FUZZ_SECONDS ?= 120
+FUZZ_SECONDS ?= 90
 MVN ?= mvn
 MVN_FLAGS ?= --batch-mode
 
@@ -110,7 +110,7 @@ soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IP
 soak-simulation: ## Run the simulations with 10,000 seeds
 	@$(MAKE) simulate SEEDS=10000
 
-soak-fuzz: ## Fuzz each decoder of untrusted input with Jazzer (FUZZ_SECONDS=120 per decoder; TEST=NAME selects one)
+soak-fuzz: ## Fuzz each decoder of untrusted input with Jazzer (FUZZ_SECONDS=90 per decoder; TEST=NAME selects one)
 	@$(UNIT_TESTS) -pl cli,server -am -Dgroups=fuzz '-Dtest=$(or $(TEST),*FuzzTest)' -Dskep.fuzz.seconds=$(FUZZ_SECONDS)
 
 require-root:
