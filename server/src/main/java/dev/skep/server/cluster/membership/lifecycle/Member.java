@@ -399,6 +399,17 @@ public final class Member implements AutoCloseable {
     }
   }
 
+  /**
+   * Renews a manager certificate or an expired one after a reconnect. Other nodes renew only when
+   * their session requires it, so that the leader knows which root they trust.
+   */
+  void renewIfManagerOrExpired() {
+    Instant expiry = credentials.certificate().getNotAfter().toInstant();
+    if (identity().isManager() || environment.clock().instant().isAfter(expiry)) {
+      refreshRole();
+    }
+  }
+
   private void renew() throws IOException {
     renew(RENEWAL_TIMEOUT);
   }

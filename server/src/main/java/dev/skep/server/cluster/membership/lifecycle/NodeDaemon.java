@@ -250,7 +250,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
               } finally {
                 startMember();
               }
-              currentMember().refreshRole();
+              currentMember().renewIfManagerOrExpired();
               return currentMember();
             })
         .thenAcceptAsync(

@@ -12,6 +12,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.state.Backup;
+import dev.skep.api.store.StoreException;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.UnlockKey;
@@ -147,7 +148,8 @@ class RestoreIT {
     TestNode returned = restart(second);
 
     eventually()
-        .ignoreExceptionsInstanceOf(LifecycleException.class)
+        .ignoreExceptionsMatching(
+            e -> e instanceof LifecycleException || e instanceof StoreException)
         .until(() -> digest(returned).equals(digest(first)));
     assertThat(nodeOf(first, returned).manager()).isNotNull();
     assertThatThrownBy(() -> returned.daemon.cluster().decrypt(lost));
