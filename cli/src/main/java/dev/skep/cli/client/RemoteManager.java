@@ -1,5 +1,6 @@
 package dev.skep.cli.client;
 
+import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.value.AccessToken;
 import java.time.Duration;
 import java.util.Optional;
@@ -25,6 +26,12 @@ public record RemoteManager(
    * for an unreachable host.
    */
   public static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(4);
+
+  /** Returns a manager that is verified against a token's CA pin, and gets only that token. */
+  public static RemoteManager withToken(String address, AccessToken token) {
+    return new RemoteManager(
+        address, Optional.empty(), ClusterTrustManager.forPin(token.caPin()), Optional.of(token));
+  }
 
   /** Returns the value of the {@code Authorization} header, which contains the token's secret. */
   public Optional<String> authorization() {

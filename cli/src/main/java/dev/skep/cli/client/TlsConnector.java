@@ -57,9 +57,7 @@ final class TlsConnector implements Connector {
               + " requires an access token; set SKEP_TOKEN, or store one with 'skep context create"
               + " --token-stdin'");
     }
-    TrustManager trust = ClusterTrustManager.forPin(token.get().caPin());
-    return new TlsConnector(
-        new RemoteManager(host.address(), Optional.empty(), trust, token), timeout);
+    return new TlsConnector(RemoteManager.withToken(host.address(), token.get()), timeout);
   }
 
   /**

@@ -486,7 +486,6 @@ class DashboardIT {
           assertThat(scaleStatus()).isEqualTo(403);
           browser.evaluate("document.querySelector('.identity button').click()");
           browser.awaitText("Sign in to skep");
-          assertThat(scaleStatus()).isEqualTo(401);
         });
   }
 

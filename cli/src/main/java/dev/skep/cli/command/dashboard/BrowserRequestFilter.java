@@ -18,11 +18,12 @@ import java.util.stream.Stream;
  * because any open page can make the browser send requests. The request must also be addressed to
  * this host (to prevent DNS rebinding) and come from the same origin.
  *
- * @param name the cookie name, which is also the subdomain of {@code localhost}. Browsers send a
- *     host's cookies to all of its ports, including those published by services, so a random,
- *     unguessable hostname keeps the cookie private
+ * @param subdomain the subdomain of {@code localhost} in sign-in links. Browsers send a host's
+ *     cookies to all of its ports, including those published by services, so a random hostname
+ *     keeps the cookie private. No response may reveal it
+ * @param cookieName distinguishes the sessions of two dashboards on plain {@code localhost}
  */
-record BrowserRequestFilter(SessionStore sessions, String name) {
+record BrowserRequestFilter(SessionStore sessions, String subdomain, String cookieName) {
   static final String SIGN_IN = "/sign-in?link=";
 
   /**
@@ -71,6 +72,11 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
           .findFirst();
     }
 
+    boolean isWebSocket() {
+      return method.equals("GET")
+          && header("upgrade").filter("websocket"::equalsIgnoreCase).isPresent();
+    }
+
     String path() {
       return target.split("\\?", 2)[0];
     }
@@ -78,7 +84,7 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
 
   /** Returns the hostname used in sign-in links. */
   String host() {
-    return name + ".localhost";
+    return subdomain + ".localhost";
   }
 
   private boolean isAllowedHost(String host) {
@@ -97,7 +103,7 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
     if (host.isEmpty()) {
       return page(421, "The dashboard is not served under this hostname.");
     }
-    Optional<Session> session = request.cookie(name).flatMap(sessions::find);
+    Optional<Session> session = request.cookie(cookieName).flatMap(sessions::find);
     if (method.equals("GET") && request.path().equals("/sign-in")) {
       return redeemLink(request, session.isPresent());
     }
@@ -108,8 +114,12 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
       return new Decision.VerifyToken();
     }
     if (method.equals("POST") && request.path().equals("/sign-out")) {
-      request.cookie(name).ifPresent(sessions::signOut);
+      request.cookie(cookieName).ifPresent(sessions::signOut);
       return new Decision.Respond(200, "application/json", cookie("", Duration.ZERO), "{}");
+    }
+    // After an upgrade, the proxy relays raw bytes, so the protocol must not carry new requests.
+    if (headers.contains("upgrade") && !request.isWebSocket()) {
+      return errorResponse(400, "invalid", "Only WebSocket upgrades are allowed.");
     }
     boolean isPage = request.path().equals("/");
     if (session.isEmpty()) {
@@ -179,7 +189,7 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
 
   private String cookie(String secret, Duration maxAge) {
     return "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Strict"
-        .formatted(name, secret, maxAge.toSeconds());
+        .formatted(cookieName, secret, maxAge.toSeconds());
   }
 
   private static Decision.Respond signedIn(String cookie) {

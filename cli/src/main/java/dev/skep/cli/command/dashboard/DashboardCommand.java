@@ -16,8 +16,6 @@ import picocli.CommandLine.Option;
     name = "dashboard",
     description = "Serve the web dashboard until interrupted and print a one-time sign-in link")
 public final class DashboardCommand extends ClientCommand {
-  private static final int COOKIE_BYTES = 8;
-
   @Option(
       names = "--port",
       paramLabel = "PORT",
@@ -34,11 +32,9 @@ public final class DashboardCommand extends ClientCommand {
     DaemonClient daemon = clusterClient();
     requireManager(daemon.get("/info", DaemonInfo.class));
     SecureRandom random = new SecureRandom();
-    byte[] name = new byte[COOKIE_BYTES];
-    random.nextBytes(name);
     SessionStore sessions = new SessionStore(invocation().clock(), random);
     BrowserRequestFilter filter =
-        new BrowserRequestFilter(sessions, "skep-" + HexFormat.of().formatHex(name));
+        new BrowserRequestFilter(sessions, randomName(random), randomName(random));
     try (DashboardProxy proxy = new DashboardProxy(filter, daemon, invocation().clock())) {
       String signInUrl =
           "http://" + filter.host() + ":" + proxy.listen(port) + BrowserRequestFilter.SIGN_IN;
@@ -48,6 +44,10 @@ public final class DashboardCommand extends ClientCommand {
       awaitInterrupt();
     }
     return ok();
+  }
+
+  private static String randomName(SecureRandom random) {
+    return "skep-" + HexFormat.of().toHexDigits(random.nextLong());
   }
 
   /** Fails early on a worker, which cannot serve the dashboard, and lists the managers that can. */

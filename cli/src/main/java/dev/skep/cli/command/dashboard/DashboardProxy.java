@@ -161,6 +161,7 @@ final class DashboardProxy implements AutoCloseable {
     private final HttpConnection browser;
     private @Nullable HttpClient client;
     private List<NetSocket> upgraded = List.of();
+    private Optional<Session> session = Optional.empty();
     private boolean hasRequest;
     private long deadlineTimer;
 
@@ -177,16 +178,21 @@ final class DashboardProxy implements AutoCloseable {
       switch (filter.decide(request.method().name(), request.uri(), request.headers())) {
         case Decision.Respond response -> respond(request, response);
         case Decision.VerifyToken _ -> signIn(request);
-        case Decision.Forward(Session session) -> {
-          closeAfter(Duration.between(clock.instant(), session.expiresAt()));
+        case Decision.Forward(Session current) -> {
+          session = Optional.of(current);
+          closeAfter(Duration.between(clock.instant(), current.expiresAt()));
           request.pause();
           vertx
               .executeBlocking(daemon::selectManager, false)
-              .compose(address -> forward(request, address, session.token()))
+              .compose(address -> forward(request, address, current.token()))
               .onSuccess(response -> relay(request, response))
               .onFailure(e -> respond(request, errorResponseFor(e)));
         }
       }
+    }
+
+    private boolean isSignedOut() {
+      return session.filter(it -> filter.sessions().find(it.secret()).isEmpty()).isPresent();
     }
 
     private void closeAfter(Duration delay) {
@@ -229,6 +235,8 @@ final class DashboardProxy implements AutoCloseable {
     private void respond(HttpServerRequest request, Decision.Respond response) {
       if (!response.cookie().isEmpty()) {
         request.response().putHeader("Set-Cookie", response.cookie());
+        // Signing out ends a session, and signing in can evict one.
+        exchanges.values().stream().filter(Exchange::isSignedOut).forEach(Exchange::close);
       }
       request
           .response()
@@ -254,7 +262,12 @@ final class DashboardProxy implements AutoCloseable {
         return Future.failedFuture("the browser has disconnected");
       }
       HttpClientOptions options = new HttpClientOptions().setMaxHeaderSize(MAX_HEAD_BYTES);
-      request.setServer(configure(options, address)).setHost("skepd");
+      // A node certificate must not accompany a token, because the routes for nodes ignore tokens.
+      DaemonAddress target =
+          token.isPresent() && address instanceof RemoteManager manager
+              ? RemoteManager.withToken(manager.address(), token.get())
+              : address;
+      request.setServer(configure(options, target)).setHost("skepd");
       token
           .map(value -> "Bearer " + value.text())
           .or(() ->
@@ -295,6 +308,10 @@ final class DashboardProxy implements AutoCloseable {
         return;
       }
       request.response().setStatusCode(response.statusCode()).headers().addAll(response.headers());
+      if (!"/".equals(request.path()) && !request.uri().startsWith("/dashboard/")) {
+        // A node's engine controls some API responses, which must never become a page.
+        request.response().putHeader("Content-Security-Policy", "sandbox");
+      }
       if (response.statusCode() != 101) {
         request
             .response()

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.dashboard;
 
+import java.util.List;
 import dev.skep.api.value.AccessToken;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -22,8 +23,8 @@ final class SessionStore {
   static final Duration SESSION_TTL = Duration.ofHours(12);
 
   /**
-   * Maximum number of sign-in links and of sessions, counted separately. The oldest entry is
-   * evicted when the limit is exceeded.
+   * Maximum number of sign-in links, and of sessions per identity. The oldest entry of the same
+   * identity is evicted, so that one token cannot sign out other users. A cluster limits its tokens.
    */
   private static final int MAX_ENTRIES = 32;
 
@@ -47,9 +48,15 @@ final class SessionStore {
   /**
    * The rights of a link or a session.
    *
+   * @param secret the value of the link or of the cookie
    * @param token the token to send with each request, or empty for the CLI's own identity
    */
-  record Session(Instant expiresAt, Optional<AccessToken> token) {}
+  record Session(String secret, Instant expiresAt, Optional<AccessToken> token) {
+    @Override
+    public String toString() {
+      return "Session[" + expiresAt + "]";
+    }
+  }
 
   /** Creates a sign-in link and returns its secret. */
   synchronized String newLink() {
@@ -100,9 +107,10 @@ final class SessionStore {
     byte[] bytes = new byte[SECRET_BYTES];
     random.nextBytes(bytes);
     String secret = HexFormat.of().formatHex(bytes);
-    secrets.put(secret, new Session(clock.instant().plus(ttl), token));
-    if (secrets.size() > MAX_ENTRIES) {
-      secrets.pollFirstEntry();
+    secrets.put(secret, new Session(secret, clock.instant().plus(ttl), token));
+    List<Session> own = secrets.values().stream().filter(it -> it.token().equals(token)).toList();
+    if (own.size() > MAX_ENTRIES) {
+      secrets.remove(own.getFirst().secret());
     }
     return secret;
   }

@@ -19,11 +19,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which browser requests are forwarded to the daemon and which are rejected. */
 class BrowserRequestFilterTest {
+  private static final AccessToken TOKEN = new AccessToken("0".repeat(50), "1".repeat(25));
   private static final String LOCAL_HOST_HEADER = "Host: localhost:2370\r\n";
 
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private final SessionStore sessions = new SessionStore(() -> now, new SplittableRandom(1));
-  private final BrowserRequestFilter filter = new BrowserRequestFilter(sessions, "skep-1");
+  private final BrowserRequestFilter filter = new BrowserRequestFilter(sessions, "skep-1", "session");
 
   private Decision decide(String line, String headerLines) {
     MultiMap headers = MultiMap.caseInsensitiveMultiMap();
@@ -53,7 +54,7 @@ class BrowserRequestFilterTest {
   @ValueSource(strings = {"/", "/dashboard/app.js", "/skep/v1/nodes", "/sign-in?link=", "/sign-in"})
   void returns401WithoutSession(String path) {
     assertThat(status("GET " + path, LOCAL_HOST_HEADER)).isEqualTo(401);
-    assertThat(status("GET " + path, LOCAL_HOST_HEADER + "Cookie: skep-1=\r\n")).isEqualTo(401);
+    assertThat(status("GET " + path, LOCAL_HOST_HEADER + "Cookie: session=\r\n")).isEqualTo(401);
   }
 
   @Test
@@ -81,10 +82,8 @@ class BrowserRequestFilterTest {
 
   @Test
   void tokenGetsNoSessionUnlessTheDaemonVerifiedIt() {
-    AccessToken token = new AccessToken("0".repeat(50), "1".repeat(25));
-
-    Decision.Respond rejected = filter.signIn(token, 401, JsonReader.read("{\"message\":\"<b>\"}"));
-    Decision.Respond ignored = filter.signIn(token, 200, JsonReader.read("{\"name\":\"root\"}"));
+    Decision.Respond rejected = filter.signIn(TOKEN, 401, JsonReader.read("{\"message\":\"<b>\"}"));
+    Decision.Respond ignored = filter.signIn(TOKEN, 200, JsonReader.read("{\"name\":\"root\"}"));
 
     assertThat(rejected.cookie()).isEmpty();
     assertThat(rejected.body()).contains("&lt;b>");
@@ -92,12 +91,48 @@ class BrowserRequestFilterTest {
   }
 
   @Test
+  void tokenCannotEvictTheSessionsOfOthers() {
+    String linked = sessionCookie();
+    String other = sessions.signIn(new AccessToken("0".repeat(50), "2".repeat(25)));
+    String first = sessions.signIn(TOKEN);
+
+    for (int i = 0; i < 100; i++) {
+      sessions.signIn(TOKEN);
+    }
+
+    assertThat(status("GET /", LOCAL_HOST_HEADER + linked)).isZero();
+    assertThat(sessions.find(other)).isPresent();
+    assertThat(sessions.find(first)).isEmpty();
+  }
+
+  /** A server on any other port of that hostname would receive the cookies. */
+  @Test
+  void responsesDoNotRevealTheRandomHostname() {
+    String subdomain = filter.host().replace(".localhost", "");
+
+    assertThat(
+            List.of(
+                decide("POST /sign-out", LOCAL_HOST_HEADER),
+                decide("GET /", LOCAL_HOST_HEADER),
+                filter.signIn(TOKEN, 200, JsonReader.read("{\"name\":\"token:ann\"}"))))
+        .noneMatch(response -> response.toString().contains(subdomain));
+  }
+
+  @Test
+  void upgradesOnlyToWebSocket() {
+    String headers = LOCAL_HOST_HEADER + sessionCookie();
+
+    assertThat(status("GET /skep/v1/watch", headers + "Upgrade: WebSocket\r\n")).isZero();
+    assertThat(status("GET /skep/v1/watch", headers + "Upgrade: other\r\n")).isEqualTo(400);
+    assertThat(status("POST /skep/v1/watch", headers + "Upgrade: websocket\r\n")).isEqualTo(400);
+  }
+
+  @Test
   void sessionExpiresAfterTtl() {
     String cookie = sessionCookie();
     assertThat(decide("GET /", LOCAL_HOST_HEADER + cookie))
-        .isEqualTo(
-            new Decision.Forward(
-                new Session(now.plus(SessionStore.SESSION_TTL), Optional.empty())));
+        .extracting(decision -> ((Decision.Forward) decision).session().expiresAt())
+        .isEqualTo(now.plus(SessionStore.SESSION_TTL));
     now = now.plus(SessionStore.SESSION_TTL).minus(Duration.ofSeconds(1));
     assertThat(status("GET /skep/v1/nodes", LOCAL_HOST_HEADER + cookie)).isZero();
     now = now.plus(Duration.ofSeconds(1));

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.dashboard;
 
+import java.util.concurrent.TimeUnit;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -56,7 +57,7 @@ class DashboardProxyTest {
     daemon.listen(SocketAddress.domainSocketAddress(socket.toString())).await();
     proxy =
         new DashboardProxy(
-            new BrowserRequestFilter(sessions, "skep-1"), new DaemonClient(socket), () -> now);
+            new BrowserRequestFilter(sessions, "skep-0", "skep-1"), new DaemonClient(socket), () -> now);
     port = proxy.listen(0);
   }
 
@@ -126,6 +127,25 @@ class DashboardProxyTest {
 
     assertThat(received.getFirst().headers().getAll("Authorization"))
         .containsExactly("Bearer " + token.text());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", UPGRADE})
+  void signingOutClosesTheStreamsOfTheSession(String headers) throws Exception {
+    try (Socket browser = send(head("GET /skep/v1/watch", headers))) {
+      readUntil(browser, "\r\n\r\n");
+
+      exchange(head("POST /sign-out", ""));
+
+      assertThat(closedStreams.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+    }
+  }
+
+  @Test
+  void apiResponseCannotRunScripts() throws IOException {
+    assertThat(exchange(head("GET /skep/v1/tasks/a/archive", "")))
+        .contains("Content-Security-Policy: sandbox");
+    assertThat(exchange(head("GET /", ""))).doesNotContain("sandbox");
   }
 
   @Test

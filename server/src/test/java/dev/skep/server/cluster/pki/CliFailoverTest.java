@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.pki;
 
+import dev.skep.api.pki.CaPin;
+import dev.skep.api.value.AccessToken;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -75,9 +77,11 @@ class CliFailoverTest {
         vertx
             .createHttpServer(tls.configureServer(new HttpServerOptions()))
             .requestHandler(request -> {
-              Id caller =
-                  ClusterTls.peerIdentity(request.connection().sslSession()).orElseThrow().node();
-              request.response().end("{\"by\":\"" + caller + "\"}");
+              String caller =
+                  ClusterTls.peerIdentity(request.connection().sslSession())
+                      .map(peer -> peer.node().toString())
+                      .orElse("no certificate");
+              request.response().end("{\"by\":\"" + caller + "\",\"name\":\"token:ann\"}");
             })
             .listen(0, "127.0.0.1")
             .await()
@@ -111,12 +115,35 @@ class CliFailoverTest {
     assertThat(get(link.getPort(), "/skep/v1/nodes", cookie)).contains(LOCAL_NODE.toString());
   }
 
+  /** The routes for nodes, such as certificate renewal, use the certificate and ignore a token. */
+  @Test
+  void dashboardSessionOfATokenUsesItsPinAndNeverTheNodeCertificate() throws IOException {
+    serve(authority.tls(REMOTE_NODE, Role.MANAGER));
+    int port =
+        URI.create(new DashboardCommandRunner(runDirectory.resolve("skep.sock")).link()).getPort();
+    String signIn = signIn(port, CaPin.of(authority.credentials(LOCAL_NODE, Role.MANAGER).root()));
+    String cookie = signIn.replaceFirst("(?is).*set-cookie: ([^;]+).*", "$1");
+
+    assertThat(get(port, "/skep/v1/nodes", cookie)).contains("no certificate");
+    assertThat(signIn(port, "0".repeat(50))).contains("belongs to another cluster");
+  }
+
+  private static String signIn(int port, String caPin) throws IOException {
+    String form = "token=" + new AccessToken(caPin, "s".repeat(25)).text();
+    return send(
+        port,
+        "POST /sign-in HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s"
+            .formatted(form.length(), form));
+  }
+
   static String get(int port, String target, String cookie) throws IOException {
+    return send(
+        port, "GET %s HTTP/1.1\r\nHost: localhost\r\nCookie: %s\r\n\r\n".formatted(target, cookie));
+  }
+
+  private static String send(int port, String request) throws IOException {
     try (Socket browser = new Socket(InetAddress.ofLiteral("127.0.0.1"), port)) {
-      String request = "GET %s HTTP/1.1\r\nHost: localhost\r\nCookie: %s\r\n\r\n";
-      browser
-          .getOutputStream()
-          .write(request.formatted(target, cookie).getBytes(StandardCharsets.UTF_8));
+      browser.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
       return new String(browser.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
   }
