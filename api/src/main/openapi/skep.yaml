@@ -1829,7 +1829,7 @@ components:
     AuditUser:
       name: user
       in: query
-      description: The client's exact name.
+      description: The client's name. The prefix `token:` is optional.
       schema: { type: string }
     AuditOutcome:
       name: outcome
@@ -3329,14 +3329,14 @@ components:
           description: The HTTP method and path.
         outcome:
           type: string
-          enum: [succeeded, relayed, unknown, failed, denied]
+          enum: [succeeded, relayed, partial, unknown, failed, denied, lost]
         status:
           type: integer
           format: int32
           description: The HTTP status code of a rejected request, otherwise 0.
         details:
           type: string
-          description: The changed objects, the action in a container, or why authentication failed.
+          description: The changed objects, the action in a container, or why access was denied.
         count:
           type: integer
           format: int64

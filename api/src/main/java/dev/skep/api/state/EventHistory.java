@@ -111,6 +111,15 @@ public final class EventHistory {
     return PersistentIterators.stream(byNumber.valuesIterator());
   }
 
+  /** Returns the name of an owner, even a deleted one, or empty if it has no entries. */
+  public Optional<String> nameOf(Kind kind, Id owner) {
+    return byOwner
+        .getOrElse(owner, List.empty())
+        .find(item -> item.event().kind() == kind && item.event().object().equals(owner))
+        .map(item -> item.event().name())
+        .toJavaOptional();
+  }
+
   /** Returns whether the tasks of a service have recently failed more than once in the same way. */
   public boolean isCrashLooping(Id service, Instant now) {
     return foldable(service)

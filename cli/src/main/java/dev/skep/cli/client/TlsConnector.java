@@ -1,7 +1,6 @@
 package dev.skep.cli.client;
 
 import dev.skep.api.pki.CaPin;
-import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.rest.ErrorResponse;
 import java.io.IOException;

@@ -23,7 +23,7 @@ final class AuditCommand extends ClientCommand {
   @Option(
       names = "--since",
       paramLabel = "TIME",
-      description = "Show records since a time, such as 2026-01-31T12:00:00Z or 10m")
+      description = "Show records since a time, such as 2026-01-31T12:00:00Z, 10m or 7d")
   private String since = "";
 
   @Option(names = "--until", paramLabel = "TIME", description = "Show records before a time")
@@ -39,7 +39,8 @@ final class AuditCommand extends ClientCommand {
       names = "--outcome",
       paramLabel = "OUTCOME",
       split = ",",
-      description = "Show only these outcomes: succeeded, relayed, unknown, failed or denied")
+      description =
+          "Show only these outcomes: succeeded, relayed, partial, unknown, failed or denied")
   private List<String> outcomes = new ArrayList<>();
 
   @Option(
@@ -78,6 +79,11 @@ final class AuditCommand extends ClientCommand {
     AuditRecord.Page page = RecordMapper.read(response, AuditRecord.Page.class);
     print(output.render(response.at("records"), () -> table(page.records()).toString()));
     invocation().out().flush();
+    if (page.records().stream().anyMatch(record -> record.outcome().equals(AuditRecord.LOST))) {
+      invocation()
+          .err()
+          .println("warning: the log is incomplete; see the records with the outcome 'lost'");
+    }
     page.warnings().forEach(warning -> invocation().err().println("warning: " + warning));
     return page.warnings().isEmpty() ? ok() : ExitCode.FAILED.number();
   }

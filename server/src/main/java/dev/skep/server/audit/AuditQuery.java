@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  *
  * @param since the earliest time, inclusive
  * @param until the latest time, exclusive
- * @param user the client's exact name
+ * @param user the client's name, in which {@code token:} is optional
  * @param outcomes the outcomes to include
  * @param search text that the address, the request or the details must contain
  * @param limit the maximum number of records
@@ -36,11 +36,17 @@ public record AuditQuery(
     outcomes = List.copyOf(outcomes);
   }
 
-  /** Returns whether a record passes all filters. */
+  /** Returns whether a record passes all filters. Lost records could have matched any client. */
   public boolean matches(AuditRecord record) {
     return since.filter(record.at()::isBefore).isEmpty()
         && until.map(record.at()::isBefore).orElse(true)
-        && (user.isEmpty() || user.equals(record.user()))
+        && (record.outcome().equals(AuditRecord.LOST) || matchesRequest(record));
+  }
+
+  private boolean matchesRequest(AuditRecord record) {
+    return (user.isEmpty()
+            || user.equals(record.user())
+            || record.user().equals(AuditRecord.TOKEN_PREFIX + user))
         && (outcomes.isEmpty() || outcomes.contains(record.outcome()))
         && Stream.of(record.address(), record.request(), record.details())
             .anyMatch(text -> text.contains(search));

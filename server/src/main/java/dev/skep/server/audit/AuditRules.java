@@ -27,7 +27,7 @@ public final class AuditRules {
 
   /** The query parameters to record. Others, such as build arguments, can contain secrets. */
   private static final List<String> SAFE_PARAMETERS =
-      List.of("name", "fromImage", "tag", "path", "signal", "force");
+      List.of("name", "fromImage", "tag", "path", "port", "signal", "force");
 
   private AuditRules() {}
 
@@ -42,7 +42,8 @@ public final class AuditRules {
       case "HEAD" -> false;
       // The engine also decodes the escaped slashes that the router keeps.
       case "GET" -> SENSITIVE_READ.matcher(decode(routedPath)).matches();
-      default -> !CONTINUATION.matcher(uri.split("\\?", 2)[0]).matches();
+      case "POST" -> !CONTINUATION.matcher(uri.split("\\?", 2)[0]).matches();
+      default -> true;
     };
   }
 

@@ -24,7 +24,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +44,10 @@ final class RecordFiles implements AutoCloseable {
   private final Path current;
   private final int maxFiles;
   private final long maxFileBytes;
-  private final AtomicLong lost = new AtomicLong();
+
+  /** Summarizes the records that were lost since the last successful write. */
+  private final AtomicReference<@Nullable AuditRecord> lost = new AtomicReference<>();
+
   private final ThreadPoolExecutor thread =
       new ThreadPoolExecutor(
           1,
@@ -67,32 +72,44 @@ final class RecordFiles implements AutoCloseable {
     try {
       thread.execute(() -> write(record));
     } catch (RejectedExecutionException e) {
-      reportLoss("the disk is too slow, or the daemon is stopping");
+      reportLoss(record, "the disk is too slow, or the daemon is stopping");
     }
   }
 
   /** Returns the latest matching records, including all that were appended before this call. */
   CompletionStage<List<AuditRecord>> read(AuditQuery query) {
-    return CompletableFuture.supplyAsync(() -> readNewestFirst(query).reversed(), thread);
+    // Unlike supplyAsync, this reports a full queue through the stage.
+    return CompletableFuture.completedStage(query)
+        .thenApplyAsync(this::readNewestFirst, thread)
+        .thenApply(found ->
+            query.select(Stream.concat(found.reversed().stream(), Stream.ofNullable(lost.get()))));
   }
 
   private void write(AuditRecord record) {
     try {
       Files.createDirectories(current.resolveSibling(""));
-      if (appendLine(ApiCodec.encode(record)) >= maxFileBytes) {
+      if (Files.exists(current) && Files.size(current) >= maxFileBytes) {
         rotate();
       }
-      long count = lost.getAndSet(0);
-      if (count > 0) {
-        LOG.warn("writing to {} again; {} audit records were lost", current, count);
-      }
+      writeLoss();
+      appendLine(ApiCodec.encode(record));
     } catch (IOException e) {
-      reportLoss(e.toString());
+      reportLoss(record, e.toString());
     }
   }
 
-  /** Appends a line and returns the new size of the file. */
-  private long appendLine(String line) throws IOException {
+  private void writeLoss() throws IOException {
+    @Nullable AuditRecord loss = lost.get();
+    if (loss != null) {
+      appendLine(ApiCodec.encode(loss));
+      lost.updateAndGet(now ->
+          now == null || now.count() == loss.count()
+              ? null
+              : now.withCount(now.count() - loss.count()));
+    }
+  }
+
+  private void appendLine(String line) throws IOException {
     try (FileChannel file =
         FileChannel.open(
             current,
@@ -106,7 +123,6 @@ final class RecordFiles implements AutoCloseable {
       while (bytes.hasRemaining()) {
         size += file.write(bytes, size);
       }
-      return size;
     }
   }
 
@@ -123,8 +139,11 @@ final class RecordFiles implements AutoCloseable {
   }
 
   /** Logs only the first of consecutive losses, because the disk may be full. */
-  private void reportLoss(String reason) {
-    if (lost.getAndIncrement() == 0) {
+  private void reportLoss(AuditRecord record, String reason) {
+    AuditRecord loss =
+        new AuditRecord(record.at(), "", "", "", "", AuditRecord.LOST, 0, reason, record.count());
+    if (lost.getAndUpdate(old -> old == null ? loss : loss.withCount(old.count() + loss.count()))
+        == null) {
       LOG.warn("cannot write audit records to {}: {}", current, reason);
     }
   }
@@ -154,7 +173,7 @@ final class RecordFiles implements AutoCloseable {
 
   private static Optional<AuditRecord> decode(String line) {
     try {
-      return Optional.of(ApiCodec.decode(line, AuditRecord.class));
+      return Optional.ofNullable(ApiCodec.decode(line, AuditRecord.class));
     } catch (IllegalArgumentException e) {
       return Optional.empty(); // The line is partial.
     }
@@ -166,7 +185,7 @@ final class RecordFiles implements AutoCloseable {
     thread.shutdown();
     try {
       if (!thread.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-        reportLoss("timed out while the daemon was stopping");
+        LOG.warn("timed out writing audit records to {} while stopping", current);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

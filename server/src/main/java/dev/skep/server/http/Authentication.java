@@ -39,8 +39,8 @@ public final class Authentication {
         local ? Principal.LOCAL_ADDRESS : request.connection().remoteAddress().hostAddress();
     Optional<Token> token = TokenConnections.tokenOf(channel);
     if (token.isPresent()) {
-      // The name of a Unix user cannot contain a colon, so a token cannot impersonate one.
-      return new Principal("token:" + token.get().meta().name(), token.get().access(), address);
+      return new Principal(
+          Principal.nameOfToken(token.get().meta().name()), token.get().access(), address);
     }
     if (local) {
       return new Principal(unixUser(channel), Access.ADMIN, address);

@@ -53,6 +53,7 @@ public final class RequestAuditor {
 
   /** Reports that the request failed, with the status code of the response. */
   public void failed(int status, Throwable failure) {
+    OperationException.denialOf(failure).ifPresent(operations.audit()::noteDenial);
     record(
         status == 403 || status == 429,
         record ->
@@ -64,8 +65,11 @@ public final class RequestAuditor {
   private void record(boolean isDenied, UnaryOperator<AuditRecord> outcome) {
     HttpServerRequest request = context.request();
     String method = request.method().name();
-    if (isDenied || AuditRules.isAudited(method, request.uri(), routedPath())) {
-      operations.audit().record(AuditRules.describeRequest(method, request.uri()), outcome);
+    String path = routedPath();
+    if (isDenied || AuditRules.isAudited(method, request.uri(), path)) {
+      // Records are truncated, so padding in the path as it was sent could hide the target.
+      String uri = request.query() == null ? path : path + "?" + request.query();
+      operations.audit().record(AuditRules.describeRequest(method, uri), outcome);
     }
   }
 
@@ -73,7 +77,7 @@ public final class RequestAuditor {
     try {
       return context.normalizedPath();
     } catch (IllegalArgumentException e) {
-      return ""; // The path is malformed, so it matched no route.
+      return String.valueOf(context.request().path()); // It is malformed, and matched no route.
     }
   }
 }

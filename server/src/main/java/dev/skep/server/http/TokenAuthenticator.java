@@ -21,6 +21,7 @@ import dev.skep.server.cluster.pki.UserCredential.Verdict;
 import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import dev.skep.server.ops.OperationException;
+import dev.skep.server.ops.Principal;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
@@ -29,6 +30,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -91,7 +93,8 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
       credential = UserRequests.credentialOf(request);
       current = store.get();
     } catch (IllegalArgumentException e) {
-      rejectCredential(request, String.valueOf(e.getMessage()), recordFailure(request));
+      String reason = String.valueOf(e.getMessage());
+      rejectCredential(request, Client.UNKNOWN, reason, recordFailure(request));
       return;
     } catch (LifecycleException | StoreException e) {
       rejectUnverified(request, e);
@@ -104,8 +107,8 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
     boolean recent = confirmed.isRecent(current);
     switch (credential.verify(current.state(), clock.instant())) {
       case Valid(Token token) when recent -> accept(request, token);
-      case Invalid(String reason) when !recordFailure(request) ->
-          rejectCredential(request, reason, false);
+      case Invalid invalid when !recordFailure(request) ->
+          rejectCredential(request, Client.of(invalid), invalid.reason(), false);
       // A token that this manager does not know may just have been created on another one.
       case Verdict _ -> authenticateWithLeader(request, credential, current);
     }
@@ -123,7 +126,8 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
           request.resume();
           switch (result.result()) {
             case Valid(Token token) -> accept(request, token);
-            case Invalid(String reason) -> rejectCredential(request, reason, true);
+            case Invalid invalid ->
+                rejectCredential(request, Client.of(invalid), invalid.reason(), true);
             case null -> rejectUnverified(request, result.cause());
           }
         });
@@ -133,6 +137,7 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
     if (!connections.bind(HttpExchanges.channel(request), token)) {
       reject(
           request,
+          new Client(Principal.nameOfToken(token.meta().name()), ""),
           TOO_MANY_REQUESTS,
           ErrorResponse.RATE_LIMITED,
           "token %s has %d open connections to this manager; close some of them"
@@ -161,14 +166,15 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
     return failures.tryRecord(HttpExchanges.channel(request).remoteAddress(), nanoTime.getAsLong());
   }
 
-  private void rejectCredential(HttpServerRequest request, String reason, boolean withinLimit) {
+  private void rejectCredential(
+      HttpServerRequest request, Client client, String reason, boolean withinLimit) {
     if (withinLimit) {
       request.response().putHeader("WWW-Authenticate", "Bearer realm=\"skep\"");
-      reject(request, UNAUTHORIZED, ErrorResponse.UNAUTHENTICATED, reason);
+      reject(request, client, UNAUTHORIZED, ErrorResponse.UNAUTHENTICATED, reason);
     } else {
       request.response().putHeader("Retry-After", "" + FailureLimiter.INTERVAL.toSeconds());
       String message = "too many failed authentication attempts from your address: " + reason;
-      reject(request, TOO_MANY_REQUESTS, ErrorResponse.RATE_LIMITED, message);
+      reject(request, client, TOO_MANY_REQUESTS, ErrorResponse.RATE_LIMITED, message);
     }
   }
 
@@ -185,17 +191,40 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
         "this node cannot verify the token, because it "
             + error.message()
             + "; use another manager, or the local socket without a token";
-    reject(request, SERVICE_UNAVAILABLE, error.code(), message);
+    reject(request, Client.UNKNOWN, SERVICE_UNAVAILABLE, error.code(), message);
   }
 
   /** Sends an error that both APIs' clients can read, and closes the connection. */
   private void reject(
-      HttpServerRequest request, HttpResponseStatus status, String code, String message) {
+      HttpServerRequest request,
+      Client client,
+      HttpResponseStatus status,
+      String code,
+      String message) {
     rejections.record(String.valueOf(request.remoteAddress()), message);
     String address = Authentication.principalOf(request).address();
     auditLog.append(
-        AuditRules.rejection(AuditRecord.ANONYMOUS, address, request, status.code(), message));
+        AuditRules.rejection(
+            client.name(), address, request, status.code(), message + client.note()));
     ConnectionGuard.reject(
         request, status.code(), ApiCodec.encode(ErrorResponse.of(code, message)));
+  }
+
+  /**
+   * Identifies a rejected client in the audit log.
+   *
+   * @param note text to append to the record's details, which the client does not see
+   */
+  private record Client(String name, String note) {
+    static final Client UNKNOWN = new Client(AuditRecord.ANONYMOUS, "");
+
+    static Client of(Invalid invalid) {
+      Optional<String> name = invalid.name().map(Principal::nameOfToken);
+      String claim =
+          name.filter(_ -> !invalid.isProven()).map(it -> "claims to be " + it + ", ").orElse("");
+      return new Client(
+          name.filter(_ -> invalid.isProven()).orElse(AuditRecord.ANONYMOUS),
+          " (%stoken ID %s)".formatted(claim, invalid.token()));
+    }
   }
 }

@@ -10,15 +10,28 @@ final class AuditNotes {
   private static final int MAX_OBJECTS = 20;
 
   private final StringJoiner text = new StringJoiner(", ");
+  private boolean hasChanges;
+  private boolean isRelayed;
 
   /** Notes an action. The text must not contain secrets or environment values. */
   synchronized void add(String action) {
     text.add(action);
   }
 
+  /** Notes an action in a container, whose result this request does not learn. */
+  synchronized void addRelayed(String action) {
+    isRelayed = true;
+    add(action);
+  }
+
+  synchronized boolean isRelayed() {
+    return isRelayed;
+  }
+
   /** Notes the objects that a commit changed. Their fields are omitted, as they can be secret. */
   synchronized void addChanges(List<ObjectChange> changes) {
     List<ObjectChange> effective = changes.stream().filter(ObjectChange::isChange).toList();
+    hasChanges |= !effective.isEmpty();
     for (ObjectChange change : effective.subList(0, Math.min(effective.size(), MAX_OBJECTS))) {
       add(
           String.join(
@@ -27,6 +40,11 @@ final class AuditNotes {
     if (effective.size() > MAX_OBJECTS) {
       add("and " + (effective.size() - MAX_OBJECTS) + " more");
     }
+  }
+
+  /** Returns whether the request has committed a change. */
+  synchronized boolean hasChanges() {
+    return hasChanges;
   }
 
   synchronized String text() {

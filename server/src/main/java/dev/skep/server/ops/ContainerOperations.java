@@ -122,7 +122,7 @@ public final class ContainerOperations {
 
   private TaskContainer audited(String task, String action) {
     TaskContainer container = container(task);
-    authorizer.notes().add(container.name() + ": " + action);
+    authorizer.notes().addRelayed(container.name() + ": " + action);
     return container;
   }
 }

@@ -12,6 +12,7 @@ import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.volume.VolumeException;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -126,6 +127,19 @@ public final class OperationException extends RuntimeException {
     Throwable cause = Futures.unwrap(failure);
     return cause instanceof StoreException.OutcomeUnknown
         || (cause instanceof LifecycleException lifecycle && reasonOf(lifecycle) == Reason.TIMEOUT);
+  }
+
+  /**
+   * Returns why a client's role does not allow a request, or empty for any other failure. The
+   * message names objects and settings, but contains no confidential values.
+   */
+  public static Optional<String> denialOf(Throwable failure) {
+    Throwable cause = Futures.unwrap(failure);
+    return cause instanceof OperationException || cause instanceof RejectedException
+        ? Optional.of(of(cause))
+            .filter(classified -> classified.reason == Reason.DENIED)
+            .map(OperationException::dockerMessage)
+        : Optional.empty();
   }
 
   private static OperationException withMessage(Reason reason, String message) {

@@ -1,6 +1,7 @@
 package dev.skep.server.ops;
 
 import dev.skep.api.model.Access;
+import dev.skep.api.wire.rest.AuditRecord;
 
 /**
  * The authenticated identity on whose behalf an operation runs.
@@ -15,6 +16,14 @@ public record Principal(String name, Access access, String address) {
 
   /** The daemon itself, when it collects metrics and scrape targets. */
   public static final Principal METRICS = new Principal("metrics", Access.VIEWER, "");
+
+  /**
+   * Returns the name of a token's clients. The name of a Unix user cannot contain a colon, so a
+   * token cannot impersonate one.
+   */
+  public static String nameOfToken(String token) {
+    return AuditRecord.TOKEN_PREFIX + token;
+  }
 
   /** Returns a client that presented no valid credentials. */
   public static Principal anonymous(String address) {

@@ -17,10 +17,14 @@ import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.cluster.membership.RestoreRequest;
+import dev.skep.server.cluster.membership.enrollment.JoinTokens;
+import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.ops.view.InfoViews;
 import dev.skep.server.ops.view.NodeViews;
+import java.security.SecureRandom;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -134,8 +138,19 @@ public final class SwarmOperations {
   /** Returns the join token for a role, after replacing it if {@code rotate} is set. */
   public CompletionStage<JoinToken> joinToken(Node.Role role, boolean rotate) {
     NodeLifecycle node = authorizer.node(Permission.CLUSTER_CREDENTIALS);
-    return node.joinToken(role, rotate)
+    CompletionStage<?> rotated =
+        rotate ? rotateJoinToken(role) : CompletableFuture.completedStage(role);
+    return rotated
+        .thenCompose(_ -> node.joinToken(role))
         .thenApply(token -> new JoinToken(NodeViews.apiName(role), token, address(node.info())));
+  }
+
+  private CompletionStage<?> rotateJoinToken(Node.Role role) {
+    ClusterAccess cluster = authorizer.cluster(Permission.CLUSTER_CREDENTIALS);
+    return authorizer
+        .change()
+        .submit(JoinTokens.rotation(cluster, role, new SecureRandom()))
+        .thenRun(() -> authorizer.notes().add(NodeViews.apiName(role) + " join token rotated"));
   }
 
   /** Returns the address at which this manager accepts agent sessions. */

@@ -64,6 +64,7 @@ public final class TokenOperations {
     return authorizer
         .change()
         .submit((state, request) -> TokenAdmission.create(state, request, desired))
+        .whenComplete((_, _) -> noteRights(token.id(), access))
         .thenApply(result ->
             new TokenView.Credentials(
                 token.text(),
@@ -71,6 +72,13 @@ public final class TokenOperations {
                 ca,
                 client.map(it -> Pem.of(it.certificate())).orElse(""),
                 client.map(it -> Pem.of(it.key())).orElse("")));
+  }
+
+  private void noteRights(Id token, Access access) {
+    authorizer.notes().add("ID " + token);
+    authorizer.notes().add("role " + access.role().wireName());
+    access.stacks().forEach(stack -> authorizer.notes().add("stack " + stack));
+    access.grants().forEach(grant -> authorizer.notes().add("grant " + grant.wireName()));
   }
 
   /** Revokes the token with the given name, including its client certificate. */

@@ -7,7 +7,9 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.TokenView;
+import dev.skep.server.audit.AuditQuery;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.server.dockerapi.DockerApi;
@@ -146,6 +148,10 @@ final class AccessFixture implements AutoCloseable {
         vertx.createHttpServer().requestHandler(api).listen(0, "127.0.0.1").await().actualPort();
     network = SocketAddress.inetSocketAddress(port, "127.0.0.1");
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
+  }
+
+  List<AuditRecord> auditRecords() {
+    return manager.auditLog().read(AuditQuery.ALL).toCompletableFuture().join();
   }
 
   ClusterState state() {

@@ -8,6 +8,7 @@ import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.AuditRecord;
 import java.nio.file.Path;
 import java.util.List;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -113,5 +114,73 @@ class AuditRecordingTest {
         .contains("shop_web.1", "read /etc");
     assertThat(send(Access.ADMIN, "POST " + path + "/forward?port=80", "").getFirst().details())
         .contains("shop_web.1", "connection to port 80");
+  }
+
+  @Test
+  void tokenRecordShowsItsRights() {
+    String token =
+        "{\"name\":\"ci\",\"role\":\"deployer\",\"stacks\":[\"shop\"],\"grants\":[\"privileged\"]}";
+
+    assertThat(send(Access.ADMIN, "POST /skep/v1/tokens", token).getLast().details())
+        .matches("token ci created, ID \\w+, role deployer, stack shop, grant privileged");
+  }
+
+  @Test
+  void joinTokenRotationNamesTheClientInTheRecordAndTheEvent() {
+    assertThat(send(Access.ADMIN, "POST /skep/v1/swarm/join-token", "{\"role\":\"worker\"}"))
+        .singleElement()
+        .extracting(AuditRecord::details, InstanceOfAssertFactories.STRING)
+        .contains("worker join token rotated");
+    assertThat(cluster.require(Access.ADMIN, "GET /skep/v1/events", ""))
+        .contains(System.getProperty("user.name") + ": worker join token rotated");
+  }
+
+  @Test
+  void requestThatFailsAfterACommitIsNotARejection() {
+    long version = cluster.state().cluster().orElseThrow().meta().version();
+    // The labels are committed before the root CA is found to be invalid.
+    String spec =
+        "{\"Labels\":{\"a\":\"b\"},\"CAConfig\":{\"SigningCACert\":\"x\",\"SigningCAKey\":\"x\"}}";
+
+    assertThat(send(Access.ADMIN, "POST /swarm/update?version=" + version, spec))
+        .singleElement()
+        .returns(AuditRecord.PARTIAL, AuditRecord::outcome)
+        .returns("cluster default updated", AuditRecord::details);
+  }
+
+  @Test
+  void paddingCannotHideThePath() {
+    assertThat(send(Access.VIEWER, "DELETE /" + "./".repeat(200) + "services/shop_web", ""))
+        .extracting(AuditRecord::request)
+        .containsExactly("DELETE /services/shop_web");
+  }
+
+  @Test
+  void denialNamesTheSettingThatRequiresAGrant() {
+    String stack = "services: {web: {image: web:1, cap_add: [all], environment: {A: canary}}}";
+
+    assertThat(
+            send(AccessFixture.SHOP_DEPLOYER, "POST /skep/v1/stacks/shop-t", files(stack, false)))
+        .extracting(AuditRecord::details)
+        .singleElement(InstanceOfAssertFactories.STRING)
+        .contains("shop-t_web", "capability ALL requires the grant 'privileged'");
+  }
+
+  @Test
+  void denialNamesTheObjectThatThePathIdentifies() {
+    String path = "/skep/v1/tasks/" + task;
+    for (String request :
+        List.of(
+            "POST " + path + "/exec",
+            "HEAD " + path + "/archive?path=/etc",
+            "POST " + path + "/forward?port=80",
+            "DELETE /v1.44/services/"
+                + cluster.state().serviceByName("shop_web").orElseThrow().id())) {
+      String body = request.endsWith("/exec") ? "{\"command\":[\"sh\"]}" : "";
+      assertThat(send(Access.VIEWER, request, body))
+          .extracting(AuditRecord::details)
+          .singleElement(InstanceOfAssertFactories.STRING)
+          .contains("shop_web", "has the viewer role");
+    }
   }
 }

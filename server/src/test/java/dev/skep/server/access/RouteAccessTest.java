@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Access.Grant;
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.server.access.AccessFixture.Response;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -213,8 +215,22 @@ class RouteAccessTest {
             CANARY, Base64.getEncoder().encodeToString(CANARY.getBytes(UTF_8)), "SWMTKN");
   }
 
+  /** Checks that a denial or a write was recorded. The cluster port records anonymous clients. */
+  private void checkAudit(Access as, String request, Response response, int skip) {
+    List<AuditRecord> records = cluster.auditRecords().stream().skip(skip).toList();
+    assertThat(records.toString()).doesNotContain(CANARY);
+    if (response.status() == 403 && !as.equals(Access.NONE)) {
+      assertThat(records).as(request).extracting(AuditRecord::outcome).contains(AuditRecord.DENIED);
+    } else if (response.status() != 403
+        && !request.matches("(GET|HEAD) .*|POST /skep/v1/.*/exec/x/(start|resize)")) {
+      assertThat(records).as("the audit records of %s", request).isNotEmpty();
+    }
+  }
+
   private String check(Access as, boolean allowed, String request, String body) {
+    int recorded = cluster.auditRecords().size();
     Response response = cluster.send(as, request, body);
+    checkAudit(as, request, response, recorded);
     assertThat(response.status() != 401 && response.status() != 403)
         .as("whether %s is allowed for %s: %s", request, as, response)
         .isEqualTo(allowed);
@@ -271,6 +287,8 @@ class RouteAccessTest {
   @Test
   void viewerListsVolumesWithoutTheEngine() {
     cluster.reportVolumes("one", "two");
+    Awaitility.await()
+        .until(() -> cluster.send(Access.VIEWER, "GET /volumes/one", "").status() == 200);
     String filtered =
         "GET /v1.44/volumes?filters=" + URLEncoder.encode("{\"name\":[\"tw\"]}", UTF_8);
 

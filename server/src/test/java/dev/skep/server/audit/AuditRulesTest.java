@@ -13,6 +13,7 @@ class AuditRulesTest {
   @CsvSource({
     "POST, /skep/v1/a-future-route, true",
     "DELETE, /v1.44/containers/resize, true",
+    "DELETE, /v1.44/containers/abc/wait, true",
     "POST, /v1.44/exec/abc/start, true",
     "POST, /containers/..%2Fx/wait, true",
     "GET, /skep/v1/tasks/abc/archive, true",
@@ -55,5 +56,7 @@ class AuditRulesTest {
 
     assertThat(AuditRecord.of("root", "local", request).request())
         .isEqualTo("DELETE /??/SKEPTKN-…");
+    assertThat(AuditRecord.of("root", "local", "a\u2028AGE-SECRET-KEY-1ABC").request())
+        .isEqualTo("a?AGE-SECRET-KEY-…");
   }
 }

@@ -53,8 +53,9 @@ class FileAuditLogTest {
   }
 
   @Test
-  void floodOfRejectionsIsBoundedAndKeepsTheChanges() throws IOException {
+  void floodOfRejectionsIsBoundedAndKeepsTheRecordsOfUsers() throws IOException {
     change("alice", "POST /first");
+    reject("token:ci", "192.0.2.1");
     for (int i = 0; i < 1_000; i++) {
       reject(AuditRecord.ANONYMOUS, "192.0.2.1");
       timers.removeLast().run();
@@ -62,10 +63,10 @@ class FileAuditLogTest {
 
     assertThat(read(AuditQuery.ALL))
         .hasSizeLessThan(500)
-        .first()
-        .returns("alice", AuditRecord::user);
+        .extracting(AuditRecord::user)
+        .startsWith("alice", "token:ci");
     try (Stream<Path> files = Files.list(directory)) {
-      assertThat(files).hasSizeLessThanOrEqualTo(5);
+      assertThat(files).hasSizeLessThanOrEqualTo(6);
     }
   }
 
@@ -119,5 +120,33 @@ class FileAuditLogTest {
     assertThat(read(AuditQuery.ALL))
         .extracting(AuditRecord::request)
         .containsExactly("POST /before", "POST /after");
+  }
+
+  @Test
+  void lostRecordsAreReportedDuringAndAfterADiskFailure() throws IOException {
+    Files.delete(directory);
+    Files.createFile(directory);
+    change("alice", "POST /lost");
+    change("alice", "POST /lost");
+    AuditQuery ofBob = new AuditQuery(Optional.empty(), Optional.empty(), "bob", List.of(), "", 9);
+
+    assertThat(read(ofBob)).extracting(AuditRecord::outcome).containsExactly(AuditRecord.LOST);
+
+    Files.delete(directory);
+    change("bob", "POST /kept");
+    log.close();
+    log = open();
+
+    assertThat(read(ofBob))
+        .extracting(record -> record.outcome() + " x" + record.count())
+        .containsExactly("lost x2", "succeeded x1");
+  }
+
+  @Test
+  void recordWithoutATimeIsSkipped() throws IOException {
+    Files.writeString(directory.resolve("changes.jsonl"), "{}\nnull\n");
+    change("alice", "POST /after");
+
+    assertThat(read(AuditQuery.ALL)).hasSize(1);
   }
 }

@@ -192,7 +192,7 @@ class TokenAccessIT {
                 .containsPattern("token:audited +127.0.0.1 .* service web updated")
                 .containsPattern("anonymous .* denied \\(401\\) +GET /skep/v1/wrong-token")
                 .doesNotContain(AccessToken.parse(token).secret()));
-    assertThat(follower.run("audit --user token:audited -o json")).containsOnlyOnce("\"request\"");
+    assertThat(follower.run("audit --user audited -o json")).containsOnlyOnce("\"request\"");
   }
 
   @Test
@@ -246,6 +246,14 @@ class TokenAccessIT {
       }
     }
     assertThat(call(follower, eve.token(), watch, "").body()).contains("the token was revoked");
+    assertThat(call(eve.ca(), certificateOf(eve), watch).body()).doesNotContain("token:eve");
+    String id = AccessToken.parse(eve.token()).id().toString();
+    await()
+        .untilAsserted(() ->
+            assertThat(leader.skep("audit --search " + id).text())
+                .contains("token eve created")
+                .containsPattern("token:eve .* denied .* the token was revoked")
+                .containsPattern("anonymous .* denied .*claims to be token:eve"));
   }
 
   @Test

@@ -161,6 +161,7 @@ final class Chromium implements AutoCloseable {
     Awaitility.await("the page")
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(100))
+        .ignoreExceptionsMatching(Chromium::isCausedByNavigation)
         .until(() -> {
           if (console.removeIf(it -> it.contains(NETWORK_CHANGED_ERROR))) {
             call("Page.reload", Map.of());
@@ -195,12 +196,19 @@ final class Chromium implements AutoCloseable {
     Awaitility.await(description)
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(50))
+        .ignoreExceptionsMatching(Chromium::isCausedByNavigation)
         .until(() -> evaluate("Boolean(" + condition + ")").isTrue());
+  }
+
+  /** An evaluation fails if the page is replaced while it runs. */
+  private static boolean isCausedByNavigation(Throwable failure) {
+    return String.valueOf(failure.getMessage())
+        .matches("(?s).*(context was destroyed|Cannot find .*context|target navigated).*");
   }
 
   /** Waits until the given text is visible. */
   void awaitText(String text) {
-    await(text, "document.body.innerText.includes(" + quoted(text) + ")");
+    await(text, "document.body?.innerText.includes(" + quoted(text) + ")");
   }
 
   /** Clicks the button or link with the given text. */

@@ -50,7 +50,12 @@ public final class DashboardCommandRunner {
             _ -> () -> {});
     Thread.ofPlatform()
         .daemon()
-        .start(() -> RootCommand.run(invocation, "dashboard", "--port", "0"));
+        .start(() -> {
+          // If the command fails, a test that waits for a link must not hang.
+          try (PrintStream _ = invocation.out()) {
+            RootCommand.run(invocation, "dashboard", "--port", "0");
+          }
+        });
   }
 
   /** Returns the next dashboard URL that {@code skep dashboard} printed. */

@@ -14,8 +14,10 @@ import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.AccessToken;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.server.RawHttp;
 import dev.skep.server.RawHttp.Response;
+import dev.skep.server.audit.AuditQuery;
 import dev.skep.server.audit.InMemoryAuditLog;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.ops.Principal;
@@ -52,6 +54,7 @@ class TokenAuthenticatorTest {
   private final List<String> log = new CopyOnWriteArrayList<>();
   private final List<String> served = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Boolean> hijackClosed = new CompletableFuture<>();
+  private final InMemoryAuditLog audit = new InMemoryAuditLog();
   private volatile Duration elapsed = Duration.ZERO;
   private volatile Supplier<Store> manager = () -> store;
   private AccessToken token;
@@ -65,7 +68,7 @@ class TokenAuthenticatorTest {
             () -> manager.get(),
             this::serve,
             new RejectionLogger(Runnable::run, log::add),
-            new InMemoryAuditLog(),
+            audit,
             () -> START.plus(elapsed),
             () -> elapsed.toNanos());
     port =
@@ -177,6 +180,9 @@ class TokenAuthenticatorTest {
 
     assertThat(served).isEmpty();
     assertThat(log).hasSize(4).noneMatch(line -> line.contains(token.secret()));
+    assertThat(audit.read(AuditQuery.ALL).toCompletableFuture().join())
+        .extracting(AuditRecord::user)
+        .containsExactly("anonymous", "anonymous", "anonymous", "token:ci");
   }
 
   @Test

@@ -432,4 +432,27 @@ class CliEndToEndTest {
     assertThat(skep("get", "stack", "app", "-o", "json")).isZero();
     assertThat(out()).contains("\"manifest\": ");
   }
+
+  @Test
+  void auditListsAndFiltersRequests() {
+    init();
+    assertThat(skep("network", "create", "back")).as(err()).isZero();
+    assertThat(skep("network", "rm", "missing")).isNotZero();
+
+    assertThat(skep("audit", "--since", "7d")).as(err()).isZero();
+    assertThat(out())
+        .startsWith("TIME ")
+        .containsPattern(
+            System.getProperty("user.name")
+                + " +local +node-1 +succeeded +POST /skep/v1/networks +network back created");
+
+    assertThat(skep("audit", "--outcome", "failed,denied", "--search", "networks/m")).isZero();
+    assertThat(out().lines().skip(1)).singleElement().asString().contains("failed (404)");
+
+    assertThat(skep("audit", "--node", "node-2")).isEqualTo(1);
+    assertThat(err()).startsWith("warning: the records of node-2 are missing: ");
+
+    assertThat(skep("audit", "--outcome", "good")).isNotZero();
+    assertThat(err()).contains("invalid outcome 'good'");
+  }
 }

@@ -483,11 +483,14 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   }
 
   @Override
-  public CompletionStage<String> joinToken(Node.Role role, boolean rotate) {
+  public CompletionStage<String> joinToken(Node.Role role) {
     LifecycleException reason = unavailableReason;
-    return reason == null
-        ? CompletableFuture.completedStage("SWMTKN-1-root-" + (rotate ? "new" : "old"))
-        : CompletableFuture.failedStage(reason);
+    if (reason != null) {
+      return CompletableFuture.failedStage(reason);
+    }
+    boolean rotated =
+        store().state().events().anyMatch(it -> it.reason().equals("JoinTokenRotated"));
+    return CompletableFuture.completedStage("SWMTKN-1-root-" + (rotated ? "new" : "old"));
   }
 
   @Override

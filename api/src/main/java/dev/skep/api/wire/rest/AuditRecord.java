@@ -5,6 +5,7 @@ import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
@@ -18,7 +19,7 @@ import java.util.regex.Pattern;
  * @param request the HTTP method and path
  * @param outcome one of {@link #OUTCOMES}
  * @param status the HTTP status code of a rejected request, otherwise 0
- * @param details the changed objects, the action in a container, or why authentication failed
+ * @param details the changed objects, the action in a container, or why access was denied
  * @param count the number of requests that this record represents; it describes the latest one
  */
 @Withers
@@ -36,11 +37,17 @@ public record AuditRecord(
   /** The name of a client without valid credentials. */
   public static final String ANONYMOUS = "anonymous";
 
+  /** The prefix of the name of a client with an access token. */
+  public static final String TOKEN_PREFIX = "token:";
+
   /** The request was completed. */
   public static final String SUCCEEDED = "succeeded";
 
   /** The request was authorized and relayed to an engine or a container. */
   public static final String RELAYED = "relayed";
+
+  /** The request failed after it had changed the objects in the details. */
+  public static final String PARTIAL = "partial";
 
   /** The request timed out, and may have taken effect. */
   public static final String UNKNOWN = "unknown";
@@ -51,8 +58,12 @@ public record AuditRecord(
   /** The request was rejected because of the client's credentials, rights or rate limit. */
   public static final String DENIED = "denied";
 
+  /** The node could not store {@link #count} records. The time is that of the latest one. */
+  public static final String LOST = "lost";
+
   /** All outcomes. */
-  public static final List<String> OUTCOMES = List.of(SUCCEEDED, RELAYED, UNKNOWN, FAILED, DENIED);
+  public static final List<String> OUTCOMES =
+      List.of(SUCCEEDED, RELAYED, PARTIAL, UNKNOWN, FAILED, DENIED, LOST);
 
   /** Maximum length of the details, enough for the objects of a typical stack. */
   private static final int MAX_DETAILS_LENGTH = 1_000;
@@ -60,12 +71,15 @@ public record AuditRecord(
   /** Maximum length of all other text. */
   private static final int MAX_LENGTH = 300;
 
-  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}]");
+  private static final Pattern UNPRINTABLE =
+      Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]");
 
   /** Matches the tokens and keys that a user might paste in place of a name. */
-  private static final Pattern CREDENTIAL = Pattern.compile("(SKEPTKN|SWMTKN|SWMKEY)-\\S+");
+  private static final Pattern CREDENTIAL =
+      Pattern.compile("(SKEPTKN|SWMTKN|SWMKEY|AGE-SECRET-KEY)-\\S+");
 
   public AuditRecord {
+    Objects.requireNonNull(at, "an audit record needs a time");
     node = clean(node, MAX_LENGTH);
     user = clean(user, MAX_LENGTH);
     address = clean(address, MAX_LENGTH);

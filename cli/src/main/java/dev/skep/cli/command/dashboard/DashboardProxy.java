@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Proxies permitted browser requests to the daemon, one request per connection. */
@@ -135,6 +136,12 @@ final class DashboardProxy implements AutoCloseable {
         : BrowserRequestFilter.errorResponse(503, DaemonException.UNREACHABLE, message);
   }
 
+  /** Returns the message of a failure. Vert.x wraps a handshake failure in a generic one. */
+  private static String reasonOf(Throwable failure) {
+    Throwable cause = failure instanceof SSLException ? failure.getCause() : null;
+    return String.valueOf((cause == null ? failure : cause).getMessage());
+  }
+
   /** Adds the TLS settings that an address requires to the options, and returns the address. */
   private static SocketAddress configure(HttpClientOptions options, DaemonAddress address) {
     return switch (address) {
@@ -213,7 +220,7 @@ final class DashboardProxy implements AutoCloseable {
           .otherwise(e ->
               BrowserRequestFilter.signInForm(
                   e instanceof IllegalArgumentException ? 400 : 503,
-                  "Cannot sign in: " + e.getMessage()))
+                  "Cannot sign in: " + reasonOf(e)))
           .onSuccess(response -> respond(request, response));
     }
 

@@ -1,6 +1,5 @@
 package dev.skep.cli.command.dashboard;
 
-import java.util.List;
 import dev.skep.api.value.AccessToken;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -9,6 +8,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
@@ -24,7 +24,8 @@ final class SessionStore {
 
   /**
    * Maximum number of sign-in links, and of sessions per identity. The oldest entry of the same
-   * identity is evicted, so that one token cannot sign out other users. A cluster limits its tokens.
+   * identity is evicted, so that one token cannot sign out other users. A cluster limits its
+   * tokens.
    */
   private static final int MAX_ENTRIES = 32;
 

@@ -41,7 +41,7 @@ public final class LogTimeParser {
       return Optional.of(Instant.ofEpochSecond(Long.parseLong(text)));
     }
     try {
-      return Optional.of(now.minus(new DurationConverter().convert(text)));
+      return Optional.of(now.minus(DurationConverter.convertWithDays(text)));
     } catch (TypeConversionException e) {
       // The value is not a duration, so try the date formats.
     }

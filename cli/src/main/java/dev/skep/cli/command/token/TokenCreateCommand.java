@@ -4,9 +4,8 @@ import dev.skep.api.wire.rest.TokenView;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.DurationConverter;
 import dev.skep.cli.command.list.Listing;
-import dev.skep.manifests.values.GoDuration;
-import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -67,24 +66,12 @@ final class TokenCreateCommand extends ClientCommand {
   static final class TtlConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      Duration ttl = parse(text);
+      Duration ttl = DurationConverter.convertWithDays(text);
       if (ttl.toSeconds() < 1) {
         throw new TypeConversionException(
             "invalid duration '" + text + "': it must be at least 1s; omit --ttl for no expiry");
       }
       return ttl;
-    }
-
-    private static Duration parse(String text) {
-      if (text.matches("[0-9]{1,6}d")) {
-        return Duration.ofDays(Long.parseLong(text.substring(0, text.length() - 1)));
-      }
-      try {
-        return GoDuration.parse(text);
-      } catch (InvalidValueException e) {
-        throw new TypeConversionException(
-            "invalid duration '" + text + "': use the unit s, m, h or d, as in 8h or 90d");
-      }
     }
   }
 

@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.cli.command.dashboard.BrowserRequestFilter.Decision;
-import dev.skep.cli.command.dashboard.SessionStore.Session;
 import io.vertx.core.MultiMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +22,8 @@ class BrowserRequestFilterTest {
 
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private final SessionStore sessions = new SessionStore(() -> now, new SplittableRandom(1));
-  private final BrowserRequestFilter filter = new BrowserRequestFilter(sessions, "skep-1", "session");
+  private final BrowserRequestFilter filter =
+      new BrowserRequestFilter(sessions, "skep-1", "session");
 
   private Decision decide(String line, String headerLines) {
     MultiMap headers = MultiMap.caseInsensitiveMultiMap();

@@ -1,6 +1,5 @@
 package dev.skep.cli.command.dashboard;
 
-import java.util.concurrent.TimeUnit;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -26,6 +25,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -57,7 +57,9 @@ class DashboardProxyTest {
     daemon.listen(SocketAddress.domainSocketAddress(socket.toString())).await();
     proxy =
         new DashboardProxy(
-            new BrowserRequestFilter(sessions, "skep-0", "skep-1"), new DaemonClient(socket), () -> now);
+            new BrowserRequestFilter(sessions, "skep-0", "skep-1"),
+            new DaemonClient(socket),
+            () -> now);
     port = proxy.listen(0);
   }
 

@@ -67,7 +67,7 @@ class SignInFuzzTest implements FuzzTarget {
       headers.add(header[0], header[header.length - 1]);
     }
     String[] start = lines[0].split(" ", 2);
-    return new BrowserRequestFilter(sessions, "skep-1")
+    return new BrowserRequestFilter(sessions, "skep-1", "skep-1")
         .decide(start[0], start[start.length - 1], headers);
   }
 }

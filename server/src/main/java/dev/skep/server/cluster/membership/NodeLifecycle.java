@@ -80,12 +80,8 @@ public interface NodeLifecycle {
    */
   CompletionStage<Void> updateKeyFiles();
 
-  /**
-   * Returns the join token for a role. Available only on managers.
-   *
-   * @param rotate whether to generate a new token first, which invalidates the old one
-   */
-  CompletionStage<String> joinToken(Node.Role role, boolean rotate);
+  /** Returns the join token for a role. Available only on managers. */
+  CompletionStage<String> joinToken(Node.Role role);
 
   /**
    * Makes this node accept expired certificates for a limited time, from managers and from members

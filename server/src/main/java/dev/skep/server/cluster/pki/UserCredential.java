@@ -23,8 +23,16 @@ public sealed interface UserCredential {
   /** The credential belongs to a token that has not expired. */
   record Valid(Token token) implements Verdict {}
 
-  /** The credential is rejected, for a reason that can be shown to the client. */
-  record Invalid(String reason) implements Verdict {}
+  /**
+   * The credential is rejected.
+   *
+   * @param reason a message that can be shown to the client
+   * @param token the ID of the token that the credential refers to, which may never have existed
+   * @param name that token's name, or empty if the cluster does not remember it
+   * @param isProven whether only a holder of that token can have presented the credential
+   */
+  record Invalid(String reason, Id token, Optional<String> name, boolean isProven)
+      implements Verdict {}
 
   /** Looks up the credential's token in a cluster state. */
   Verdict verify(ClusterState state, Instant now);
@@ -41,7 +49,10 @@ public sealed interface UserCredential {
                   state.cluster().filter(this::isPinned).isPresent()
                       ? "the token was revoked or is incorrect; ask an administrator for a new one"
                       : "the token belongs to another cluster, or was revoked; check the address"
-                          + " and the token"));
+                          + " and the token",
+                  token.id(),
+                  nameOf(state, token.id()),
+                  true)); // The ID is a hash of the secret.
     }
 
     private boolean isPinned(Cluster cluster) {
@@ -64,12 +75,20 @@ public sealed interface UserCredential {
               new Invalid(
                   state.cluster().map(Cluster::id).equals(Optional.of(identity.cluster()))
                       ? "the client certificate was revoked; ask an administrator for a new one"
-                      : "the client certificate belongs to another cluster; check the address"));
+                      : "the client certificate belongs to another cluster; check the address",
+                  identity.token(),
+                  nameOf(state, identity.token()),
+                  false)); // Anyone can create a certificate with this subject.
     }
   }
 
   private static Optional<Token> find(ClusterState state, Id id) {
     return state.resource(Kind.TOKEN, id).map(Token.class::cast);
+  }
+
+  /** Revocation deletes a token, so only its events still have its name. */
+  private static Optional<String> nameOf(ClusterState state, Id token) {
+    return state.history().nameOf(Kind.TOKEN, token);
   }
 
   private static boolean isEqual(String stored, String presented) {
@@ -82,7 +101,10 @@ public sealed interface UserCredential {
     return expiry != null && token.isExpired(now)
         ? new Invalid(
             "token %s expired at %s; ask an administrator for a new one"
-                .formatted(token.meta().name(), expiry.truncatedTo(ChronoUnit.SECONDS)))
+                .formatted(token.meta().name(), expiry.truncatedTo(ChronoUnit.SECONDS)),
+            token.id(),
+            Optional.of(token.meta().name()),
+            true)
         : new Valid(token);
   }
 }

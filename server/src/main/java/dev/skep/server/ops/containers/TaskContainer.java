@@ -26,12 +26,7 @@ public record TaskContainer(Id task, String name, Id node, String id) {
    */
   public static TaskContainer of(ClusterState state, String task) {
     Task found = ObjectLookup.task(state, task);
-    String name =
-        state
-            .service(found.service())
-            .map(Service::meta)
-            .map(meta -> found.shortName(meta.name()))
-            .orElse(task);
+    String name = nameOf(state, found);
     Task.@Nullable ContainerStatus container = found.status().container();
     @Nullable Id node = found.node();
     if (container == null || node == null) {
@@ -41,5 +36,14 @@ public record TaskContainer(Id task, String name, Id node, String id) {
                   .formatted(name, found.state().wireName())));
     }
     return new TaskContainer(found.id(), name, node, container.id().toString());
+  }
+
+  /** Returns a task's display name, or its ID if its service has been deleted. */
+  public static String nameOf(ClusterState state, Task task) {
+    return state
+        .service(task.service())
+        .map(Service::meta)
+        .map(meta -> task.shortName(meta.name()))
+        .orElseGet(task.id()::toString);
   }
 }

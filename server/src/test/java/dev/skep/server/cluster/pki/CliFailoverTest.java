@@ -1,12 +1,12 @@
 package dev.skep.server.cluster.pki;
 
-import dev.skep.api.pki.CaPin;
-import dev.skep.api.value.AccessToken;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node.Role;
+import dev.skep.api.pki.CaPin;
+import dev.skep.api.value.AccessToken;
 import dev.skep.api.value.SealedValue;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.server.dashboard.DashboardCommandRunner;

@@ -10,25 +10,25 @@ import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SwarmJoinToken;
+import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
 import java.util.random.RandomGenerator;
 
-/** Reads and rotates the cluster's join tokens. All methods block. */
+/** Reads and rotates the cluster's join tokens. Reads block. */
 public record JoinTokens(ClusterAccess access, EnvelopeCipher cipher) {
   /**
-   * Returns the join token for a role.
+   * Returns an admission function that replaces the join token for a role. It does not block.
    *
-   * @param rotate whether to generate a new token first
    * @param random a cryptographically strong random number generator
    */
-  public String token(Node.Role role, boolean rotate, RandomGenerator random) {
-    if (rotate) {
-      SealedValue secret = cipher.encrypt(SwarmJoinToken.newSecret(random));
-      Await.on(
-          access.submit(
-              "join-token",
-              (state, request) -> ManagerAdmission.rotateJoinToken(state, request, role, secret)));
-    }
+  public static AdmissionFunction rotation(
+      ClusterAccess access, Node.Role role, RandomGenerator random) {
+    SealedValue secret = access.encrypt(SwarmJoinToken.newSecret(random));
+    return (state, request) -> ManagerAdmission.rotateJoinToken(state, request, role, secret);
+  }
+
+  /** Returns the join token for a role. */
+  public String token(Node.Role role) {
     Cluster.Trust trust = cluster(Await.on(access.store().latest())).trust();
     SealedValue secret = role == Node.Role.MANAGER ? trust.managerSecret() : trust.workerSecret();
     return SwarmJoinToken.of(Pem.certificate(trust.caCertificate()), cipher.decryptString(secret))

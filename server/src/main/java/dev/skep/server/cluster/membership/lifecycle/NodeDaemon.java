@@ -417,12 +417,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   }
 
   @Override
-  public CompletionStage<String> joinToken(Node.Role role, boolean rotate) {
+  public CompletionStage<String> joinToken(Node.Role role) {
     return CompletableFuture.supplyAsync(
         () -> {
           RunningManager manager = manager();
-          return new JoinTokens(manager.access(), manager.cipher())
-              .token(role, rotate, environment.random());
+          return new JoinTokens(manager.access(), manager.cipher()).token(role);
         },
         executor);
   }

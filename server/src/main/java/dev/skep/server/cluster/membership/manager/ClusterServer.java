@@ -312,7 +312,10 @@ final class ClusterServer implements AutoCloseable {
     Response response = enrollment.enroll(request);
     if (!response.certificate().isEmpty()) {
       auditLog.append(
-          AuditRecord.of("join token", address, "POST " + EnrollmentProtocol.ENROLL_PATH));
+          AuditRecord.of("join token", address, "POST " + EnrollmentProtocol.ENROLL_PATH)
+              .withDetails(
+                  "node %s (%s) joined"
+                      .formatted(response.node(), request.description().hostname())));
     }
     if (!response.certificate().isEmpty() && admissionLimiter.tryConsume(System.nanoTime())) {
       enrollmentLimiter.refund();
@@ -374,7 +377,7 @@ final class ClusterServer implements AutoCloseable {
   /** Rejects a client without credentials, in the format that the clients of both APIs read. */
   private void requireAuthentication(HttpServerRequest request) {
     String message = "authentication is required; create an access token with 'skep token create'";
-    recordRejection(request, UNAUTHORIZED, message);
+    recordRejection(request, UNAUTHORIZED, message, true);
     request.response().putHeader("WWW-Authenticate", "Bearer realm=\"skep\"");
     String body = ApiCodec.encode(ErrorResponse.of(ErrorResponse.UNAUTHENTICATED, message));
     ConnectionGuard.reject(request, UNAUTHORIZED.code(), body);
@@ -392,18 +395,18 @@ final class ClusterServer implements AutoCloseable {
       String message,
       String dockerMessage) {
     if (status.code() < INTERNAL_SERVER_ERROR.code()) {
-      recordRejection(request, status, message);
+      recordRejection(request, status, message, reason == Reason.TOKEN_REJECTED);
     }
     var body = new EnrollmentProtocol.ErrorResponse(reason, message, dockerMessage);
     return ConnectionGuard.reject(request, status.code(), ApiCodec.encode(body));
   }
 
   private void recordRejection(
-      HttpServerRequest request, HttpResponseStatus status, String message) {
+      HttpServerRequest request, HttpResponseStatus status, String message, boolean isDenied) {
     rejections.record(String.valueOf(request.remoteAddress()), message);
     // The message of a bad request can quote its body, which contains a join token.
     String details = status.equals(BAD_REQUEST) ? "" : message;
-    auditLog.append(
+    AuditRecord record =
         AuditRules.rejection(
             ClusterTls.peerIdentity(request.connection().sslSession())
                 .map(peer -> "node " + peer.node())
@@ -411,7 +414,8 @@ final class ClusterServer implements AutoCloseable {
             request.connection().remoteAddress().hostAddress(),
             request,
             status.code(),
-            details));
+            details);
+    auditLog.append(isDenied ? record.withOutcome(AuditRecord.DENIED) : record);
   }
 
   /** Stops listening and closes all connections. Blocks until the server has stopped. */

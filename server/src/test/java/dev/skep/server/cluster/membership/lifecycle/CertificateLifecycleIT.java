@@ -79,7 +79,7 @@ class CertificateLifecycleIT {
   void rotationRejectsOldCertificatesAndJoinTokens() throws Exception {
     TestNode manager = form(1, 1);
     Credentials old = credentials("m1");
-    String token = TestNode.await(manager.daemon.joinToken(Role.WORKER, false));
+    String token = TestNode.await(manager.daemon.joinToken(Role.WORKER));
     SSLContext tls = new ClusterTls(() -> old).context();
     try (Socket open = connect(tls, manager)) {
       assertThat(status(open)).isEqualTo("200");

@@ -25,11 +25,13 @@ import dev.skep.server.cluster.membership.LifecycleException.Reason;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeInfo.State;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
+import dev.skep.server.cluster.membership.enrollment.JoinTokens;
 import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.SigningRequest;
+import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.store.atomix.transport.PeerException;
 import dev.skep.store.atomix.transport.PeerTransport;
@@ -46,6 +48,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,7 +95,7 @@ class NodeLifecycleIT {
   void newClusterHasOneManagerAndSurvivesRestart() throws IOException {
     TestNode first = node("a");
     Id id = first.init();
-    String token = TestNode.await(first.daemon.joinToken(Role.WORKER, false));
+    String token = TestNode.await(first.daemon.joinToken(Role.WORKER));
 
     assertThat(first.info().controlAvailable()).isTrue();
     assertThat(first.info().error()).isEmpty();
@@ -101,7 +104,7 @@ class NodeLifecycleIT {
     assertThat(nodeCountAfterLoading(restartedNode)).isEqualTo(1);
     eventually().until(() -> restartedNode.info().leader());
     assertThat(restartedNode.id()).isEqualTo(id);
-    assertThat(TestNode.await(restartedNode.daemon.joinToken(Role.WORKER, false))).isEqualTo(token);
+    assertThat(TestNode.await(restartedNode.daemon.joinToken(Role.WORKER))).isEqualTo(token);
 
     assertThatThrownBy(() -> TestNode.await(restartedNode.daemon.leave(false)))
         .hasMessageContaining("Removing the last manager erases all current state");
@@ -130,8 +133,11 @@ class NodeLifecycleIT {
     TestNode manager = node("a");
     manager.init();
     TestNode worker = node("b");
-    String token = TestNode.await(manager.daemon.joinToken(Role.WORKER, false));
-    String rotated = TestNode.await(manager.daemon.joinToken(Role.WORKER, true));
+    String token = TestNode.await(manager.daemon.joinToken(Role.WORKER));
+    ClusterAccess cluster = manager.daemon.cluster();
+    TestNode.await(
+        cluster.submit("root", JoinTokens.rotation(cluster, Role.WORKER, new SecureRandom())));
+    String rotated = TestNode.await(manager.daemon.joinToken(Role.WORKER));
 
     assertJoinRejected(worker, manager, "foo", Reason.BAD_TOKEN, "invalid join token");
     assertJoinRejected(
@@ -369,7 +375,7 @@ class NodeLifecycleIT {
   }
 
   private static void joinAt(TestNode node, TestNode manager, Role role, HostPort advertised) {
-    String token = TestNode.await(manager.daemon.joinToken(role, false));
+    String token = TestNode.await(manager.daemon.joinToken(role));
     JoinRequest request = JoinRequest.of(manager.listen.toString(), token);
     TestNode.await(node.daemon.join(request.withAdvertiseAddress(advertised.toString())));
   }
@@ -441,7 +447,7 @@ class NodeLifecycleIT {
     first.init();
     TestNode second = node("b");
     second.join(first, Role.MANAGER);
-    String token = TestNode.await(first.daemon.joinToken(Role.MANAGER, false));
+    String token = TestNode.await(first.daemon.joinToken(Role.MANAGER));
     Id lost = first.id();
     first.close();
     nodes.remove(first);
@@ -454,7 +460,7 @@ class NodeLifecycleIT {
     assertThat(survivor).isEqualTo(second.id());
     eventually().until(() -> second.info().leader());
     assertThat(managers(second)).isEqualTo(1);
-    assertThat(TestNode.await(second.daemon.joinToken(Role.MANAGER, false))).isEqualTo(token);
+    assertThat(TestNode.await(second.daemon.joinToken(Role.MANAGER))).isEqualTo(token);
     eventually().until(() -> stateOf(second, lost) != Node.State.READY);
   }
 

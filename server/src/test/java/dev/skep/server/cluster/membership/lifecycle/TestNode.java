@@ -106,7 +106,7 @@ final class TestNode implements AutoCloseable {
   }
 
   Node.Role join(TestNode manager, Node.Role role) {
-    String token = await(manager.daemon.joinToken(role, false));
+    String token = await(manager.daemon.joinToken(role));
     return await(
         daemon.join(
             JoinRequest.of(manager.listen.toString(), token)
