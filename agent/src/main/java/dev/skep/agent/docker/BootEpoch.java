@@ -7,6 +7,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 import java.util.UUID;
 
 /**
@@ -20,10 +21,12 @@ final class BootEpoch {
   /**
    * Returns the current boot epoch. The first agent to start after a boot creates the marker file.
    *
-   * @throws UncheckedIOException if the directory cannot be used
+   * @param socket the absolute path of the daemon's socket, next to which the marker is stored
+   * @throws UncheckedIOException if the socket's directory cannot be used
    */
-  static String of(Path directory) {
-    Path markerFile = directory.resolve("boot");
+  static String of(Path socket) {
+    Path markerFile = socket.resolveSibling(socket.getFileName() + ".boot");
+    Path directory = Objects.requireNonNull(socket.getParent());
     try {
       Files.createDirectories(directory);
       try {

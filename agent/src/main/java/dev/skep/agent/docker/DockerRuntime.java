@@ -80,9 +80,8 @@ public final class DockerRuntime implements ContainerRuntime {
    *
    * @param node the ID of the node whose containers the runtime manages
    * @param engine the engine's address, for example {@code unix:///var/run/docker.sock}
-   * @param directory a directory under /run for state that is discarded on reboot, including
-   *     secrets and configs. If it is not on a tmpfs, one is mounted on a subdirectory. The engine
-   *     must see the same directory.
+   * @param directory the directory for the tasks' secrets and configs. If it is not on a tmpfs, one
+   *     is mounted on a subdirectory. The engine must see the same directory.
    * @param skepVersion the skep version to report in the node description
    * @param procRoot the proc(5) file system of the engine's PID namespace
    * @param taskSocket the socket that replaces the Docker socket in tasks
@@ -107,7 +106,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.previousIdentities = new PreviousIdentityCleaner(engine, settings.node());
     this.files = new TaskFiles(settings.directory().resolve("task-files"));
     this.localVolumes = new LocalVolumes(engine);
-    this.epoch = BootEpoch.of(settings.directory());
+    this.epoch = BootEpoch.of(settings.taskSocket().apiSocket());
   }
 
   /**
