@@ -10,6 +10,7 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.Slot;
+import dev.skep.controllers.slots.TaskIds;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -104,7 +105,9 @@ final class JobInvariant implements Invariant {
     return state
         .tasksInSlot(task.service(), task.slotKey())
         .anyMatch(other ->
-            Slot.replacement(other, task.revision(), TaskState.READY).id().equals(task.id()));
+            Slot.replacement(TaskIds.INITIAL, other, task.revision(), TaskState.READY)
+                .id()
+                .equals(task.id()));
   }
 
   /**

@@ -12,6 +12,7 @@ import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.controllers.slots.Slot;
+import dev.skep.controllers.slots.TaskIds;
 import dev.skep.controllers.task.RestartController;
 import dev.skep.simulation.SimEngine.Container;
 import dev.skep.simulation.SimEngine.Phase;
@@ -215,7 +216,10 @@ final class SlotInvariant implements Invariant {
     ClusterState state = commit.before();
     Optional<Task> terminated =
         otherTasksInSlot(task, commit.after()).stream()
-            .filter(other -> Slot.replacement(other, task.revision(), READY).id().equals(task.id()))
+            .filter(other ->
+                Slot.replacement(TaskIds.INITIAL, other, task.revision(), READY)
+                    .id()
+                    .equals(task.id()))
             .findFirst()
             .filter(other -> exitedOnItsOwn(other, task))
             .filter(other -> !isRetriedByNewRollout(other, state))

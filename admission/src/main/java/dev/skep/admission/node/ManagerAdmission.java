@@ -180,10 +180,12 @@ public final class ManagerAdmission {
 
   /**
    * Demotes all other managers after they have been lost. They remain workers until they rejoin or
-   * are promoted again.
+   * are promoted again. Commits may have been lost with them, so the cluster also gets a new
+   * {@linkplain Cluster#recovery recovery ID}.
    */
   public static AdmittedRequest demoteOthers(ClusterState state, Request request, Id self) {
     TransactionBuilder tx = new TransactionBuilder(request, "force-new-cluster");
+    state.cluster().ifPresent(it -> tx.update(it, it.withRecovery(request.transaction())));
     state
         .nodes()
         .filter(node -> !node.id().equals(self))

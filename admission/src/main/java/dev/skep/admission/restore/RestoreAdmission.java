@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 public final class RestoreAdmission {
   /**
    * Minimum number of revisions that a restore skips. One more is skipped for each millisecond
-   * since the backup, which exceeds the number of commits that were lost. Task IDs are derived from
-   * revisions, so a reused revision could give a new task the ID of an existing container.
+   * since the backup, which exceeds the number of commits that were lost. Clients and nodes resume
+   * from revisions, so a revision must never name two different states.
    */
   private static final long MIN_SKIPPED_REVISIONS = 1_000_000;
 

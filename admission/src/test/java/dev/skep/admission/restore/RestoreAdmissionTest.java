@@ -102,6 +102,11 @@ class RestoreAdmissionTest {
   }
 
   @Test
+  void restoredClusterGetsARecoveryId() {
+    assertThat(restoreOn("new", "10.0.0.9").cluster().orElseThrow().recovery()).isNotNull();
+  }
+
+  @Test
   void revisionsOfLostCommitsAreNotReused() {
     assertThat(restoreOn("new", "10.0.0.9").revision().value())
         .isGreaterThan(fixture.state().revision().value() + AGE.toMillis());

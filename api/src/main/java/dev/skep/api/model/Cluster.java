@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Immutable;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *     updating it does not change the version
  * @param logins the registry credentials that apply to all services, one entry per registry
  * @param unlockKey the encrypted key that unlocks the managers, or null if autolock is off
+ * @param recovery a random ID of the last restore or forced recovery, or null if there was none
  */
 @Withers
 public record Cluster(
@@ -30,7 +32,8 @@ public record Cluster(
     Trust trust,
     @Nullable NetworkAllocation lastAllocation,
     List<RegistryLogin> logins,
-    @Nullable SealedValue unlockKey)
+    @Nullable SealedValue unlockKey,
+    @Nullable Id recovery)
     implements Resource, ClusterBuilder.With {
   /** The name of the cluster resource. */
   public static final String NAME = "default";
@@ -41,7 +44,7 @@ public record Cluster(
 
   /** Creates a cluster that has no network allocations, registry credentials or unlock key. */
   public Cluster(Metadata meta, Spec spec, Trust trust) {
-    this(meta, spec, trust, null, List.of(), null);
+    this(meta, spec, trust, null, List.of(), null, null);
   }
 
   /**

@@ -251,7 +251,7 @@ final class UpdateSteps {
         slot.tasks().stream().anyMatch(placed -> placed.mayBeRunning() && !kept.contains(placed))
             || view.fenced();
     TaskState desired = mustWait ? TaskState.READY : TaskState.RUNNING;
-    Task next = Slot.replacement(newestTask(slot), service.revision(), desired);
+    Task next = Slot.replacement(view.taskIds(), newestTask(slot), service.revision(), desired);
     changes.add(new Mutation.Put(next.withPartOfRollout(true)));
   }
 

@@ -28,6 +28,7 @@ import java.util.Optional;
  *     otherwise empty
  * @param waitReason the stored wait reason of the service; empty if there is none
  * @param revision the revision of the observed state
+ * @param taskIds derives the IDs of new tasks
  */
 public record ServiceSlots(
     Service service,
@@ -39,7 +40,8 @@ public record ServiceSlots(
     boolean fenced,
     Optional<Id> workingRevision,
     String waitReason,
-    long revision) {
+    long revision,
+    TaskIds taskIds) {
   public ServiceSlots {
     slots = List.copyOf(slots);
     nodes = List.copyOf(nodes);
@@ -76,7 +78,8 @@ public record ServiceSlots(
         SingletonFence.mustWait(service.id(), spec, state),
         workingRevision(state, service, slots, attempts),
         state.waitReason(service.id()).orElse(""),
-        state.revision().value());
+        state.revision().value(),
+        TaskIds.of(state));
   }
 
   /**
@@ -165,6 +168,7 @@ public record ServiceSlots(
         fenced,
         workingRevision,
         waitReason,
-        revision);
+        revision,
+        taskIds);
   }
 }

@@ -90,9 +90,8 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
    * @param revision the service revision that the new task runs
    * @param desired {@code ready} if the task must wait, otherwise {@code running}
    */
-  public static Task replacement(Task newest, Id revision, TaskState desired) {
-    Id id = Id.derive(newest.id(), "replacement");
-    return Task.pending(id, newest.service(), revision, newest.slotKey(), desired);
+  public static Task replacement(TaskIds ids, Task newest, Id revision, TaskState desired) {
+    return Task.pending(ids.after(newest), newest.service(), revision, newest.slotKey(), desired);
   }
 
   /** Returns the tasks that are not marked for removal. */

@@ -102,19 +102,13 @@ public final class SlotChanges {
       boolean mustWait = slot.hasPossiblyRunningTask() || !view.gate().isOpen() || view.fenced();
       TaskState desired = mustWait ? TaskState.READY : view.spec().targetState();
       SlotKey key = slot.key();
+      Id id = view.taskIds().forFreeSlot(service.id(), key, view.revision());
       add(
           new Mutation.Put(
-              Task.pending(newTaskId(key), service.id(), view.revisionToFill(slot), key, desired)));
+              Task.pending(id, service.id(), view.revisionToFill(slot), key, desired)));
     }
     remainingCapacity -= slots.size();
     emitSlotEvent(slots, reason, message);
-  }
-
-  /** Derives the task ID from the state revision, so that a task is created only once. */
-  private Id newTaskId(SlotKey key) {
-    return key.node() == null
-        ? Id.derive(view.service().id(), "task", key.number(), view.revision())
-        : Id.derive(view.service().id(), "task on " + key.node(), view.revision());
   }
 
   private void emitSlotEvent(List<Slot> slots, String reason, String message) {

@@ -20,6 +20,7 @@ import dev.skep.controllers.slots.RolloutAttempts;
 import dev.skep.controllers.slots.SingletonFence;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotId;
+import dev.skep.controllers.slots.TaskIds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -38,6 +39,7 @@ import java.util.function.BiFunction;
  * @param startsFirst whether the current update order lets the next task run alongside the one that
  *     it replaces
  * @param waitReason the stored wait reason of the newest desired task; empty if there is none
+ * @param taskIds derives the IDs of new tasks
  */
 public record SlotView(
     Service service,
@@ -47,7 +49,8 @@ public record SlotView(
     RolloutAttempts attempts,
     SingletonFence fence,
     boolean startsFirst,
-    String waitReason) {
+    String waitReason,
+    TaskIds taskIds) {
 
   /**
    * Returns the view for restarting a task, or empty if the service does not exist or is being
@@ -123,7 +126,8 @@ public record SlotView(
         spec(state, service.revision())
             .filter(spec -> EffectivePolicy.of(spec, service.update()).order() == Order.START_FIRST)
             .isPresent(),
-        newestDesired.flatMap(placed -> state.waitReason(placed.task().id())).orElse(""));
+        newestDesired.flatMap(placed -> state.waitReason(placed.task().id())).orElse(""),
+        TaskIds.of(state));
   }
 
   private static Optional<ServiceSpec> spec(ClusterState state, Id revision) {
@@ -184,7 +188,7 @@ public record SlotView(
    */
   public Task createReplacement(Task previous, TaskState desired) {
     Task task =
-        Slot.replacement(tasks().getLast().task(), next.revision().id(), desired)
+        Slot.replacement(taskIds, tasks().getLast().task(), next.revision().id(), desired)
             .withPrecedingFailures(consecutiveFailures(previous));
     boolean rollsOut =
         !matchesNextSpec(previous) || (previous.partOfRollout() && !previous.wasAttempted());

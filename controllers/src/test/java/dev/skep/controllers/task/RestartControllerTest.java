@@ -2,6 +2,7 @@ package dev.skep.controllers.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.Task;
@@ -18,11 +19,14 @@ import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotId;
+import dev.skep.controllers.slots.TaskIds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -55,6 +59,21 @@ class RestartControllerTest {
   }
 
   @Test
+  void replacementAfterRecoveryDoesNotReuseTheIdOfALostTask() {
+    Set<Id> ids = new HashSet<>();
+    for (String recovery : List.of("", "first restore", "second restore")) {
+      ClusterFixture fixture = webService().tasks("web", "1 failed@a");
+      fixture.apply(
+          new Mutation.Put(
+              Samples.cluster().withRecovery(recovery.isEmpty() ? null : Samples.id(recovery))));
+
+      ids.add(fixture.commit(fixture.plan(RESTART, SLOT)).newestTask("web", 1).id());
+    }
+
+    assertThat(ids).hasSize(3);
+  }
+
+  @Test
   void createsWaitingReplacementAsSoonAsTaskTerminates() {
     ClusterFixture fixture = webService().tasks("web", "1 failed@a");
     Task old = fixture.newestTask("web", 1);
@@ -65,7 +84,8 @@ class RestartControllerTest {
         .startsWith(
             new Mutation.SetDesiredState(old.id(), TaskState.SHUTDOWN),
             new Mutation.Put(
-                Slot.replacement(old, old.revision(), TaskState.READY).withPrecedingFailures(1)));
+                Slot.replacement(TaskIds.INITIAL, old, old.revision(), TaskState.READY)
+                    .withPrecedingFailures(1)));
     assertThat(fixture.commit(plan).tasks("web"))
         .containsExactly("1 failed@a -> shutdown", "1 pending -> ready");
     assertThat(fixture.events())

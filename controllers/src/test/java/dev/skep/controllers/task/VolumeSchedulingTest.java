@@ -20,6 +20,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.slots.Slot;
+import dev.skep.controllers.slots.TaskIds;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -225,7 +226,8 @@ class VolumeSchedulingTest {
   void copyOfARunningTaskIsBoundWhileItsReplacementIsPending() {
     fixture.service("db", 1, volume("data")).tasks("db", "1 running@b");
     Task old = fixture.newestTask("db", 1);
-    fixture.apply(new Mutation.Put(Slot.replacement(old, old.revision(), TaskState.READY)));
+    fixture.apply(
+        new Mutation.Put(Slot.replacement(TaskIds.INITIAL, old, old.revision(), TaskState.READY)));
 
     fixture.reconcile(new VolumeAdoptionController(), old.service());
 

@@ -83,6 +83,7 @@ class WritersTest {
           "Cluster.trust",
           "Cluster.lastAllocation",
           "Cluster.logins",
+          "Cluster.recovery",
           "Cluster.unlockKey",
           "Token.hash",
           "Token.certificateHash",
