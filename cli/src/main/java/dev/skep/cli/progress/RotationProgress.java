@@ -56,7 +56,7 @@ public final class RotationProgress {
     String listed =
         nodes.stream()
             .limit(MAX_NAMES)
-            .map(node -> node.hostname() + (node.down() ? " (down)" : ""))
+            .map(node -> node.hostname() + (node.down() ? " (down, ID " + node.id() + ")" : ""))
             .collect(Collectors.joining(", "));
     return nodes.size() > MAX_NAMES
         ? listed + " and " + (nodes.size() - MAX_NAMES) + " more"

@@ -262,11 +262,15 @@ public final class NodeAvailabilityController
     return Plan.of(mutations).withRequeueAt(Optional.of(next));
   }
 
-  /** Keeps the stored volumes and network status until the agent has reported them again. */
+  /**
+   * Keeps the stored volumes and network status until the agent has reported them again. Volumes
+   * that were restored from a backup are outdated, so they are not kept.
+   */
   private static Node.Description withLastKnownReports(Node.Description observed, Node node) {
     Node.Description stored = node.description();
+    boolean keepVolumes = observed.volumes() == null && node.status().reconnectBy() == null;
     return observed
-        .withVolumes(observed.volumes() == null ? stored.volumes() : observed.volumes())
+        .withVolumes(keepVolumes ? stored.volumes() : observed.volumes())
         .withNetwork(observed.network() == null ? stored.network() : observed.network());
   }
 

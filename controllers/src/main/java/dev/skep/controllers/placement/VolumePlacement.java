@@ -95,7 +95,10 @@ final class VolumePlacement {
     Map<String, List<Node>> ambiguous = new LinkedHashMap<>();
     for (String name : unbound) {
       for (Node node : state.nodesById()) {
-        if (node.description().volumes() == null && node.status().state() != Node.State.DOWN) {
+        // The inventory of a node that is awaited after a restore is as old as the backup.
+        boolean unknown =
+            node.description().volumes() == null || node.status().reconnectBy() != null;
+        if (unknown && !node.isDown()) {
           return Optional.of(new Blocked(VolumeWaitReasons.inventoryMissing(name, node)));
         }
       }

@@ -22,6 +22,7 @@ import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.TaskIds;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -131,6 +132,20 @@ class VolumeSchedulingTest {
   @Test
   void firstBindingWaitsForTheInventoriesOfAllReachableNodes() {
     cluster.reports("b", null);
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+    assertThat(cluster.waitReason("db")).contains("may exist on node b");
+
+    fixture.node("b", Node.State.DOWN);
+    cluster.settle();
+    assertThat(cluster.running("db")).hasSize(1);
+  }
+
+  @Test
+  void newVolumeWaitsForWorkersThatAreAwaitedAfterARestore() {
+    Node.Status awaited =
+        new Node.Status(Node.State.UNKNOWN, "", "10.0.0.2").withReconnectBy(Instant.MAX);
+    fixture.apply(new Mutation.ReportNode(Samples.id("b"), awaited));
     fixture.service("db", 1, volume("data"));
     cluster.settle();
     assertThat(cluster.waitReason("db")).contains("may exist on node b");

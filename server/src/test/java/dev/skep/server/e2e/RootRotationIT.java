@@ -96,7 +96,7 @@ class RootRotationIT {
     ca(first, "--rotate", "--detach");
     cluster.await(
         "only the third node to lag",
-        () -> ca(first).stderr().contains("waiting for: " + off.name() + " (down)\n"));
+        () -> ca(first).stderr().contains("waiting for: " + off.name() + " (down, ID "));
     assertThat(skep(first, "status").stdout()).contains("RootRotationBlocked");
 
     assertThat(ca(first, "--finish").stdout())

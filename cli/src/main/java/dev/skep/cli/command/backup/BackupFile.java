@@ -46,6 +46,10 @@ final class BackupFile {
    */
   InputStream open(Invocation invocation) {
     List<RecipientStanzaReader> identities = readIdentities(invocation);
+    if (file.equals("-")) {
+      throw CliException.usage(
+          "cannot read a backup from standard input, because it is read twice; save it to a file");
+    }
     Path path = invocation.directory().resolve(file);
     if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
       throw CliException.failed("cannot read " + file + ": it is not a readable file");

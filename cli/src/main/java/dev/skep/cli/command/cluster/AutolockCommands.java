@@ -107,6 +107,11 @@ final class AutolockCommands {
       if (rotate) {
         key = setNewKey(daemon(), invocation(), "it needs the previous unlock key");
         print(quiet ? "" : "Successfully rotated manager unlock key.\n\n");
+        if (!quiet) {
+          invocation()
+              .printNotice(
+                  "Keep the previous key until 'skep node ls' shows all managers as reachable.");
+        }
       }
       print(quiet ? key + "\n" : instructions(key));
       return ok();

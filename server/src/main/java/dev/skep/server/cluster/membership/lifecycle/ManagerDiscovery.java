@@ -81,8 +81,9 @@ record ManagerDiscovery(NodeEnvironment environment, MemberFiles files) {
   private String hint(Credentials credentials, IOException failure) {
     Instant expiry = credentials.certificate().getNotAfter().toInstant();
     if (environment.clock().instant().isAfter(expiry)) {
-      return ". This node's certificate expired at %s; run 'skep swarm ca --recover' on the manager, and try again"
-          .formatted(expiry);
+      return (". This node's certificate expired at %s; run 'skep swarm ca --recover' on the manager,"
+              + " and try again. If the root CA was rotated after the backup, %s")
+          .formatted(expiry, REJOIN);
     }
     if (!(failure.getCause() instanceof LifecycleException rejection)) {
       return "";
