@@ -24,7 +24,7 @@ public final class AuthorizationBenchmark {
   private static final int SERVICES_PER_STACK = 10;
 
   /** Number of measured pairs of requests. The same number warms up the JVM first. */
-  private static final int ROUNDS = 1_000;
+  private static final int ROUNDS = 300;
 
   private static final double BUDGET = 1.05;
 

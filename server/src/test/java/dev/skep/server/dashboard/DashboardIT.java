@@ -81,7 +81,10 @@ class DashboardIT {
 
   @AfterEach
   void assertConsoleIsEmpty() {
-    assertThat(browser.consoleMessages()).isEmpty();
+    // A form can request a preview of its incomplete input, which the manager rejects.
+    assertThat(browser.consoleMessages())
+        .filteredOn(message -> !message.matches(".*status of 400 .*[?&]dryRun=true"))
+        .isEmpty();
   }
 
   private static void show(String view) {
