@@ -19,6 +19,20 @@ public final class CorruptLogException extends RuntimeException {
   }
 
   /**
+   * Creates the exception for data loss that is first detected while forcing a new cluster, so that
+   * the operator can decide whether to accept it.
+   */
+  public static CorruptLogException forUnreportedLoss(String file, String problem) {
+    return new CorruptLogException(
+        file
+            + ": "
+            + problem
+            + ". To keep these changes, run 'skep swarm init --force-new-cluster' on another"
+            + " manager that has them. To continue without them, run the command again on this"
+            + " manager");
+  }
+
+  /**
    * Creates the exception for a cluster's only manager, which cannot recover missing data from a
    * peer.
    *

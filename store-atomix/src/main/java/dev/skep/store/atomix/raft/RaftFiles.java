@@ -59,6 +59,9 @@ final class RaftFiles implements AutoCloseable {
   private final LogPosition logEnd;
   private final DiskSpace disk;
 
+  /** Whether opening the files detected data loss that no earlier startup has reported. */
+  private final boolean hasUnreportedLoss;
+
   private RaftFiles(RaftSettings settings, FileChannel lock) throws IOException {
     this.directory = settings.directory();
     Path raft = directory.resolve("raft");
@@ -80,7 +83,9 @@ final class RaftFiles implements AutoCloseable {
     // log.
     Files.deleteIfExists(raft.resolve("." + PREFIX + ".lock"));
     this.snapshotIndex = snapshotRetention.restore();
+    HardState beforeRepair = hardStateStore.hardState();
     this.logEnd = repairLog();
+    this.hasUnreportedLoss = beforeRepair.isMissingEntries(logEnd);
     this.storage =
         RaftStorage.builder()
             .withPrefix(PREFIX)
@@ -223,7 +228,14 @@ final class RaftFiles implements AutoCloseable {
   /** Creates the exception that reports data loss in a single-member cluster. */
   CorruptLogException unrecoverableLossError() throws IOException {
     return CorruptLogException.forSingleManager(
-        directory.toString(), describeDataLoss(), !recoveredState().isNew());
+        directory.toString(), describeDataLoss(), hasUsableState());
+  }
+
+  /** Returns whether this member can rebuild any cluster state without its peers. */
+  private boolean hasUsableState() throws IOException {
+    return snapshotIndex == 0
+        ? !recoveredState().isEmpty()
+        : snapshotRetention.isLoadable(snapshotIndex);
   }
 
   private String describeDataLoss() throws IOException {
@@ -265,17 +277,12 @@ final class RaftFiles implements AutoCloseable {
     }
     try (MetaStore meta = storage.openMetaStore()) {
       Configuration old = meta.loadConfiguration();
-      boolean voter =
-          old != null
-              && old.members().stream()
-                  .anyMatch(member ->
-                      member.memberId().id().equals(nodeId)
-                          && member.getType() == RaftMember.Type.ACTIVE);
-      if (old == null || !voter) {
+      if (old == null || !isVoter(old, nodeId)) {
         throw new CorruptLogException(
             directory.toString(),
             "this manager was not a voter and may be missing committed changes");
       }
+      checkRemainingData();
       if (damaged) {
         acceptDataLoss(last);
       }
@@ -292,6 +299,28 @@ final class RaftFiles implements AutoCloseable {
       meta.storeConfiguration(singleMember);
       meta.storeVote(null);
       configuration.save(singleMember);
+    }
+  }
+
+  private static boolean isVoter(Configuration configuration, String nodeId) {
+    return configuration.members().stream()
+        .anyMatch(member ->
+            member.memberId().id().equals(nodeId) && member.getType() == RaftMember.Type.ACTIVE);
+  }
+
+  /**
+   * Rejects a recovery that has no state to start from, or that would discard changes without the
+   * operator's knowledge. The loss is already recorded, so a second attempt accepts it.
+   */
+  private void checkRemainingData() throws IOException {
+    if (!hasUsableState()) {
+      throw new CorruptLogException(
+          directory.toString(),
+          "no usable cluster state remains on the disk, so a new cluster can be forced only on"
+              + " another manager");
+    }
+    if (hasUnreportedLoss) {
+      throw CorruptLogException.forUnreportedLoss(directory.toString(), describeDataLoss());
     }
   }
 

@@ -224,8 +224,9 @@ public final class RaftNode implements AutoCloseable {
    * The member must be closed, and its directory should be backed up first. The removed members
    * must not be restarted with their old files.
    *
-   * @throws dev.skep.store.atomix.log.CorruptLogException if the member may be missing committed
-   *     entries
+   * @throws dev.skep.store.atomix.log.CorruptLogException if the member was not a voter, has no
+   *     usable state, or has lost entries that no earlier startup or call reported; in the last
+   *     case, a second call accepts the loss
    */
   public static void forceNewCluster(RaftSettings settings) throws IOException {
     try (RaftFiles files = RaftFiles.openForRecovery(settings)) {

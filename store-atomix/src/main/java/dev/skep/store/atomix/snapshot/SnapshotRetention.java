@@ -136,11 +136,20 @@ public final class SnapshotRetention {
     if (snapshotIndex == 0) {
       return 0;
     }
-    return new SnapshotFile(
-            raftDirectory.resolve("store-" + snapshotIndex + ".snapshot"), snapshotIndex)
-        .chain()
-        .map(SnapshotChain::lastIndex)
-        .orElse(0L);
+    return activeSnapshot(snapshotIndex).chain().map(SnapshotChain::lastIndex).orElse(0L);
+  }
+
+  /**
+   * Returns whether the current snapshot can be loaded without state files from another manager.
+   *
+   * @param snapshotIndex the nonzero index that {@link #restore} returned
+   */
+  public boolean isLoadable(long snapshotIndex) throws IOException {
+    return hasState(activeSnapshot(snapshotIndex));
+  }
+
+  private SnapshotFile activeSnapshot(long index) {
+    return new SnapshotFile(raftDirectory.resolve("store-" + index + ".snapshot"), index);
   }
 
   private Path checksumFile(SnapshotFile snapshot) {

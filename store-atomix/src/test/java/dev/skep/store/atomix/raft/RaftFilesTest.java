@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.store.atomix.log.CorruptLogException;
 import dev.skep.store.atomix.log.LogPosition;
 import dev.skep.store.atomix.log.RaftSettings;
+import dev.skep.store.atomix.snapshot.SnapshotRetentionTest;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
@@ -44,6 +45,37 @@ class RaftFilesTest {
       meta.storeTerm(3);
       files.configuration().save(configuration);
       files.hardStateStore().initialize(0);
+    }
+  }
+
+  /** Starts a new log with one acknowledged entry at the given index. */
+  private void startLogAt(long index) throws IOException {
+    try (RaftFiles files = RaftFiles.open(settings());
+        RaftLog log = files.storage().openLog()) {
+      log.writer().reset(index);
+      log.writer().append(new InitializeEntry(3, 1));
+      log.writer().flush();
+      files.hardStateStore().recordAcknowledged(new LogPosition(3, index));
+    }
+  }
+
+  /** Leaves the files of a member that received a snapshot from the leader and one more entry. */
+  private void installSnapshot(long index) throws IOException {
+    try (RaftFiles files = RaftFiles.open(settings())) {
+      SnapshotRetentionTest.writeSnapshot(directory.resolve("raft"), files.stateFiles(), index);
+      files.snapshotRetention().refresh();
+      files.snapshotRetention().discardSegmentsAfter(0);
+    }
+    startLogAt(index + 1);
+  }
+
+  private void assertForceNewClusterIsRejected(String message) throws IOException {
+    assertThatThrownBy(() -> RaftNode.forceNewCluster(settings()))
+        .isInstanceOf(CorruptLogException.class)
+        .hasMessageContaining(message);
+    try (RaftFiles files = RaftFiles.open(settings())) {
+      assertThat(storedMembers(files)).containsExactly("a", "b", "c");
+      assertThat(files.isForceNewClusterPending()).isFalse();
     }
   }
 
@@ -114,6 +146,7 @@ class RaftFilesTest {
   @Test
   void forceNewClusterKeepsOneMemberAndStaysPendingUntilCommitted() throws Exception {
     store(members(7, "a", "b", "c"));
+    startLogAt(1);
     try (RaftFiles files = RaftFiles.open(settings())) {
       files.forceNewCluster("a");
     }
@@ -142,11 +175,7 @@ class RaftFilesTest {
   @Test
   void quarantinesLogWithoutHardStateAndRestoresItOnForceNewCluster() throws Exception {
     store(members(7, "a", "b", "c"));
-    try (RaftFiles files = RaftFiles.open(settings());
-        RaftLog log = files.storage().openLog()) {
-      log.writer().append(new InitializeEntry(3, 1));
-      log.writer().flush();
-    }
+    startLogAt(1);
     Files.delete(directory.resolve("hard-state"));
     Files.delete(directory.resolve("hard-state.copy"));
     for (int start = 0; start < 2; start++) {
@@ -163,6 +192,47 @@ class RaftFilesTest {
       assertThat(files.recoveredState().logEnd()).isEqualTo(new LogPosition(3, 1));
     }
     assertThat(directory.resolve("quarantine")).doesNotExist();
+  }
+
+  @Test
+  void forceNewClusterFailsWhenOnlySnapshotIsCorrupt() throws Exception {
+    store(members(7, "a", "b", "c"));
+    installSnapshot(100);
+    SnapshotRetentionTest.damage(directory.resolve("raft/store-100.snapshot"));
+
+    assertForceNewClusterIsRejected("no usable cluster state");
+    assertForceNewClusterIsRejected("no usable cluster state");
+    assertThat(directory.resolve("state/snapshot-100.skep")).exists();
+    try (RaftFiles files = RaftFiles.open(settings())) {
+      assertThat(files.unrecoverableLossError()).hasMessageNotContaining("force-new-cluster");
+    }
+  }
+
+  @Test
+  void forceNewClusterFailsWhenStateFileOfOnlySnapshotIsCorrupt() throws Exception {
+    store(members(7, "a", "b", "c"));
+    installSnapshot(100);
+    SnapshotRetentionTest.damage(directory.resolve("state/snapshot-100.skep"));
+
+    assertForceNewClusterIsRejected("no usable cluster state");
+  }
+
+  @Test
+  void forceNewClusterReportsNewDataLossBeforeAcceptingIt() throws Exception {
+    store(members(7, "a", "b", "c"));
+    installSnapshot(60);
+    installSnapshot(100);
+    SnapshotRetentionTest.damage(directory.resolve("raft/store-100.snapshot"));
+
+    assertForceNewClusterIsRejected("committed changes are missing from the disk");
+    assertThat(directory.resolve("state/snapshot-100.skep")).exists();
+
+    RaftNode.forceNewCluster(settings());
+    try (RaftFiles files = RaftFiles.open(settings())) {
+      assertThat(storedMembers(files)).containsExactly("a");
+      assertThat(files.recoveredState().snapshotIndex()).isEqualTo(60);
+      assertThat(files.recoveredState().isDamaged()).isFalse();
+    }
   }
 
   @Test

@@ -76,10 +76,15 @@ class SnapshotIT {
       propose(cluster, lines, "after a restart of all");
       cluster.awaitLines(lines);
 
+      // This member must keep its own snapshots until the end. A member that loses two snapshots
+      // receives one from the leader, and then has no older snapshot or log to fall back to.
+      String snapshotCreator = absent.equals("a") ? "b" : "a";
+      String leader = cluster.leader().id();
+
       // In the second iteration, the leader has already sent this snapshot once.
       String follower =
           List.of("a", "b", "c").stream()
-              .filter(id -> !cluster.leader().id().equals(id))
+              .filter(id -> !id.equals(leader) && !id.equals(snapshotCreator))
               .findFirst()
               .orElseThrow();
       for (String line : List.of("once", "twice")) {
@@ -95,7 +100,6 @@ class SnapshotIT {
 
       // Test one member that took its own snapshot and one that received its snapshot from the
       // leader.
-      String snapshotCreator = absent.equals("a") ? "b" : "a";
       for (String id : List.of(snapshotCreator, absent)) {
         awaitSnapshot(cluster, lines, id);
       }

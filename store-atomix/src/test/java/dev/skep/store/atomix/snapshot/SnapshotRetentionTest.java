@@ -32,11 +32,16 @@ public class SnapshotRetentionTest {
     retention = new SnapshotRetention(raft, directory.resolve("retained"), stateFiles);
   }
 
+  private void writeSnapshot(long index) throws IOException {
+    writeSnapshot(raft, stateFiles, index);
+  }
+
   /**
    * Writes a snapshot in the Atomix file format, in which the state comes at the end of the
    * content.
    */
-  private void writeSnapshot(long index) throws IOException {
+  public static void writeSnapshot(Path raft, StateFiles stateFiles, long index)
+      throws IOException {
     StateFile stateFile = stateFiles.writeFullSnapshot(index, out -> out.write((int) index));
     HeapBuffer state = HeapBuffer.allocate();
     new SnapshotContent(index, new SnapshotChain(List.of(stateFile)), List.of())
