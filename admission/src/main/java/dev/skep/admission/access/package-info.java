@@ -8,7 +8,7 @@
  *       the API or operation that produced them.
  *   <li>Kinds and mutations that are not listed here are reserved for administrators.
  *   <li>Unlike a policy, a limit also applies to rollbacks and to settings that a service already
- *       has. Whoever changes a privileged service controls its privileges.
+ *       has. Changing a privileged service gives control of its privileges.
  * </ul>
  */
 @NullMarked
