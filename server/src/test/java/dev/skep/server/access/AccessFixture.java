@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -212,10 +213,19 @@ final class AccessFixture implements AutoCloseable {
     if (as.isAdmin() || as.equals(Access.NONE)) {
       return new Client(vertx.createHttpClient(), Optional.empty());
     }
+    return newTokenClient(as);
+  }
+
+  /** Makes the administrator's later requests use a token instead of the socket's identity. */
+  void authenticateAdminWithToken() {
+    clients.put(Access.ADMIN, newTokenClient(Access.ADMIN));
+  }
+
+  private Client newTokenClient(Access as) {
     List<String> grants = as.grants().stream().map(Access.Grant::wireName).toList();
     var request =
         new TokenView.CreateRequest(
-            "client-" + clients.size(), as.role().wireName(), as.stacks(), grants, 0, false);
+            "client-" + UUID.randomUUID(), as.role().wireName(), as.stacks(), grants, 0, false);
     Operations admin = ops.forPrincipal(new Principal("test", Access.ADMIN, ""));
     String token = admin.tokens().create(request).toCompletableFuture().join().token();
     return new Client(vertx.createHttpClient(), Optional.of(token));

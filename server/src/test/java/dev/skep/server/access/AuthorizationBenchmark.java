@@ -14,17 +14,21 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Measures how much access control adds to a request. The baseline is a local client without a
- * token, which skips token verification, {@code AccessReview} and redaction. It alternates with a
- * client that has a viewer's or deployer's token and goes through all three. Both use the same
- * socket and an in-memory store, so no disk or TLS hides the difference.
+ * Measures how much access control adds to a request. A client with a viewer's or deployer's token
+ * alternates with an administrator, who skips {@code AccessReview} and redaction. The administrator
+ * first has no token, so the difference includes token verification. The second pass gives it a
+ * token, which leaves only authorization. All clients use the same socket and an in-memory store,
+ * so no disk or TLS hides the difference.
  */
 public final class AuthorizationBenchmark {
   private static final int OTHER_STACKS = 20;
   private static final int SERVICES_PER_STACK = 10;
 
-  /** Number of measured pairs of requests. The same number warms up the JVM first. */
-  private static final int ROUNDS = 300;
+  /** Number of measured pairs of reads. An equal number warms up the JVM first. */
+  private static final int READ_ROUNDS = 1_500;
+
+  /** Number of measured pairs of writes, which are much slower than reads. */
+  private static final int WRITE_ROUNDS = 200;
 
   private static final double BUDGET = 1.05;
 
@@ -40,9 +44,11 @@ public final class AuthorizationBenchmark {
       """;
 
   private final AccessFixture cluster;
+  private final String baseline;
 
-  private AuthorizationBenchmark(AccessFixture cluster) {
+  private AuthorizationBenchmark(AccessFixture cluster, String baseline) {
     this.cluster = cluster;
+    this.baseline = baseline;
   }
 
   /** Prints the median latencies and their ratio for each kind of request. */
@@ -51,7 +57,9 @@ public final class AuthorizationBenchmark {
     try (AccessFixture cluster = new AccessFixture(directory)) {
       IntStream.range(0, OTHER_STACKS).forEach(i -> cluster.apply("other" + i, stack(0)));
       cluster.apply("shop", stack(0));
-      new AuthorizationBenchmark(cluster).run();
+      new AuthorizationBenchmark(cluster, "no token").run();
+      cluster.authenticateAdminWithToken();
+      new AuthorizationBenchmark(cluster, "admin token").run();
     } finally {
       Files.deleteIfExists(directory.resolve("peer.sock"));
       Files.deleteIfExists(directory.resolve("skep.sock"));
@@ -85,23 +93,25 @@ public final class AuthorizationBenchmark {
   }
 
   private void measure(Access limited, String request, IntFunction<String> body) {
-    long[][] nanos = new long[2][ROUNDS];
-    for (int i = 0; i < 4 * ROUNDS; i++) {
+    int rounds = request.startsWith("GET") ? READ_ROUNDS : WRITE_ROUNDS;
+    long[][] nanos = new long[2][rounds];
+    for (int i = 0; i < 4 * rounds; i++) {
       // The order is ABBA, so that neither client always follows the other.
       int client = (i + 1) / 2 % 2;
       String text = body.apply(i + 1);
       long begin = System.nanoTime();
       cluster.require(client == 0 ? Access.ADMIN : limited, request, text);
-      nanos[client][i / 2 % ROUNDS] = System.nanoTime() - begin;
+      nanos[client][i / 2 % rounds] = System.nanoTime() - begin;
     }
     double ratio = median(nanos[1]) / median(nanos[0]);
-    String role = limited.isAdmin() ? "no token again" : limited.role().wireName();
+    String role = limited.isAdmin() ? baseline + " again" : limited.role().wireName();
     if (!limited.isAdmin()) {
-      MeasurementLog.cost("authorization: " + request + ", " + role + " / no token", ratio);
+      MeasurementLog.cost("authorization: " + request + ", " + role + " / " + baseline, ratio);
     }
     System.out.printf(
-        "%s: no token %.3f ms, %s %.3f ms, %+.1f%%%s%n",
+        "%s: %s %.3f ms, %s %.3f ms, %+.1f%%%s%n",
         request,
+        baseline,
         median(nanos[0]) / 1e6,
         role,
         median(nanos[1]) / 1e6,
