@@ -121,6 +121,19 @@ class NodeAvailabilityControllerTest {
   }
 
   @Test
+  void restoredVolumeInventoryIsDiscardedWhenTheNodeReconnects() {
+    ClusterFixture fixture = awaitedAfterRestore(Duration.ofHours(1));
+    Node.Description unlisted = fixture.node("a").description().withVolumes(null);
+    fixture.apply(new Mutation.DescribeNode(NODE_A, unlisted.withVolumes(VolumeInventory.EMPTY)));
+
+    fixture
+        .observeNode("a", observation(fixture.now().plus(LEASE), ADDRESS, unlisted))
+        .reconcile(AVAILABILITY, NODE_A);
+
+    assertThat(fixture.node("a").description().volumes()).isNull();
+  }
+
+  @Test
   void nodeThatReconnectsIsNoLongerAwaited() {
     ClusterFixture fixture =
         heartbeat(awaitedAfterRestore(Duration.ofHours(1))).reconcile(AVAILABILITY, NODE_A);

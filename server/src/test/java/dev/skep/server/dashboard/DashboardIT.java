@@ -81,9 +81,9 @@ class DashboardIT {
 
   @AfterEach
   void assertConsoleIsEmpty() {
-    // A form can request a preview of its incomplete input, which the manager rejects.
+    // The label form can request a preview of its incomplete input, which the manager rejects.
     assertThat(browser.consoleMessages())
-        .filteredOn(message -> !message.matches(".*status of 400 .*[?&]dryRun=true"))
+        .filteredOn(message -> !message.matches(".*status of 400 .*/nodes/.*[?&]dryRun=true"))
         .isEmpty();
   }
 
