@@ -125,6 +125,7 @@ class LayeringTest {
           controllerPackage,
           "dev.skep.api..",
           "dev.skep.controllers",
+          "dev.skep.controllers.health",
           "dev.skep.controllers.slots",
           "dev.skep.controllers.placement");
     }
@@ -132,6 +133,11 @@ class LayeringTest {
         "dev.skep.controllers.slots",
         "dev.skep.api..",
         "dev.skep.controllers",
+        "dev.skep.controllers.placement");
+    assertDependsOnlyOn(
+        "dev.skep.controllers.health",
+        "dev.skep.api..",
+        "dev.skep.controllers.slots",
         "dev.skep.controllers.placement");
     assertDependsOnlyOn("dev.skep.controllers.placement", "dev.skep.api..", "dev.skep.controllers");
   }

@@ -17,6 +17,7 @@ import dev.skep.api.intent.DesiredNode;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;

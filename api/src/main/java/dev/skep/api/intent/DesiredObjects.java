@@ -1,7 +1,11 @@
 package dev.skep.api.intent;
 
 import dev.skep.api.Withers;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.value.Kind;
 import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +41,26 @@ public record DesiredObjects(
     policies = List.copyOf(policies);
     notifications = List.copyOf(notifications);
     stacks = List.copyOf(stacks);
+  }
+
+  /** Returns the kind and name of each object, with dependencies first. */
+  public List<ObjectName> names() {
+    return Stream.of(
+            Stream.ofNullable(cluster).map(_ -> new ObjectName(Kind.CLUSTER, Cluster.NAME)),
+            names(Kind.NODE, nodes, DesiredNode::node),
+            names(Kind.NETWORK, networks, DesiredNetwork::name),
+            names(Kind.SECRET, secrets, DesiredPayload::name),
+            names(Kind.CONFIG, configs, DesiredPayload::name),
+            names(Kind.POLICY, policies, DesiredPolicy::name),
+            names(Kind.NOTIFICATION, notifications, DesiredNotification::name),
+            names(Kind.STACK, stacks, DesiredStack::name))
+        .flatMap(Function.identity())
+        .toList();
+  }
+
+  private static <T> Stream<ObjectName> names(
+      Kind kind, List<T> objects, Function<T, String> name) {
+    return objects.stream().map(object -> new ObjectName(kind, name.apply(object)));
   }
 
   /** Creates an instance that contains only the given stacks. */

@@ -7,7 +7,7 @@ import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.NodeResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.ops.view.NodeViews;
 import java.util.Arrays;
 import java.util.List;

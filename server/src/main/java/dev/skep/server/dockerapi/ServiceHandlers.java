@@ -19,7 +19,7 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ServiceView;
-import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.ops.view.Redaction;
 import dev.skep.server.ops.view.ServiceViews;
 import java.util.List;

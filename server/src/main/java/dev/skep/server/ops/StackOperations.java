@@ -1,9 +1,9 @@
 package dev.skep.server.ops;
 
 import dev.skep.admission.applyset.ApplySetAdmission;
-import dev.skep.admission.applyset.ObjectName;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.stack.StackAdmission;
+import dev.skep.api.intent.ObjectName;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.ApplySetDeleteRequest;

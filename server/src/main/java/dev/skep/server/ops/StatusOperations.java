@@ -6,7 +6,7 @@ import dev.skep.api.store.StoreException;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.api.wire.rest.StatusView;
-import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.ops.status.NodeChecker;
 import dev.skep.server.ops.status.NodeChecks;
 import dev.skep.server.ops.status.StatusViews;

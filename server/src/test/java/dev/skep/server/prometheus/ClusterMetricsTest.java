@@ -9,7 +9,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
-import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.controllers.health.ClusterHealth;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;

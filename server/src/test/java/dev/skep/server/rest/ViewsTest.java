@@ -23,7 +23,7 @@ import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.WatchEntry;
-import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.TaskViews;

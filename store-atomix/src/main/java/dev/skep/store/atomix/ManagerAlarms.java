@@ -1,6 +1,7 @@
 package dev.skep.store.atomix;
 
 import dev.skep.api.Id;
+import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.store.StoreException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.state.Samples;
+import dev.skep.api.store.ManagerAlarm;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -6,6 +6,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.Leadership;
+import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.value.Kind;
 import dev.skep.store.atomix.raft.StartMode;
 import java.io.BufferedReader;

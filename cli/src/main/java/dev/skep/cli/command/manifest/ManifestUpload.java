@@ -2,8 +2,6 @@ package dev.skep.cli.command.manifest;
 
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
-import dev.skep.api.model.Cluster;
-import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
@@ -194,24 +192,9 @@ public final class ManifestUpload {
 
   /** Returns the kind and name of each object that manifests define. */
   static List<ApplySetDeleteRequest.Item> objects(DesiredObjects state) {
-    List<ApplySetDeleteRequest.Item> items = new ArrayList<>();
-    if (state.cluster() != null) {
-      items.add(item(Kind.CLUSTER, Cluster.NAME));
-    }
-    state.nodes().forEach(node -> items.add(item(Kind.NODE, node.node())));
-    state.networks().forEach(network -> items.add(item(Kind.NETWORK, network.name())));
-    state.secrets().forEach(secret -> items.add(item(Kind.SECRET, secret.name())));
-    state.configs().forEach(config -> items.add(item(Kind.CONFIG, config.name())));
-    state.policies().forEach(policy -> items.add(item(Kind.POLICY, policy.name())));
-    state
-        .notifications()
-        .forEach(notification -> items.add(item(Kind.NOTIFICATION, notification.name())));
-    state.stacks().forEach(stack -> items.add(item(Kind.STACK, stack.name())));
-    return items;
-  }
-
-  private static ApplySetDeleteRequest.Item item(Kind kind, String name) {
-    return new ApplySetDeleteRequest.Item(kind.displayName(), name);
+    return state.names().stream()
+        .map(object -> new ApplySetDeleteRequest.Item(object.kind().displayName(), object.name()))
+        .toList();
   }
 
   private String path() {

@@ -2,8 +2,8 @@ package dev.skep.server.cluster.membership;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
-import dev.skep.store.atomix.ManagerAlarm;
 import java.util.List;
 import java.util.Optional;
 

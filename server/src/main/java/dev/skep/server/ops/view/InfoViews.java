@@ -2,11 +2,11 @@ package dev.skep.server.ops.view;
 
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.server.cluster.membership.NodeInfo;
-import dev.skep.store.atomix.ManagerAlarm;
 import dev.skep.store.atomix.log.RaftSettings;
 import java.util.Optional;
 

@@ -2,7 +2,7 @@ package dev.skep.server.ops.watch;
 
 import dev.skep.api.state.Revision;
 import dev.skep.api.wire.rest.ViewChange;
-import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.ops.view.ViewChanges;
 import dev.skep.server.ops.view.WatchEntries;
 import io.vertx.core.buffer.Buffer;

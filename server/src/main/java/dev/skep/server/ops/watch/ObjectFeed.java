@@ -6,7 +6,7 @@ import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
 import dev.skep.api.util.CoalescingTask;
-import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.controllers.health.ClusterHealth;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

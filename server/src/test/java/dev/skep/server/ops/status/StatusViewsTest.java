@@ -13,7 +13,7 @@ import dev.skep.api.wire.rest.NodeStatusView.Certificate;
 import dev.skep.api.wire.rest.NodeStatusView.Disk;
 import dev.skep.api.wire.rest.StatusView;
 import dev.skep.cli.text.StatusFormatter;
-import dev.skep.server.ops.health.ClusterHealth;
+import dev.skep.controllers.health.ClusterHealth;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

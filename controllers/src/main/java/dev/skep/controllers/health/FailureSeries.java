@@ -1,4 +1,4 @@
-package dev.skep.server.ops.health;
+package dev.skep.controllers.health;
 
 import dev.skep.api.model.Task;
 import dev.skep.api.value.TaskState;

@@ -1,4 +1,4 @@
-package dev.skep.server.ops.health;
+package dev.skep.controllers.health;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.PublishedPort;

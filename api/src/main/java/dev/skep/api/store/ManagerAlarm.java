@@ -1,4 +1,4 @@
-package dev.skep.store.atomix;
+package dev.skep.api.store;
 
 import dev.skep.api.Id;
 

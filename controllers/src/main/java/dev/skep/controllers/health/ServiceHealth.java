@@ -1,4 +1,4 @@
-package dev.skep.server.ops.health;
+package dev.skep.controllers.health;
 
 import static dev.skep.api.wire.rest.HealthView.degraded;
 import static dev.skep.api.wire.rest.HealthView.healthy;

@@ -1,6 +1,6 @@
 /**
  * Computes the health conditions of stacks, services and nodes. {@link
- * dev.skep.server.ops.health.ClusterHealth} is the entry point for all APIs and metrics.
+ * dev.skep.controllers.health.ClusterHealth} is the entry point for all APIs and metrics.
  *
  * <p>Invariants: a condition is a pure function of the cluster state and the current time, and is
  * never stored. It therefore reflects a change in the same revision that commits the change. The
@@ -8,6 +8,6 @@
  * condition is derived from commit times, so it is the same for every request and manager.
  */
 @NullMarked
-package dev.skep.server.ops.health;
+package dev.skep.controllers.health;
 
 import org.jspecify.annotations.NullMarked;

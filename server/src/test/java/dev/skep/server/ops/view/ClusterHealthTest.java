@@ -1,4 +1,4 @@
-package dev.skep.server.ops.health;
+package dev.skep.server.ops.view;
 
 import static dev.skep.api.state.Samples.id;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,7 +28,8 @@ import dev.skep.api.value.Protocol;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
-import dev.skep.server.ops.view.TaskViews;
+import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.HealthChanges;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.skep.server.ops.health;
+package dev.skep.controllers.health;
 
 import static dev.skep.api.wire.rest.HealthView.degraded;
 import static dev.skep.api.wire.rest.HealthView.healthy;
@@ -11,10 +11,10 @@ import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.HistoryEntry;
+import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.HealthView;
-import dev.skep.store.atomix.ManagerAlarm;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.skep.admission.applyset;
+package dev.skep.api.intent;
 
 import dev.skep.api.value.Kind;
 import java.util.Set;

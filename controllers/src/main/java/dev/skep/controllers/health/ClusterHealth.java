@@ -1,12 +1,12 @@
-package dev.skep.server.ops.health;
+package dev.skep.controllers.health;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.wire.rest.HealthView;
-import dev.skep.store.atomix.ManagerAlarm;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
