@@ -41,6 +41,7 @@ final class OutputMasks {
           // Mask the host's memory size. The memory amounts that services request have fewer
           // digits, so they do not match.
           new Mask("\"MemoryBytes\": ?\\d{11,}", "MEMORY"),
+          new Mask("(CPUs:\\s+\\d+\\s+Memory:\\s+)[\\d.]+[GT]iB", "$1MEMORY"),
           new Mask("[ \t]+", " "));
 
   /** Masks the host-specific lines in the output of {@code info}. */
