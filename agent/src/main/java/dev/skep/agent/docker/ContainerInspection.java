@@ -39,7 +39,7 @@ final class ContainerInspection {
     ContainerState state = inspection.getState();
     String id = inspection.getId();
     return switch (orEmpty(state.getStatus())) {
-      case "created" -> new ObservedContainer.Created(id, error(state));
+      case "created" -> new ObservedContainer.Created(id, startError(state));
       // The engine is removing the container, and the removal cannot be canceled.
       case "removing" -> new ObservedContainer.Absent();
       case "exited", "dead" ->
@@ -97,6 +97,15 @@ final class ContainerInspection {
       return ObservedContainer.OUT_OF_MEMORY;
     }
     return error(state);
+  }
+
+  /**
+   * The engine cancels a start if its client disconnects, as when the daemon restarts. Such a
+   * container can be started again.
+   */
+  private static String startError(ContainerState state) {
+    String error = error(state);
+    return error.contains("context canceled") ? "" : error;
   }
 
   private static String error(ContainerState state) {

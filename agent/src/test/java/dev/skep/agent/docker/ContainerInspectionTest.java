@@ -23,6 +23,12 @@ class ContainerInspectionTest {
   }
 
   @Test
+  void startThatWasCanceledByAnAgentRestartIsNotAnError() {
+    assertThat(observed("{'Status':'created','ExitCode':128,'Error':'Canceled: context canceled'}"))
+        .isEqualTo(new ObservedContainer.Created("c1", ""));
+  }
+
+  @Test
   void toleratesNullsAndNumbersThatOverflowLong() {
     assertThat(
             observed(
