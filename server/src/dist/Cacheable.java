@@ -9,6 +9,7 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeTransform;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -26,26 +27,20 @@ import java.util.jar.Manifest;
  * <ul>
  *   <li>Removes signatures. The JVM does not cache classes from signed JARs, and it keeps the
  *       digest of every entry on the heap. Nothing checks the signers of JARs on the classpath.
- *   <li>Removes the Bouncy Castle security providers. Netty instantiates them if they are present,
- *       which loads 900 more classes for key types that skep does not use. Creating certificates
- *       does not require the providers.
+ *   <li>Hides the Bouncy Castle security provider from Netty, which would instantiate it and load
+ *       900 more classes. Only Git sources need the provider, for Ed25519 keys.
  *   <li>Adds stack maps to picocli's classes. They are compiled for Java 5 and have no stack maps,
  *       which prevents the JVM from caching them.
  * </ul>
  */
 final class Cacheable {
-  private static final List<String> PROVIDERS =
-      List.of(
-          "org/bouncycastle/jce/provider/BouncyCastleProvider.class",
-          "org/bouncycastle/pqc/jcajce/provider/BouncyCastlePQCProvider.class");
+  private static final String PROVIDER = "org.bouncycastle.jce.provider.BouncyCastleProvider";
 
   public static void main(String[] arguments) throws IOException {
     for (Path jar : list(Path.of(arguments[0]), "*.jar")) {
       try (FileSystem content = FileSystems.newFileSystem(jar)) {
         unsign(content);
-        for (String provider : PROVIDERS) {
-          Files.deleteIfExists(content.getPath(provider));
-        }
+        hideProvider(list(content.getPath("io/netty/handler/ssl/util"), "BouncyCastleUtil*.class"));
         addStackMaps(jar, list(content.getPath("picocli"), "*.class"));
       }
     }
@@ -67,6 +62,16 @@ final class Cacheable {
     manifest.getEntries().clear();
     try (OutputStream out = Files.newOutputStream(file)) {
       manifest.write(out);
+    }
+  }
+
+  /** Changes the name under which classes look up the provider, so that the lookup fails. */
+  private static void hideProvider(List<Path> classes) throws IOException {
+    // The name keeps its length, so the constant pool stays valid.
+    String missing = PROVIDER.replace("BouncyCastle", "NotInstalled");
+    for (Path file : classes) {
+      String bytes = Files.readString(file, StandardCharsets.ISO_8859_1);
+      Files.writeString(file, bytes.replace(PROVIDER, missing), StandardCharsets.ISO_8859_1);
     }
   }
 

@@ -59,6 +59,10 @@ tags:
   - name: configs
   - name: policies
   - name: notifications
+  - name: gitsources
+    description: Manage the Git repositories that the leader applies to the cluster.
+  - name: decryption-keys
+    description: Manage the keys with which managers decrypt the secrets in manifests.
   - name: registries
     description: Manage the registry credentials that nodes use to pull images.
   - name: tokens
@@ -1429,6 +1433,188 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/NotificationView" }
         default: { $ref: "#/components/responses/Error" }
+  /gitsources:
+    get:
+      tags: [gitsources]
+      operationId: listGitSources
+      summary: List Git sources
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The list of sources and their status.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/GitSourceView" } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      tags: [gitsources]
+      operationId: createGitSource
+      summary: Create a Git source
+      description: Creates the source together with the secrets for its credentials. Only for administrators.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/GitSourceViewCreateRequest" }
+      responses:
+        "200":
+          description: The source was created.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/GitSourceViewCreated" }
+        default: { $ref: "#/components/responses/Error" }
+  /gitsources/{ref}:
+    get:
+      tags: [gitsources]
+      operationId: inspectGitSource
+      summary: Inspect a Git source
+      parameters:
+        - $ref: "#/components/parameters/GitSourceRef"
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The source and its status.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/GitSourceView" }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [gitsources]
+      operationId: removeGitSource
+      summary: Remove a Git source
+      description: >-
+        Removes the source, its apply set, and the secrets that were created with it unless they are in use. Its stacks
+        keep running. Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/GitSourceRef"
+      responses:
+        "200":
+          description: The source was removed.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
+  /gitsources/{ref}/sync:
+    post:
+      tags: [gitsources]
+      operationId: syncGitSource
+      summary: Request a sync
+      description: >-
+        Requests that the leader fetches the repository and applies its current commit again. The response does not wait
+        for the sync. To get the outcome, inspect the source until `observedGeneration` reaches the `generation` in the
+        response. Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/GitSourceRef"
+        - $ref: "#/components/parameters/Force"
+      responses:
+        "200":
+          description: The sync was requested.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/GitSourceView" }
+        default: { $ref: "#/components/responses/Error" }
+  /gitsources/{ref}/suspend:
+    post:
+      tags: [gitsources]
+      operationId: suspendGitSource
+      summary: Suspend a Git source
+      description: Stops applying commits and reverting manual changes. Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/GitSourceRef"
+      responses:
+        "200":
+          description: The source is suspended.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/GitSourceView" }
+        default: { $ref: "#/components/responses/Error" }
+  /gitsources/{ref}/resume:
+    post:
+      tags: [gitsources]
+      operationId: resumeGitSource
+      summary: Resume a Git source
+      description: Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/GitSourceRef"
+      responses:
+        "200":
+          description: The source is no longer suspended.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/GitSourceView" }
+        default: { $ref: "#/components/responses/Error" }
+  /gitsources/{ref}/diff:
+    get:
+      tags: [gitsources]
+      operationId: diffGitSource
+      summary: Preview the changes of a commit
+      description: >-
+        Fetches a commit from the source's repository and compares it with the cluster, without applying it. Sensitive
+        values are hidden.
+      parameters:
+        - $ref: "#/components/parameters/GitSourceRef"
+        - name: ref
+          in: query
+          description: The branch, tag, full ref, or commit ID to compare. Defaults to the ref that the source follows.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The changes that the commit would make.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
+  /decryption-keys:
+    get:
+      tags: [decryption-keys]
+      operationId: listDecryptionKeys
+      summary: List decryption keys
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The list of keys, without their private halves.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/DecryptionKeyView" } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      tags: [decryption-keys]
+      operationId: createDecryptionKey
+      summary: Create a decryption key
+      description: Generates or imports an age key. Only for administrators.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/DecryptionKeyViewCreateRequest" }
+      responses:
+        "200":
+          description: The key was created.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/DecryptionKeyView" }
+        default: { $ref: "#/components/responses/Error" }
+  /decryption-keys/{name}:
+    delete:
+      tags: [decryption-keys]
+      operationId: removeDecryptionKey
+      summary: Remove a decryption key
+      description: Only for administrators.
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The name of the key.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The key was removed.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
   /tokens:
     get:
       tags: [tokens]
@@ -1583,7 +1769,7 @@ paths:
         - name: kind
           in: query
           description: The kind of the object to return events for. Requires `ref`.
-          schema: { type: string, enum: [service, stack, node, task, network, secret, config, set, cluster] }
+          schema: { type: string, enum: [service, stack, node, task, network, secret, config, set, gitsource, cluster] }
         - name: ref
           in: query
           description: The ID, unique ID prefix, or name of the object to return events for. Requires `kind`.
@@ -1905,6 +2091,12 @@ components:
       required: true
       description: The ID, unique ID prefix, or hostname of the node.
       schema: { type: string }
+    GitSourceRef:
+      name: ref
+      in: path
+      required: true
+      description: The ID, unique ID prefix, or name of the Git source.
+      schema: { type: string }
     ApplySetName:
       name: name
       in: path
@@ -2171,7 +2363,7 @@ components:
           type: integer
           format: int32
     HealthView:
-      description: The health condition of a stack, service, node or cluster.
+      description: The health condition of a stack, service, node, Git source or cluster.
       type: object
       required: [state, reason, message, since]
       properties:
@@ -2273,7 +2465,7 @@ components:
       properties:
         kind:
           type: string
-          description: One of `cluster`, `node`, `certificate`, `disk`, or `service`.
+          description: One of `cluster`, `node`, `certificate`, `disk`, `service`, or `gitsource`.
         id:
           type: string
           description: The object's ID. For a certificate or disk, the ID of its node.
@@ -2822,7 +3014,8 @@ components:
         kind:
           type: string
           description: >-
-            The object's kind: `cluster`, `node`, `network`, `secret`, `config`, `policy`, `notification`, or `service`.
+            The object's kind: `cluster`, `node`, `network`, `secret`, `config`, `policy`, `notification`,
+            `gitsource`, or `service`.
         name:
           type: string
           description: The object's name.
@@ -3873,7 +4066,8 @@ components:
         kind:
           type: string
           description: >-
-            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `node`, or `cluster`.
+            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `node`,
+            or `cluster`.
         name:
           type: string
           description: The object's name; a node can also be specified by ID.
@@ -3906,7 +4100,8 @@ components:
         kind:
           type: string
           description: >-
-            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `node`, or `cluster`.
+            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `node`,
+            or `cluster`.
         name:
           type: string
           description: The object's name, or its ID if it has been deleted.
@@ -4111,6 +4306,193 @@ components:
           type: string
           format: date-time
           description: The commit time of the last update.
+    GitSourceView:
+      description: A Git source and its status. Secrets appear only by name.
+      type: object
+      required: [id, name, labels, spec, health, generation, observedGeneration, syncs, drift, createdAt, updatedAt]
+      properties:
+        id:
+          type: string
+          description: The source ID.
+        name:
+          type: string
+          description: The source name.
+        labels:
+          type: object
+          additionalProperties: { type: string }
+          description: The source's labels.
+        spec:
+          type: object
+          description: The `spec` of the source's manifest, without the fields that are empty or false.
+        health:
+          $ref: "#/components/schemas/HealthView"
+          description: The condition.
+        generation:
+          type: integer
+          format: int64
+          description: Increases whenever the current commit must be applied again.
+        observedGeneration:
+          type: integer
+          format: int64
+          description: The generation of the latest sync or failed poll, or 0 if there is none.
+        syncs:
+          type: array
+          items: { $ref: "#/components/schemas/GitSourceViewSync" }
+          description: The most recent syncs, newest first.
+        drift:
+          type: array
+          items: { $ref: "#/components/schemas/GitSourceViewDifference" }
+          description: The manual changes since the latest sync.
+        createdAt:
+          type: string
+          format: date-time
+          description: The commit time of the source's creation.
+        updatedAt:
+          type: string
+          format: date-time
+          description: The commit time of the last change to its spec or status.
+    GitSourceViewSync:
+      description: One attempt to apply a commit.
+      type: object
+      required: [number, commit, author, subject, generation, selfHeal, at, outcome, message, changes, problems]
+      properties:
+        number:
+          type: integer
+          format: int64
+          description: The position in the source's history, starting at 1.
+        commit:
+          type: string
+          description: The full commit ID.
+        author:
+          type: string
+          description: The commit's author, as the commit states it. It is not verified.
+        subject:
+          type: string
+          description: The first line of the commit message.
+        generation:
+          type: integer
+          format: int64
+          description: The source's generation at the time of the attempt.
+        selfHeal:
+          type: boolean
+          description: Whether the commit was applied again to revert manual changes.
+        at:
+          type: string
+          format: date-time
+          description: The time of the attempt.
+        outcome:
+          type: string
+          description: >-
+            One of `Progressing`, `Converged`, `RolledBack`, `Failed`, `Superseded`, `Rejected`, or `Blocked`.
+        message:
+          type: string
+          description: The reason for the outcome, or empty.
+        changes:
+          type: array
+          items: { type: string }
+          description: Summaries of the changed objects.
+        problems:
+          type: array
+          items: { type: string }
+          description: >-
+            The errors and warnings, each as `file:line:column: message`.
+    GitSourceViewDifference:
+      description: A manual change to an object that a Git source manages.
+      type: object
+      required: [kind, name, field, change, author]
+      properties:
+        kind:
+          type: string
+          description: The object's kind.
+        name:
+          type: string
+          description: The object's name.
+        field:
+          type: string
+          description: The changed field, or empty if the whole object was added or removed.
+        change:
+          type: string
+          description: A description of the change, without confidential values.
+        author:
+          type: string
+          description: The user and the operation that made the change, or empty if unknown.
+    GitSourceViewCreateRequest:
+      description: A request to create a Git source together with its secrets.
+      type: object
+      required: [manifest]
+      properties:
+        manifest:
+          type: string
+          description: A `GitSource` manifest in YAML or JSON.
+        token:
+          type: string
+          description: The HTTP password or access token to store.
+        sshKey:
+          type: string
+          description: >-
+            The SSH private key to store. If it is empty and an SSH source names no key, a deploy key is generated.
+        webhook:
+          type: boolean
+          description: Whether to generate a webhook secret.
+    GitSourceViewCreated:
+      description: The values to enter on the Git server. Each is empty if it does not apply.
+      type: object
+      required: [deployKey, hostKey, webhookUrls, webhookSecret, warnings]
+      properties:
+        deployKey:
+          type: string
+          description: The public half of the generated deploy key.
+        hostKey:
+          type: string
+          description: The fingerprint of the SSH host key that was trusted on first use.
+        webhookUrls:
+          type: array
+          items: { type: string }
+          description: The URL of the webhook on each manager.
+        webhookSecret:
+          type: string
+          description: The generated webhook secret, which cannot be read again.
+        warnings:
+          type: array
+          items: { type: string }
+          description: Warnings about the manifest.
+    DecryptionKeyView:
+      description: A decryption key, without its private half.
+      type: object
+      required: [id, name, recipient, stacks, createdAt]
+      properties:
+        id:
+          type: string
+          description: The key's ID.
+        name:
+          type: string
+          description: The key's name.
+        recipient:
+          type: string
+          description: The age public key.
+        stacks:
+          type: array
+          items: { type: string }
+          description: The patterns of the stacks that may use the key.
+        createdAt:
+          type: string
+          format: date-time
+          description: The commit time of the key's creation.
+    DecryptionKeyViewCreateRequest:
+      description: A request to create a decryption key.
+      type: object
+      required: [name, stacks]
+      properties:
+        name:
+          type: string
+          description: The key's name.
+        stacks:
+          type: array
+          items: { type: string }
+          description: The patterns of the stacks that may use the key, in which `*` matches any characters.
+        identity:
+          type: string
+          description: The text of an age identity file to import, or empty to generate a key.
     PolicyView:
       description: A policy and its current violations.
       type: object

@@ -4,9 +4,9 @@
  * dev.skep.controllers.Plan}.
  *
  * <p>The controllers are in the packages {@code service}, {@code task}, {@code nodeavailability},
- * {@code rollingupdate}, {@code rollback}, {@code network} and {@code gc}, which never import each
- * other. They share the rules in {@code slots} and {@code placement}. The driver in {@code runtime}
- * runs all controllers.
+ * {@code rollingupdate}, {@code rollback}, {@code network}, {@code gitsync} and {@code gc}, which
+ * never import each other. They share the rules in {@code slots}, {@code placement} and {@code
+ * health}. The driver in {@code runtime} runs all controllers.
  *
  * <p>Controllers never use threads, clocks or random numbers. The current time is passed as an
  * argument, new IDs are derived deterministically, and every effect is a mutation that the store
@@ -78,6 +78,7 @@
  * <tr><td>Network.status</td><td>unallocated</td><td>AllocateNetwork</td><td>AllocationController</td></tr>
  * <tr><td>Network.status</td><td>node set changed</td><td>AllocateLoadBalancers</td><td>AllocationController</td></tr>
  * <tr><td>Network.waitingOn</td><td>always</td><td>SetWaitReason</td><td>AllocationController</td></tr>
+ * <tr><td>GitSource</td><td>an applied commit has an outcome</td><td>Put</td><td>GitSyncController</td></tr>
  * <tr><td>Task</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>Service</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>ServiceRevision</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>

@@ -61,6 +61,11 @@ public sealed interface ReadResult {
       sources = List.copyOf(sources);
     }
 
+    /** Returns a copy that describes other resources. */
+    public Accepted withState(DesiredObjects objects) {
+      return new Accepted(objects, services, definitions, problems, inputs, sources);
+    }
+
     /** Returns the key of an object, given the name of its kind and its name in the cluster. */
     public static String definitionKey(String kind, String name) {
       return kind.toLowerCase(Locale.ROOT) + "/" + name;

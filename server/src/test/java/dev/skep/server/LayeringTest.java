@@ -44,7 +44,15 @@ class LayeringTest {
           "Vertx\\.(create\\w+Client|httpClientBuilder)|\\.Bootstrap\\.<init>|\\.SocketChannel\\.open"
               + "|java\\.net\\.(http\\.HttpClient\\.new|Socket\\.<init>)");
   private static final String[] CONTROLLER_PACKAGES =
-      Stream.of("service", "task", "nodeavailability", "rollingupdate", "rollback", "network", "gc")
+      Stream.of(
+              "service",
+              "task",
+              "nodeavailability",
+              "rollingupdate",
+              "rollback",
+              "network",
+              "gitsync",
+              "gc")
           .map(name -> "dev.skep.controllers." + name)
           .toArray(String[]::new);
 
@@ -241,6 +249,8 @@ class LayeringTest {
         "org.apache.commons.compress.archivers.tar",
         "org.bouncycastle..",
         "com.exceptionfactory.jagged..",
+        "org.eclipse.jgit..",
+        "org.apache.sshd..",
         "org.slf4j..",
         "ch.qos.logback..",
         "com.networknt..",

@@ -9,6 +9,7 @@ import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
 import dev.skep.simulation.Invariant.Commit;
 import dev.skep.simulation.Invariant.PlannedTransaction;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -23,12 +24,12 @@ final class Invariants {
   private final Map<Id, PlannedTransaction> planned = new HashMap<>();
   private final Set<Id> seen = new HashSet<>();
   private final OperationInvariant operations = new OperationInvariant();
-  private final List<Invariant> invariants;
+  private final List<Invariant> invariants = new ArrayList<>();
   private ClusterState before = ClusterState.EMPTY;
   private boolean containerCheckNeeded;
 
   Invariants(long seed, EventQueue eventQueue) {
-    invariants =
+    invariants.addAll(
         List.of(
             new MonotonicStateInvariant(),
             new SlotInvariant(),
@@ -56,7 +57,12 @@ final class Invariants {
             new RetentionInvariant(),
             new IndexInvariant(),
             new SerializationInvariant(seed),
-            operations);
+            operations));
+  }
+
+  /** Adds an invariant that only one test checks. */
+  void add(Invariant invariant) {
+    invariants.add(invariant);
   }
 
   OperationInvariant operations() {

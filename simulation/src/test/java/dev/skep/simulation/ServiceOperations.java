@@ -65,7 +65,10 @@ final class ServiceOperations {
   }
 
   private Operation scale(String service) {
-    long replicas = generator.replicas();
+    return scale(service, generator.replicas());
+  }
+
+  static Operation scale(String service, long replicas) {
     return Operation.of(
         "scale " + service + "=" + replicas,
         (state, request) -> ServiceAdmission.scale(state, request, service, replicas),

@@ -232,7 +232,8 @@ final class SimEngine {
     String image = container.task.spec().container().image();
     boolean fails =
         world.random().withProbability(world.faultSettings().startFailureRate)
-            || image.equals(world.faultSettings().brokenImage);
+            || image.equals(world.faultSettings().brokenImage)
+            || image.equals(SimRepository.CRASHING_IMAGE);
     schedule(
         world.random().between(5, MAX_START_TIME),
         () -> {

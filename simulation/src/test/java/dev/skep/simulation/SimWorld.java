@@ -148,14 +148,24 @@ final class SimWorld {
 
   /** Starts all simulated processes and periodic checks. */
   void start() {
+    startCluster();
+    operators.forEach(Operator::scheduleNext);
+    faultInjector.scheduleNext();
+  }
+
+  /** Like {@link #start}, but for a test that submits its own operations. */
+  void startWithoutOperators() {
+    startCluster();
+    faultInjector.scheduleNext();
+  }
+
+  private void startCluster() {
     hosts.forEach(host -> host.join(host.node()));
     managers.forEach(SimManager::start);
     consensus.watchLeader();
     reachability.poll();
     new SimMembershipReconciler(this).reconcile();
     checkProgress();
-    operators.forEach(Operator::scheduleNext);
-    faultInjector.scheduleNext();
   }
 
   /**

@@ -149,7 +149,7 @@ final class StackOperations {
         expected -> expect(expected, stack.name(), stack.services(), stack.manifest()));
   }
 
-  private static void expect(
+  static void expect(
       Map<String, String> expected, String stack, List<ServiceSpec> services, String manifest) {
     expected.keySet().removeIf(key -> key.startsWith(OperationInvariant.service(stack + "_")));
     for (ServiceSpec spec : services) {

@@ -1,7 +1,9 @@
 package dev.skep.admission.applyset;
 
+import dev.skep.api.intent.ObjectName;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Options for applying manifests.
@@ -12,8 +14,11 @@ import java.util.Optional;
  *     the apply set, or the former objects of a standalone stack. Stacks in an apply set are always
  *     pruned
  * @param files the file names to record in the stack history
+ * @param transferred the objects that move to or from another apply set. They are taken from the
+ *     other set instead of being rejected, and released instead of being pruned.
  */
-public record ApplyOptions(Optional<String> set, boolean prune, List<String> files) {
+public record ApplyOptions(
+    Optional<String> set, boolean prune, List<String> files, Set<ObjectName> transferred) {
   /** Maximum number of file names to record. Additional names are dropped. */
   private static final int MAX_FILES = 20;
 
@@ -29,6 +34,12 @@ public record ApplyOptions(Optional<String> set, boolean prune, List<String> fil
             .limit(MAX_FILES)
             .map(name -> name.substring(0, Math.min(MAX_FILE_NAME_LENGTH, name.length())))
             .toList();
+    transferred = Set.copyOf(transferred);
+  }
+
+  /** Creates options that move no object between apply sets. */
+  public ApplyOptions(Optional<String> set, boolean prune, List<String> files) {
+    this(set, prune, files, Set.of());
   }
 
   /** Returns the default options: no apply set, no file names, and pruning enabled. */

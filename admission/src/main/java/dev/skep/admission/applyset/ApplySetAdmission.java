@@ -20,6 +20,7 @@ import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
@@ -33,6 +34,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,11 +49,12 @@ public final class ApplySetAdmission {
   private final ClusterSettings cluster;
   private final ApplySetObjects objects;
 
-  private ApplySetAdmission(ClusterState state, TransactionBuilder tx, String set) {
+  private ApplySetAdmission(
+      ClusterState state, TransactionBuilder tx, String set, Set<ObjectName> transferred) {
     Rejection.check(NameRules.validateObjectName(set).map("set "::concat));
     this.state = state;
     this.tx = tx;
-    members = new ApplySetMembers(state, tx, set);
+    members = new ApplySetMembers(state, tx, set, transferred);
     nodes = new NodeSettings(state, tx, members);
     cluster = new ClusterSettings(tx, members);
     objects = new ApplySetObjects(state, tx, members);
@@ -69,13 +72,14 @@ public final class ApplySetAdmission {
       ApplyOptions options) {
     TransactionBuilder tx = new TransactionBuilder(request, "apply");
     Optional<ApplySetAdmission> set =
-        options.set().map(name -> new ApplySetAdmission(state, tx, name));
+        options.set().map(name -> new ApplySetAdmission(state, tx, name, options.transferred()));
     set.ifPresent(admission -> admission.applyObjects(desired, staged));
     for (DesiredStack stack : desired.stacks()) {
       new StackTransition(state, tx, stack, options.prunesStacks(), options.files()).apply(staged);
       set.ifPresent(admission -> admission.claimStack(stack.name()));
     }
     set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);
+    SourceRules.check(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
     set.ifPresent(admission -> admission.write("SetApplied"));
@@ -92,7 +96,7 @@ public final class ApplySetAdmission {
   public static AdmittedRequest remove(
       ClusterState state, Request request, String set, List<ObjectName> toRemove) {
     TransactionBuilder tx = new TransactionBuilder(request, "delete");
-    ApplySetAdmission admission = new ApplySetAdmission(state, tx, set);
+    ApplySetAdmission admission = new ApplySetAdmission(state, tx, set, Set.of());
     admission.remove(toRemove);
     admission.write("SetRemoved");
     return tx.build();
@@ -111,6 +115,9 @@ public final class ApplySetAdmission {
     desired
         .notifications()
         .forEach(it -> attributeTo(Kind.NOTIFICATION, it.name(), () -> objects.apply(it)));
+    desired
+        .sources()
+        .forEach(it -> attributeTo(Kind.GITSOURCE, it.name(), () -> objects.apply(it)));
   }
 
   private void applyPayloads(
@@ -140,8 +147,16 @@ public final class ApplySetAdmission {
         members.unmentioned().stream()
             .flatMap(member -> state.resource(member.kind(), member.object()).stream())
             .toList();
-    members.warnIfNothingRemains(obsolete);
-    removeAll(obsolete);
+    obsolete.stream().filter(this::outlivesPruning).forEach(members::drop);
+    List<Resource> pruned = obsolete.stream().filter(it -> !outlivesPruning(it)).toList();
+    members.warnIfNothingRemains(pruned);
+    removeAll(pruned);
+  }
+
+  /** A source that pruned itself would stop the cluster from following its repository. */
+  private boolean outlivesPruning(Resource resource) {
+    return members.isTransferred(resource)
+        || (resource instanceof GitSource source && source.spec().set().equals(members.name()));
   }
 
   private void remove(List<ObjectName> toRemove) {
@@ -173,6 +188,10 @@ public final class ApplySetAdmission {
             StackAdmission.remove(state, tx, stack.meta().name());
             StackAdmission.reportDeferredRemovals(state, tx, stack.meta().name());
           }
+        }
+        case GitSource source -> {
+          members.drop(source);
+          SourceRules.delete(state, tx, source, !source.spec().set().equals(members.name()));
         }
         default -> deleteWhenUnused(resource);
       }

@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
 import dev.skep.api.model.Resource;
@@ -39,12 +40,19 @@ final class ApplySetMembers {
   private final String name;
   private final Optional<ApplySet> before;
   private final List<ApplySet> others;
+  private final Set<ObjectName> transferred;
+
+  /** The other sets that lose members to this one, as they will be afterward, by ID. */
+  private final Map<Id, ApplySet> shrunk = new TreeMap<>();
+
   private final Map<Key, Member> after = new TreeMap<>(ORDER);
   private final Set<Key> processed = new HashSet<>();
 
   private record Key(Kind kind, Id object) {}
 
-  ApplySetMembers(ClusterState state, TransactionBuilder tx, String name) {
+  ApplySetMembers(
+      ClusterState state, TransactionBuilder tx, String name, Set<ObjectName> transferred) {
+    this.transferred = transferred;
     this.state = state;
     this.tx = tx;
     this.name = name;
@@ -104,7 +112,11 @@ final class ApplySetMembers {
 
   /** Adds an object to the set. The request is rejected if another set owns the object. */
   void claim(Resource resource) {
-    checkNotOwnedByOtherSet(resource);
+    if (isTransferred(resource)) {
+      otherOwner(resource).ifPresent(owner -> takeFrom(owner, resource));
+    } else {
+      checkNotOwnedByOtherSet(resource);
+    }
     processed.add(key(resource));
     after.put(key(resource), Member.of(resource));
   }
@@ -121,6 +133,25 @@ final class ApplySetMembers {
           key(resource),
           new Member(resource.kind(), resource.id(), fields.stream().sorted().toList(), false));
     }
+  }
+
+  private void takeFrom(ApplySet owner, Resource resource) {
+    tx.requireUnchanged(owner);
+    ApplySet set = shrunk.getOrDefault(owner.id(), owner);
+    shrunk.put(
+        set.id(),
+        set.withMembers(
+            set.members().stream().filter(it -> !key(it).equals(key(resource))).toList()));
+  }
+
+  /** Returns whether the object moves to or from another set. */
+  boolean isTransferred(Resource resource) {
+    return transferred.contains(ObjectName.of(resource));
+  }
+
+  /** Returns the name of the set. */
+  String name() {
+    return name;
   }
 
   /** Returns whether this request has already processed the object. */
@@ -243,6 +274,12 @@ final class ApplySetMembers {
   /** Writes the apply set if its members changed. */
   Optional<ApplySet> write() {
     touchNewMembers();
+    for (ApplySet other : shrunk.values()) {
+      tx.mutate(
+          other.members().isEmpty()
+              ? new Mutation.Delete(Kind.SET, other.id())
+              : new Mutation.Put(other));
+    }
     List<Member> members = new ArrayList<>(after.values());
     if (before.isEmpty()) {
       if (members.isEmpty()) {

@@ -6,11 +6,13 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
+import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredNotification;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredPolicy;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Notification;
@@ -26,7 +28,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the networks, secrets, configs, policies and notifications that do not belong to a stack.
+ * Applies the networks, secrets, configs, policies, notifications and Git sources that do not
+ * belong to a stack.
  */
 record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMembers members) {
   /** Creates or updates a network. */
@@ -85,6 +88,19 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
         before.withMeta(before.meta().withLabels(desired.labels())).withSpec(desired.spec());
     members.claim(after);
     tx.updateIfChanged(before, before.spec().equals(after.spec()) ? after : after.withProblem(""));
+  }
+
+  /** Creates or updates a Git source. Its status is preserved. */
+  void apply(DesiredGitSource desired) {
+    if (ObjectLookup.findByName(state, Kind.GITSOURCE, desired.name()).orElse(null)
+        instanceof GitSource before) {
+      GitSource after =
+          before.reconfigure(desired.spec()).withMeta(before.meta().withLabels(desired.labels()));
+      members.claim(after);
+      tx.updateIfChanged(before, after);
+    } else {
+      members.claim(SourceRules.create(tx, desired));
+    }
   }
 
   /** Rejects an object that belongs to a stack. */

@@ -1,5 +1,6 @@
 package dev.skep.admission.diff;
 
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -12,6 +13,7 @@ import dev.skep.api.validation.rules.ComposePaths;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.compose.ComposeValues;
+import dev.skep.api.wire.compose.GitSourceSpecs;
 import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
@@ -81,7 +83,10 @@ final class ComposeFields {
     return Collections.unmodifiableSortedMap(fields);
   }
 
-  /** Returns the flattened fields of a node, network, secret, config, policy or notification. */
+  /**
+   * Returns the flattened fields of a node, network, secret, config, policy, notification or
+   * source.
+   */
   static SortedMap<String, String> of(Resource resource) {
     ComposeFields object = new ComposeFields();
     switch (resource) {
@@ -90,6 +95,8 @@ final class ComposeFields {
           object.put("content", ComposeValues.digest(payload.versions().getLast().digest()));
       case Policy policy -> object.addPolicy(policy);
       case Notification notification -> object.addNotification(notification.spec());
+      case GitSource source ->
+          GitSourceSpecs.toTree(source.spec()).fields().forEach(object::addSchema);
       case Node node -> {
         object.put("availability", node.availability().name().toLowerCase(Locale.ROOT));
         object.put("role", node.role().name().toLowerCase(Locale.ROOT));

@@ -8,6 +8,7 @@ import dev.skep.api.state.ClusterState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -66,19 +67,24 @@ record Drift(ClusterState state, Service service, List<FlattenedRevision> versio
    * comes from the last applied revision.
    */
   String setBy(String path) {
+    return setter(path).map(this::operationOf).orElse("");
+  }
+
+  /** Returns the revision that set a field to its current value, unless it is the applied one. */
+  Optional<ServiceRevision> setter(String path) {
     if (versions.size() < 2) {
-      return "";
+      return Optional.empty();
     }
     List<FlattenedRevision> newestFirst = versions.reversed();
     String live = newestFirst.getFirst().fields().getOrDefault(path, "");
     FlattenedRevision setter = newestFirst.getFirst();
     for (FlattenedRevision version : newestFirst) {
       if (!Objects.equals(live, version.fields().getOrDefault(path, ""))) {
-        return operationOf(setter.revision());
+        return Optional.of(setter.revision());
       }
       setter = version;
     }
-    return "";
+    return Optional.empty();
   }
 
   /**

@@ -73,7 +73,8 @@ public record FieldChange(String path, String before, String after, String setBy
     return isNonSensitive() ? path + " from " + orUnset(before) + " to " + orUnset(after) : path;
   }
 
-  private boolean isNonSensitive() {
+  /** Returns whether the field is known never to contain credentials. */
+  public boolean isNonSensitive() {
     return path.equals(CONTENT) || NON_SENSITIVE_FIELDS.stream().anyMatch(this::isAtOrBelow);
   }
 
@@ -90,7 +91,8 @@ public record FieldChange(String path, String before, String after, String setBy
     return path + ": " + orUnset(before) + " → " + orUnset(after);
   }
 
-  private static String orUnset(String value) {
+  /** Returns a value for display. */
+  public static String orUnset(String value) {
     return value.isEmpty() ? "(not set)" : value;
   }
 

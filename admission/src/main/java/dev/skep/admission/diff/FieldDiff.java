@@ -3,10 +3,13 @@ package dev.skep.admission.diff;
 import dev.skep.api.Id;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -54,5 +57,15 @@ public final class FieldDiff {
     return changes.isEmpty()
         ? List.of(new FieldChange("order", "current order of entries", "order in the file", ""))
         : changes;
+  }
+
+  /**
+   * Returns a function that gives the cause of a field's current value, or empty if the field has
+   * not changed since the service revision {@code applied}.
+   */
+  public static Function<String, Optional<ServiceRevision.Cause>> causes(
+      ClusterState state, Service service, @Nullable Id applied) {
+    Drift drift = Drift.of(state, service, applied);
+    return path -> drift.setter(path).map(ServiceRevision::cause);
   }
 }

@@ -111,7 +111,7 @@ class ApplySetAdmissionTest {
 
   private DesiredObjects desiredObjects() {
     return new DesiredObjects(
-        cluster, nodes, networks, secrets, configs, List.of(), List.of(), stacks);
+        cluster, nodes, networks, secrets, configs, List.of(), List.of(), List.of(), stacks);
   }
 
   private StagedPayloads staged() {
@@ -348,6 +348,7 @@ class ApplySetAdmissionTest {
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 List.of())));
     nodes.clear();
     apply(true);
@@ -484,6 +485,7 @@ class ApplySetAdmissionTest {
         List.of(),
         List.of(),
         List.of(),
+        List.of(),
         List.of());
   }
 
@@ -491,6 +493,7 @@ class ApplySetAdmissionTest {
     return new DesiredObjects(
         null,
         List.of(new DesiredNode("host1", Map.of("disk", disk), null, null)),
+        List.of(),
         List.of(),
         List.of(),
         List.of(),

@@ -42,7 +42,15 @@ class SetPortsTest {
       List<DesiredNetwork> networks, DesiredStack... stacks) {
     DesiredObjects desired =
         new DesiredObjects(
-            null, List.of(), networks, List.of(), List.of(), List.of(), List.of(), List.of(stacks));
+            null,
+            List.of(),
+            networks,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(stacks));
     return (state, request) ->
         ApplySetAdmission.apply(
             state,

@@ -140,6 +140,7 @@ class NetworkAdmissionTest {
             List.of(),
             List.of(),
             List.of(),
+            List.of(),
             List.of());
     return (state, request) ->
         ApplySetAdmission.apply(

@@ -62,7 +62,15 @@ class PolicyReviewTest {
       List<DesiredPolicy> policies, DesiredStack... stacks) {
     DesiredObjects desired =
         new DesiredObjects(
-            null, List.of(), List.of(), List.of(), List.of(), policies, List.of(), List.of(stacks));
+            null,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            policies,
+            List.of(),
+            List.of(),
+            List.of(stacks));
     ApplyOptions options = new ApplyOptions(Optional.of("all"), true, List.of());
     return (state, request) ->
         ApplySetAdmission.apply(state, request, desired, StagedPayloads.none(), options);

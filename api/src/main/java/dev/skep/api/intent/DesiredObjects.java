@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     are updated
  * @param policies the policies, which also apply to the stacks in the same request
  * @param notifications the event notifications
+ * @param sources the Git sources
  * @param stacks the stacks, without duplicates
  */
 @Withers
@@ -31,6 +32,7 @@ public record DesiredObjects(
     List<DesiredPayload> configs,
     List<DesiredPolicy> policies,
     List<DesiredNotification> notifications,
+    List<DesiredGitSource> sources,
     List<DesiredStack> stacks)
     implements DesiredObjectsBuilder.With {
   public DesiredObjects {
@@ -40,6 +42,7 @@ public record DesiredObjects(
     configs = List.copyOf(configs);
     policies = List.copyOf(policies);
     notifications = List.copyOf(notifications);
+    sources = List.copyOf(sources);
     stacks = List.copyOf(stacks);
   }
 
@@ -53,6 +56,7 @@ public record DesiredObjects(
             names(Kind.CONFIG, configs, DesiredPayload::name),
             names(Kind.POLICY, policies, DesiredPolicy::name),
             names(Kind.NOTIFICATION, notifications, DesiredNotification::name),
+            names(Kind.GITSOURCE, sources, DesiredGitSource::name),
             names(Kind.STACK, stacks, DesiredStack::name))
         .flatMap(Function.identity())
         .toList();
@@ -66,6 +70,14 @@ public record DesiredObjects(
   /** Creates an instance that contains only the given stacks. */
   public static DesiredObjects of(DesiredStack... stacks) {
     return new DesiredObjects(
-        null, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), List.of(stacks));
+        null,
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of(stacks));
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.api.intent;
 
+import dev.skep.api.model.Resource;
 import dev.skep.api.value.Kind;
 import java.util.Set;
 
@@ -18,5 +19,16 @@ public record ObjectName(Kind kind, String name) {
           Kind.CONFIG,
           Kind.POLICY,
           Kind.NOTIFICATION,
+          Kind.GITSOURCE,
           Kind.STACK);
+
+  /** Returns the name of a stored object. */
+  public static ObjectName of(Resource resource) {
+    return new ObjectName(resource.kind(), resource.meta().name());
+  }
+
+  @Override
+  public String toString() {
+    return kind.displayName() + " " + name;
+  }
 }

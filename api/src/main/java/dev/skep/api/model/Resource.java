@@ -30,7 +30,9 @@ import java.util.Set;
   @Type(value = ApplySet.class, name = "set"),
   @Type(value = Notification.class, name = "notification"),
   @Type(value = Volume.class, name = "volume"),
-  @Type(value = Token.class, name = "token")
+  @Type(value = Token.class, name = "token"),
+  @Type(value = GitSource.class, name = "git-source"),
+  @Type(value = DecryptionKey.class, name = "decryption-key")
 })
 public sealed interface Resource
     permits Cluster,
@@ -47,7 +49,9 @@ public sealed interface Resource
         ApplySet,
         Notification,
         Volume,
-        Token {
+        Token,
+        GitSource,
+        DecryptionKey {
   /** The resource kinds for which {@link #contents} can be non-empty. */
   Set<Kind> KINDS_WITH_CONTENTS =
       Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER, Kind.REMOVED_STACK);
@@ -79,6 +83,8 @@ public sealed interface Resource
       case Notification ignored -> Kind.NOTIFICATION;
       case Volume ignored -> Kind.VOLUME;
       case Token ignored -> Kind.TOKEN;
+      case GitSource ignored -> Kind.GITSOURCE;
+      case DecryptionKey ignored -> Kind.DECRYPTION_KEY;
     };
   }
 
@@ -114,6 +120,8 @@ public sealed interface Resource
       case Notification notification -> notification.withMeta(newMeta);
       case Volume volume -> volume.withMeta(newMeta);
       case Token token -> token.withMeta(newMeta);
+      case GitSource source -> source.withMeta(newMeta);
+      case DecryptionKey key -> key.withMeta(newMeta);
     };
   }
 }

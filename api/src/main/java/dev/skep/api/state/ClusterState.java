@@ -5,6 +5,7 @@ import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Payload;
@@ -306,6 +307,14 @@ public final class ClusterState {
 
   public Optional<Stack> stack(Id id) {
     return find(Kind.STACK, id, Stack.class);
+  }
+
+  public Optional<GitSource> gitSource(Id id) {
+    return find(Kind.GITSOURCE, id, GitSource.class);
+  }
+
+  public Stream<GitSource> gitSources() {
+    return resources(Kind.GITSOURCE).map(GitSource.class::cast);
   }
 
   public Optional<ApplySet> applySet(Id id) {

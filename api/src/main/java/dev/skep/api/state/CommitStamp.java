@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -56,6 +57,11 @@ record CommitStamp(
           network.withStatus(existing.map(Network.class::cast).map(Network::status).orElse(null));
       case Service service -> service(service, existing.map(Service.class::cast));
       case Stack stack when stack.isRemoving() -> stack.withRemovingSince(time);
+      case GitSource source ->
+          source.withSyncs(
+              source.syncs().stream()
+                  .map(sync -> sync.revision() == 0 ? sync.withRevision(revision.value()) : sync)
+                  .toList());
       case Resource other -> other;
     };
   }

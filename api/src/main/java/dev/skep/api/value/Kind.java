@@ -17,7 +17,9 @@ public enum Kind {
   SET,
   NOTIFICATION,
   VOLUME,
-  TOKEN;
+  TOKEN,
+  GITSOURCE,
+  DECRYPTION_KEY;
 
   /** Returns the lowercase name shown to users, for example {@code service}. */
   public String displayName() {

@@ -67,4 +67,9 @@ public final class Strings {
   public static String pluralize(long number, String noun) {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
+
+  /** Converts untrusted text to one well-formed line of at most the given number of characters. */
+  public static String storedLine(String text, int maxLength) {
+    return truncate(oneLine(wellFormed(text)), maxLength);
+  }
 }

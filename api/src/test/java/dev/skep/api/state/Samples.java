@@ -4,6 +4,10 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.GitCommit;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.GitSync;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
@@ -18,6 +22,7 @@ import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
@@ -109,5 +114,30 @@ public final class Samples {
         Metadata.of(id("cluster"), Cluster.NAME, Map.of()),
         Cluster.Spec.defaults(),
         new Cluster.Trust("PEM", encrypted("ca"), encrypted("worker"), encrypted("manager")));
+  }
+
+  /** Returns a Git source with the default settings that has not synced yet. */
+  public static GitSource source(String name) {
+    return GitSource.of(
+        Metadata.of(id(name), name, Map.of()),
+        GitSourceSpec.of("https://git.example/" + name + ".git", name));
+  }
+
+  /** Returns the first sync of a source, which waits for no services. */
+  public static GitSync sync(GitSync.Outcome outcome) {
+    GitCommit commit = new GitCommit("1a2b3c4d".repeat(5), "anna", "Add the shop");
+    return new GitSync(
+        1,
+        commit,
+        1,
+        false,
+        Instant.EPOCH,
+        0,
+        "digest",
+        outcome,
+        "",
+        List.of(),
+        List.of(),
+        List.of());
   }
 }

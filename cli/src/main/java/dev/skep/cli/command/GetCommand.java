@@ -20,7 +20,7 @@ final class GetCommand extends ListCommand {
       index = "0",
       paramLabel = "KIND",
       description =
-          "Kind of object: cluster, node, network, secret, config, policy, notification, stack,"
+          "Kind of object: cluster, node, network, secret, config, policy, notification, gitsource, stack,"
               + " set, service, task or all")
   private String kind = "";
 
@@ -59,7 +59,7 @@ final class GetCommand extends ListCommand {
             CliException.usage(
                 "unknown kind '"
                     + kind
-                    + "': use cluster, node, network, secret, config, policy, notification, stack,"
+                    + "': use cluster, node, network, secret, config, policy, notification, gitsource, stack,"
                     + " set, service or task, or 'all' with -o yaml"));
   }
 

@@ -21,6 +21,7 @@ import dev.skep.cli.command.container.ExecCommand;
 import dev.skep.cli.command.container.PortForwardCommand;
 import dev.skep.cli.command.context.ContextCommands;
 import dev.skep.cli.command.dashboard.DashboardCommand;
+import dev.skep.cli.command.git.GitCommands;
 import dev.skep.cli.command.help.Completer;
 import dev.skep.cli.command.help.CompletionCommand;
 import dev.skep.cli.command.help.HelpPage;
@@ -74,6 +75,7 @@ public final class RootCommand extends CommandGroup {
     add("rollback", RollbackCommands::new);
     add("wait", WaitCommand::new);
     add("delete", DeleteCommand::new);
+    add("git", GitCommands::new);
     add("import", ImportCommands::new);
     group("Monitoring Commands");
     add("status", StatusCommand::new);

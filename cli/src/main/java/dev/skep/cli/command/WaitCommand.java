@@ -8,6 +8,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.DurationConverter;
 import dev.skep.cli.command.base.ExitCode;
+import dev.skep.cli.command.git.SyncWaiter;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.text.HealthFormatter;
 import java.time.Duration;
@@ -15,12 +16,15 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements {@code skep wait}, which polls objects until they all have a health state. */
-@Command(name = "wait", description = "Wait until stacks, services or nodes have a health state")
+@Command(
+    name = "wait",
+    description = "Wait until stacks, services, nodes or Git sources have a health state")
 final class WaitCommand extends ClientCommand {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
@@ -29,7 +33,7 @@ final class WaitCommand extends ClientCommand {
 
   /** The reasons that last until someone changes the service. */
   private static final Set<String> FINAL_REASONS =
-      Set.of("UpdatePaused", "RollbackPaused", "RolledBack", "JobFailed", "TaskFailed");
+      Set.of("UpdatePaused", "RollbackPaused", "RolledBack", "JobFailed", "TaskFailed", "Rejected");
 
   /** The health states. */
   enum State {
@@ -51,7 +55,16 @@ final class WaitCommand extends ClientCommand {
       description = "Maximum time to wait, such as 30s or 2m; 0s checks once (default: 5m)")
   private Duration timeout = Duration.ofMinutes(5);
 
-  @Parameters(index = "0", paramLabel = "stack|service|node", description = "Kind of object")
+  @Option(
+      names = "--commit",
+      paramLabel = "ID",
+      description = "Wait until this commit of a Git source has converged")
+  private @Nullable String commit;
+
+  @Parameters(
+      index = "0",
+      paramLabel = "stack|service|node|gitsource",
+      description = "Kind of object")
   private String kind = "";
 
   @Parameters(
@@ -71,10 +84,15 @@ final class WaitCommand extends ClientCommand {
   public Integer call() throws InterruptedException {
     Listing<?> listing =
         Listing.findByName(kind)
-            .filter(List.of(Listing.STACKS, Listing.SERVICES, Listing.NODES)::contains)
+            .filter(
+                List.of(Listing.STACKS, Listing.SERVICES, Listing.NODES, Listing.GIT_SOURCES)
+                    ::contains)
             .orElseThrow(() ->
                 CliException.usage(
-                    "cannot wait for kind '" + kind + "': use stack, service or node"));
+                    "cannot wait for kind '" + kind + "': use stack, service, node or gitsource"));
+    if (commit != null) {
+      return awaitCommit(listing, commit);
+    }
     Instant deadline = now().plus(timeout);
     while (true) {
       boolean expired = !now().isBefore(deadline);
@@ -89,6 +107,18 @@ final class WaitCommand extends ClientCommand {
       }
       invocation().sleeper().sleep(POLL_INTERVAL);
     }
+  }
+
+  private int awaitCommit(Listing<?> listing, String id) throws InterruptedException {
+    if (!listing.equals(Listing.GIT_SOURCES) || names.size() != 1 || wanted != State.HEALTHY) {
+      throw CliException.usage(
+          "--commit requires one Git source, as in 'skep wait gitsource NAME --commit ID'");
+    } else if (!id.matches("[0-9a-f]{4,40}")) {
+      throw CliException.usage(
+          "invalid commit '" + id + "': use 4 to 40 lowercase hexadecimal digits of its ID");
+    }
+    new SyncWaiter(invocation(), daemon(), names.getFirst(), timeout).awaitCommit(id);
+    return ok();
   }
 
   /** Returns whether all objects have the wanted state, and fails if waiting is pointless. */
@@ -128,7 +158,9 @@ final class WaitCommand extends ClientCommand {
         names.isEmpty()
             ? daemon().get(listing.path() + "?fresh=true").items()
             : names.stream()
-                .map(name -> daemon().get(listing.path(name) + "?fresh=true").at(listing.kind()))
+                .map(name -> daemon().get(listing.path(name) + "?fresh=true"))
+                .map(detail ->
+                    listing.equals(Listing.GIT_SOURCES) ? detail : detail.at(listing.kind()))
                 .toList();
     String nameField = listing.equals(Listing.NODES) ? "hostname" : "name";
     return objects.stream()

@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
@@ -63,6 +64,8 @@ public final class DescribeFormatter {
           out.add(NetworkFormatter.pretty(RecordMapper.read(object, NetworkView.class)).strip());
       case "policy" -> policy(RecordMapper.read(object, PolicyView.class));
       case "notification" -> notification(RecordMapper.read(object, NotificationView.class));
+      case "gitsource" ->
+          GitSourceFormatter.describe(RecordMapper.read(object, GitSourceView.class), now, out);
       case "set" -> set(RecordMapper.read(object, ApplySetView.class));
       case "cluster" -> cluster(RecordMapper.read(object, ClusterView.class));
       case "secret" -> out.add(PayloadFormatter.pretty(object, true).strip());

@@ -1,6 +1,7 @@
 package dev.skep.controllers.health;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
@@ -95,6 +96,11 @@ public final class ClusterHealth {
       nodes = new NodeHealth(state);
     }
     return nodes.evaluate(node, alarms);
+  }
+
+  /** Returns the condition of a Git source. */
+  public HealthView of(GitSource source) {
+    return SourceHealth.of(this, source);
   }
 
   /** Returns the services of a stack, excluding those that are being removed. */

@@ -9,6 +9,7 @@ import dev.skep.controllers.gc.RemovedStackGcController;
 import dev.skep.controllers.gc.ServiceGcController;
 import dev.skep.controllers.gc.StackGcController;
 import dev.skep.controllers.gc.TaskGcController;
+import dev.skep.controllers.gitsync.GitSyncController;
 import dev.skep.controllers.network.AllocationController;
 import dev.skep.controllers.nodeavailability.NodeAvailabilityController;
 import dev.skep.controllers.nodeavailability.OrphanedTaskController;
@@ -45,6 +46,7 @@ public final class StandardControllers {
         new JobController(),
         new RollingUpdateController(),
         new RollbackController(),
+        new GitSyncController(),
         new AllocationController(),
         new SchedulerController(),
         new ConstraintEnforcementController(),

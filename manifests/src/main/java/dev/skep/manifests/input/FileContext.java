@@ -1,6 +1,7 @@
 package dev.skep.manifests.input;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.value.EncryptedFormat;
 import dev.skep.manifests.values.EnvFile;
 import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
@@ -16,12 +17,17 @@ public record FileContext(String directory, Environment variables, ReferencedFil
   /**
    * Returns the text of the env file with the given absolute path.
    *
-   * @throws InvalidValueException if the file is too large or is not valid UTF-8
+   * @throws InvalidValueException if the file is too large, encrypted or not valid UTF-8
    */
   public String readEnvFile(String path) throws IOException, InvalidValueException {
     Bytes content = files.read(path, EnvFile.MAX_BYTES + 1);
     if (content.length() > EnvFile.MAX_BYTES) {
       throw new InvalidValueException("the file is larger than " + EnvFile.MAX_BYTES + " bytes");
+    }
+    if (EncryptedFormat.of(content).isPresent()) {
+      throw new InvalidValueException(
+          "the file is encrypted, but environment variables are stored as plain text; mount it"
+              + " with 'secrets' instead");
     }
     return EnvFile.text(content);
   }

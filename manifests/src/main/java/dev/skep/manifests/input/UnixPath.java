@@ -20,7 +20,7 @@ public final class UnixPath {
   /**
    * Normalizes an absolute path by removing empty segments and resolving {@code .} and {@code ..}.
    */
-  static String clean(String path) {
+  public static String clean(String path) {
     Deque<String> parts = new ArrayDeque<>();
     for (String part : path.split("/")) {
       if (part.equals("..")) {

@@ -1,6 +1,7 @@
 package dev.skep.manifests.kinds;
 
 import dev.skep.api.intent.DesiredCluster;
+import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredNode;
 import dev.skep.api.intent.DesiredNotification;
@@ -44,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApplySetReader {
   /** Maximum number of files in one apply set. This limits the cost of processing a request. */
-  static final int MAX_FILES = 500;
+  public static final int MAX_FILES = 500;
 
   private static final String MERGE_HINT =
       "; to merge several Compose files into one stack, list them under 'file:' in a document with 'kind: Stack'";
@@ -71,6 +72,7 @@ public final class ApplySetReader {
   private final List<DesiredPayload> configs = new ArrayList<>();
   private final List<DesiredPolicy> policies = new ArrayList<>();
   private final List<DesiredNotification> notifications = new ArrayList<>();
+  private final List<DesiredGitSource> gitSources = new ArrayList<>();
 
   private ApplySetReader(
       List<ManifestFile> files, InputRecorder recorder, ReadOptions options, ReadScope scope) {
@@ -86,6 +88,7 @@ public final class ApplySetReader {
     conversions.put("Policy", document -> policies.add(PolicyDocument.read(document)));
     conversions.put(
         "Notification", document -> notifications.add(NotificationDocument.read(document)));
+    conversions.put("GitSource", document -> gitSources.add(GitSourceDocument.read(document)));
     conversions.put(StackCollector.KIND, stacks::read);
   }
 
@@ -168,6 +171,7 @@ public final class ApplySetReader {
         configs.stream().sorted(Comparator.comparing(DesiredPayload::name)).toList(),
         policies.stream().sorted(Comparator.comparing(DesiredPolicy::name)).toList(),
         notifications.stream().sorted(Comparator.comparing(DesiredNotification::name)).toList(),
+        gitSources.stream().sorted(Comparator.comparing(DesiredGitSource::name)).toList(),
         stacks.read());
   }
 
@@ -190,7 +194,13 @@ public final class ApplySetReader {
    */
   private void dispatch(ManifestFile file, Mapping document, boolean onlyDocument) {
     Optional<Tree> version = document.get("apiVersion");
-    if (version.isEmpty()) {
+    if (document.at("sops").at("mac").isPresent()) {
+      stacks.addUnrecognized(
+          file,
+          document.positionOf("sops"),
+          "this file is encrypted with SOPS, so it cannot be a manifest; keep the manifest"
+              + " unencrypted, and refer to an encrypted file with the 'file' key of a secret");
+    } else if (version.isEmpty()) {
       stacks.addCompose(file, document, onlyDocument);
     } else if (!version.get().text().equals(Schemas.API_VERSION)) {
       stacks.addUnrecognized(

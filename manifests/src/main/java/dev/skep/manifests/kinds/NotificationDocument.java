@@ -105,7 +105,7 @@ final class NotificationDocument {
    * Checks that a string is a valid PEM certificate bundle. Returns the error, or an empty string
    * if it is valid.
    */
-  private static String validateCertificates(String text) {
+  static String validateCertificates(String text) {
     if (text.contains("PRIVATE KEY-----")) {
       return "contains a private key; remove the key and provide only the certificate";
     } else if (!text.contains("-----BEGIN CERTIFICATE-----")) {

@@ -9,6 +9,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Stack;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.validation.rules.PayloadRules;
+import dev.skep.api.value.EncryptedFormat;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import dev.skep.manifests.support.SourceLocator;
@@ -87,7 +88,8 @@ record ObjectDocuments(ReadScope scope) {
   private static @Nullable Bytes content(Document document, String contentKey) {
     Fields spec = document.spec();
     String text = spec.text(contentKey);
-    if (!contentKey.equals("file") && !contentKey.equals("environment") && isSecret(document)) {
+    boolean inline = !contentKey.equals("file") && !contentKey.equals("environment");
+    if (inline && isSecret(document) && EncryptedFormat.of(text).isEmpty()) {
       document
           .problems()
           .warning(

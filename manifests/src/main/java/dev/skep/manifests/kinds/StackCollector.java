@@ -239,9 +239,27 @@ final class StackCollector {
       readCompose(
           options.stack().isEmpty() ? nameOf(explicitFiles) : options.stack(), explicitFiles);
     }
-    compose.stream()
-        .filter(candidate -> !candidate.file().explicit() && !shouldSkip(candidate))
-        .forEach(candidate -> readCompose(nameOf(List.of(candidate)), List.of(candidate)));
+    List<ComposeDocument> found =
+        compose.stream()
+            .filter(candidate -> !candidate.file().explicit() && !shouldSkip(candidate))
+            .toList();
+    found.forEach(candidate -> readCompose(nameOf(List.of(candidate)), List.of(candidate)));
+    Set<String> referenced = recorder.inputs().files().keySet();
+    found.stream()
+        .filter(candidate -> referenced.contains(candidate.file().path()))
+        .filter(candidate -> candidate.document().get("name").isEmpty())
+        .forEach(this::rejectBaseFile);
+  }
+
+  /**
+   * Rejects a base file that would also be deployed. Skipping the file silently would prune a
+   * running stack as soon as another stack extends it.
+   */
+  private void rejectBaseFile(ComposeDocument base) {
+    problems.error(
+        Position.of(base.file().name()),
+        "another manifest uses this file, and it would also be deployed as a stack; list it in"
+            + " .skepignore, or add a top-level 'name' to deploy it");
   }
 
   /**

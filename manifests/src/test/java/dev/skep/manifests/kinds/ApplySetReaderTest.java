@@ -534,4 +534,48 @@ class ApplySetReaderTest {
             new ReadOptions("", "", FeatureCheck.SKIPPED));
     assertThat(problems(result)).hasSize(1);
   }
+
+  @Test
+  void extendedFileIsStackOnlyIfItHasName() {
+    String base = "services: {web: {image: 'web:1'}}\n";
+    String named = "name: base\n" + base;
+    ManifestFile shop =
+        file(
+            "shop/compose.yml",
+            "services: {web: {extends: {file: ../base/compose.yml, service: web}}}\n");
+
+    assertThat(
+            problems(
+                read(Map.of("/git/base/compose.yml", base), shop, file("base/compose.yml", base))))
+        .singleElement()
+        .asString()
+        .contains("base/compose.yml", "another manifest uses this file");
+    assertThat(state(read(Map.of("/git/base/compose.yml", base), shop)).stacks()).hasSize(1);
+    assertThat(
+            state(
+                    read(
+                        Map.of("/git/base/compose.yml", named),
+                        shop,
+                        file("base/compose.yml", named)))
+                .stacks())
+        .hasSize(2);
+  }
+
+  @Test
+  void rejectsEncryptedEnvFile() {
+    ReadResult result =
+        read(
+            Map.of(
+                "/git/shop/app.env", "A=ENC[AES256_GCM,data:a]\nsops_mac=ENC[AES256_GCM,data:b]\n"),
+            file("shop/compose.yml", "services: {web: {image: 'web:1', env_file: app.env}}\n"));
+
+    assertThat(problems(result)).singleElement().asString().contains("the file is encrypted");
+  }
+
+  @Test
+  void rejectsManifestEncryptedWithSops() {
+    String text = HEADER + "Secret\nmetadata: {name: a}\nsops: {mac: 'ENC[AES256_GCM,data:b]'}\n";
+
+    assertThat(problems(text)).singleElement().asString().contains("encrypted with SOPS");
+  }
 }

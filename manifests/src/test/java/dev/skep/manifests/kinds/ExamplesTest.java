@@ -36,7 +36,7 @@ class ExamplesTest {
     try (Stream<Path> files = Files.walk(directory)) {
       List<ManifestFile> manifests =
           files
-              .filter(file -> file.toString().endsWith(".yml"))
+              .filter(file -> new ManifestFilter(List.of()).accepts(directory.relativize(file)))
               .sorted()
               .map(ExamplesTest::manifest)
               .toList();

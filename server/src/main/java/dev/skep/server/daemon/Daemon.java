@@ -16,6 +16,8 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.NodeSockets;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.ops.ManifestSynchronizer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.Principal;
@@ -115,6 +117,7 @@ final class Daemon implements AutoCloseable {
       EngineMonitor engineMonitor =
           new EngineMonitor(runtime.probe(), networks, HostRuntime.unknownHost());
       resources.push(engineMonitor);
+      GitClient git = new GitClient();
       NodeDaemon node =
           new NodeDaemon(
               new NodeEnvironment(
@@ -126,6 +129,7 @@ final class Daemon implements AutoCloseable {
                   runtime.agents(),
                   new HostTunnelTarget(runtime.engineAddress(), daemonAddress),
                   this::volumesOf,
+                  cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),
                   this::serve,
                   rejections,
                   auditLog,
@@ -155,7 +159,7 @@ final class Daemon implements AutoCloseable {
       this.endpoints = new NodeEndpoints(engines, daemons, runtime.engineAddress());
       Operations.Factory ops =
           Operations.factory(
-              vertx, node, runtime.images(), logs, endpoints, InstantSource.system());
+              vertx, node, runtime.images(), git, logs, endpoints, InstantSource.system());
       NativeApi rest = new NativeApi(vertx, ops);
       resources.push(rest);
       Router router = rest.router();

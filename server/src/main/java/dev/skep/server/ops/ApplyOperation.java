@@ -3,14 +3,21 @@ package dev.skep.server.ops;
 import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.applyset.ApplySetAdmission;
+import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
+import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.registry.StagedLogins;
 import dev.skep.api.Bytes;
+import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.intent.ObjectName;
 import dev.skep.api.intent.Problem;
+import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.ChangeReport;
@@ -24,7 +31,9 @@ import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.server.cluster.policy.PolicyProblems;
+import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.RequestLogins;
+import dev.skep.server.ops.encryption.SecretDecryptor;
 import dev.skep.server.ops.images.ImageLookup;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +43,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -42,31 +52,93 @@ import java.util.stream.Stream;
  * the client's validation.
  */
 record ApplyOperation(
-    ChangeRequest change, ImageLookup images, ApplyRequest applyRequest, RequestLogins logins) {
+    ChangeRequest change,
+    ImageLookup images,
+    RequestLogins logins,
+    ApplyOptions options,
+    ResolveImageMode mode,
+    boolean dryRun) {
   /** Applies the manifest files of the request's stack or apply set. */
   static CompletionStage<ChangeReport> execute(
       ChangeRequest change, ImageLookup images, ApplyRequest files) {
-    return new ApplyOperation(change, images, files, RequestLogins.of(files.logins())).apply();
-  }
-
-  private boolean isSet() {
-    return !change.set().isEmpty();
-  }
-
-  private CompletionStage<ChangeReport> apply() {
-    if (applyRequest.files().isEmpty()) {
+    RequestLogins logins = RequestLogins.of(files.logins());
+    if (files.files().isEmpty()) {
       throw Rejection.invalid("'files' must contain at least one manifest");
     }
-    return switch (read()) {
-      case ReadResult.Rejected rejected ->
-          throw OperationException.invalidManifest(rejected.problems());
-      case ReadResult.Accepted accepted -> {
-        AccessReview.checkDeclared(
-            change.cluster().store().state(), change.principal().access(), accepted.state());
-        checkPolicies(accepted);
-        yield resolveImages(accepted.state()).thenCompose(pinning -> submit(accepted, pinning));
-      }
-    };
+    ReadResult.Accepted accepted = prepare(change, read(change, files));
+    boolean isSet = !change.set().isEmpty();
+    ApplyOptions options =
+        new ApplyOptions(
+            isSet ? Optional.of(change.set()) : Optional.empty(),
+            isSet ? files.prune() : !files.noPrune(),
+            files.files().stream().map(ApplyRequest.File::name).toList());
+    return new ApplyOperation(
+            change, images, logins, options, mode(files.resolveImage()), files.dryRun())
+        .apply(accepted, _ -> UnaryOperator.identity());
+  }
+
+  /**
+   * Creates an operation with the settings of a Git source.
+   *
+   * @param transferred the objects that move to or from another source
+   */
+  static ApplyOperation ofSource(
+      ChangeRequest change,
+      ImageLookup images,
+      GitSourceSpec spec,
+      Set<ObjectName> transferred,
+      boolean dryRun) {
+    List<String> files = List.of(spec.path().isEmpty() ? "." : spec.path());
+    ApplyOptions options =
+        new ApplyOptions(Optional.of(spec.set()), spec.prune(), files, transferred);
+    return new ApplyOperation(
+        change, images, RequestLogins.empty(), options, mode(spec.resolveImage()), dryRun);
+  }
+
+  /** Checks parsed manifests and the requester's rights, and then decrypts their secrets. */
+  static ReadResult.Accepted prepare(ChangeRequest change, ReadResult manifests) {
+    if (!(manifests instanceof ReadResult.Accepted accepted)) {
+      throw OperationException.invalidManifest(manifests.problems());
+    }
+    ClusterState state = change.cluster().store().state();
+    AccessReview.checkDeclared(state, change.principal().access(), accepted.state());
+    checkPolicies(accepted);
+    try {
+      return new SecretDecryptor(state, change.cluster()::decryptString).decrypt(accepted);
+    } catch (RejectedException e) {
+      throw located(accepted, e);
+    }
+  }
+
+  /**
+   * Applies {@linkplain #prepare prepared} manifests.
+   *
+   * @param bookkeeping given the warnings, adds the daemon's own records to the transaction
+   */
+  CompletionStage<ChangeReport> apply(
+      ReadResult.Accepted accepted,
+      Function<List<Problem>, UnaryOperator<AdmissionFunction>> bookkeeping) {
+    return images
+        .find(
+            ImagePinning.imagesToResolve(
+                change.cluster().store().state(), accepted.state().stacks(), mode),
+            mode,
+            logins.withClusterFallback(change.cluster(), change.principal().access()))
+        .thenCompose(pinning -> submit(accepted, pinning, bookkeeping));
+  }
+
+  /** Returns the changes that prepared manifests would make, without resolving image tags. */
+  List<ObjectChange> compare(ClusterState state, ReadResult.Accepted accepted) {
+    StagedPayloads contents =
+        new PayloadStaging(change.cluster(), change.actor())
+            .contents(accepted.state(), true)
+            .toCompletableFuture()
+            .join()
+            .apply(state);
+    DesiredObjects desired =
+        new ImagePinning(ResolveImageMode.NEVER, Map.of()).applyTo(state, accepted.state());
+    Request request = new Request(new Id(0, 0), state.time(), change.actor());
+    return ApplySetAdmission.apply(state, request, desired, contents, options).changes();
   }
 
   /**
@@ -81,10 +153,10 @@ record ApplyOperation(
     }
   }
 
-  private ReadResult read() {
-    Inputs inputs = inputs();
+  private static ReadResult read(ChangeRequest change, ApplyRequest applyRequest) {
+    Inputs inputs = inputs(applyRequest);
     Set<String> profiles = Set.copyOf(applyRequest.profiles());
-    if (isSet()) {
+    if (!change.set().isEmpty()) {
       List<ManifestFile> files =
           applyRequest.files().stream()
               .map(file -> new ManifestFile(file.name(), file.text(), file.path(), file.named()))
@@ -106,7 +178,7 @@ record ApplyOperation(
   /**
    * Returns the environment variables and referenced files that the client sent with the manifests.
    */
-  private Inputs inputs() {
+  private static Inputs inputs(ApplyRequest applyRequest) {
     Map<String, Bytes> files = new HashMap<>();
     for (ApplyRequest.ReferencedFile file : applyRequest.referenced()) {
       files.put(file.path(), PayloadStaging.decode(file.path(), file.content()));
@@ -114,37 +186,30 @@ record ApplyOperation(
     return new Inputs(applyRequest.environment(), files);
   }
 
-  private CompletionStage<ImagePinning> resolveImages(DesiredObjects state) {
-    ResolveImageMode mode =
-        ResolveImageMode.parse(applyRequest.resolveImage())
-            .orElseThrow(() ->
-                Rejection.invalid(
-                    "invalid resolveImage '"
-                        + applyRequest.resolveImage()
-                        + "': must be always, changed or never"));
-    return images.find(
-        ImagePinning.imagesToResolve(change.cluster().store().state(), state.stacks(), mode),
-        mode,
-        logins.withClusterFallback(change.cluster(), change.principal().access()));
+  private static ResolveImageMode mode(String value) {
+    return ResolveImageMode.parse(value)
+        .orElseThrow(() ->
+            Rejection.invalid(
+                "invalid resolveImage '" + value + "': must be always, changed or never"));
   }
 
-  private CompletionStage<ChangeReport> submit(ReadResult.Accepted accepted, ImagePinning pinning) {
-    ChangeRequest located =
-        change.withLocator(violation -> accepted.positionOf(violation.service(), violation.path()));
-    ApplyOptions options =
-        new ApplyOptions(
-            isSet() ? Optional.of(change.set()) : Optional.empty(),
-            isSet() ? applyRequest.prune() : !applyRequest.noPrune(),
-            applyRequest.files().stream().map(ApplyRequest.File::name).toList());
+  private CompletionStage<ChangeReport> submit(
+      ReadResult.Accepted accepted,
+      ImagePinning pinning,
+      Function<List<Problem>, UnaryOperator<AdmissionFunction>> bookkeeping) {
     List<Problem> warnings =
         Stream.concat(accepted.problems().stream(), pinning.warnings().stream()).toList();
+    ChangeRequest located =
+        change
+            .withLocator(violation -> accepted.positionOf(violation.service(), violation.path()))
+            .withBookkeeping(bookkeeping.apply(warnings));
     return new PayloadStaging(change.cluster(), change.actor())
-        .contents(accepted.state(), applyRequest.dryRun())
+        .contents(accepted.state(), dryRun)
         .thenCombine(
             stageLogins(),
             (contents, staged) ->
                 located.commitOrPreview(
-                    applyRequest.dryRun(),
+                    dryRun,
                     (state, request) ->
                         staged.applyTo(
                             state,
@@ -165,7 +230,7 @@ record ApplyOperation(
    * anything.
    */
   private CompletionStage<StagedLogins> stageLogins() {
-    RequestLogins toStage = applyRequest.dryRun() ? RequestLogins.empty() : logins;
+    RequestLogins toStage = dryRun ? RequestLogins.empty() : logins;
     return toStage.stage(change.cluster(), change.actor());
   }
 
@@ -186,10 +251,15 @@ record ApplyOperation(
           Stream.concat(warnings.stream(), forbidden.violations().stream().map(located::toProblem))
               .toList());
     }
+    return located(accepted, rejected);
+  }
+
+  private static RuntimeException located(
+      ReadResult.Accepted accepted, RejectedException rejected) {
     return rejected
         .subject()
         .flatMap(subject -> accepted.definitionOf(subject.kind(), subject.name()))
-        .<Throwable>map(position -> OperationException.of(rejected).at(position))
-        .orElse(failure);
+        .<RuntimeException>map(position -> OperationException.of(rejected).at(position))
+        .orElse(rejected);
   }
 }

@@ -4,7 +4,6 @@ import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Access.Role;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.cluster.store.ClusterAccess;
@@ -117,7 +116,6 @@ public final class Authorizer {
   }
 
   private ChangeRequest change(Permission permission) {
-    return new ChangeRequest(
-        cluster(permission), principal, notes, "", "", _ -> Position.NONE, false);
+    return ChangeRequest.of(cluster(permission), principal, notes);
   }
 }

@@ -10,6 +10,7 @@ import dev.skep.admission.policy.PolicyReview;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.Problem;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param set the name of the target apply set, or empty if the request is not for an apply set
  * @param locator maps a policy violation to its position in the user's files
  * @param force whether to commit a change even if one of its warnings requires force
+ * @param bookkeeping adds the daemon's own records to a transaction that has been authorized
  */
 record ChangeRequest(
     ClusterAccess cluster,
@@ -48,7 +51,8 @@ record ChangeRequest(
     String stack,
     String set,
     Function<PolicyViolation, Position> locator,
-    boolean force) {
+    boolean force,
+    UnaryOperator<AdmissionFunction> bookkeeping) {
   /** Maximum number of policy violations to report, so that the list fits on one screen. */
   private static final int MAX_VIOLATIONS = 20;
 
@@ -65,11 +69,13 @@ record ChangeRequest(
           Kind.CONFIG,
           Kind.POLICY,
           Kind.NOTIFICATION,
+          Kind.GITSOURCE,
           Kind.SERVICE);
 
   /** Returns a copy of this request for a stack or an apply set. One of the names is empty. */
   ChangeRequest withTarget(String newStack, String newSet) {
-    return new ChangeRequest(cluster, principal, notes, newStack, newSet, locator, force);
+    return new ChangeRequest(
+        cluster, principal, notes, newStack, newSet, locator, force, bookkeeping);
   }
 
   /**
@@ -77,12 +83,29 @@ record ChangeRequest(
    * positions.
    */
   ChangeRequest withLocator(Function<PolicyViolation, Position> newLocator) {
-    return new ChangeRequest(cluster, principal, notes, stack, set, newLocator, force);
+    return new ChangeRequest(cluster, principal, notes, stack, set, newLocator, force, bookkeeping);
   }
 
   /** Returns a copy of this request that is forced, or is not. */
   ChangeRequest withForce(boolean newForce) {
-    return new ChangeRequest(cluster, principal, notes, stack, set, locator, newForce);
+    return new ChangeRequest(cluster, principal, notes, stack, set, locator, newForce, bookkeeping);
+  }
+
+  /** Returns a copy of this request that adds records to its transaction. */
+  ChangeRequest withBookkeeping(UnaryOperator<AdmissionFunction> records) {
+    return new ChangeRequest(cluster, principal, notes, stack, set, locator, force, records);
+  }
+
+  /** Starts a request that has no target and is not forced. */
+  static ChangeRequest of(ClusterAccess cluster, Principal principal, AuditNotes notes) {
+    return new ChangeRequest(
+        cluster, principal, notes, "", "", _ -> Position.NONE, false, UnaryOperator.identity());
+  }
+
+  /** Starts a request with the name, rights and apply set of a Git source. */
+  static ChangeRequest of(ClusterAccess cluster, GitSource source, String commit) {
+    Principal principal = new Principal(source.actor(commit), source.spec().access(), "");
+    return of(cluster, principal, new AuditNotes()).withTarget("", source.spec().set());
   }
 
   /** Returns the actor to record in events. */
@@ -157,7 +180,7 @@ record ChangeRequest(
       AdmissionFunction admission, Function<SubmitResult, List<Problem>> warnings) {
     AdmissionFunction checked = ImpactReview.withEligibilityCheck(authorized(admission));
     return cluster
-        .submit(actor(), force ? checked : ImpactReview.rejectingHarm(checked))
+        .submit(actor(), bookkeeping.apply(force ? checked : ImpactReview.rejectingHarm(checked)))
         .thenApply(this::noted)
         .thenApply(result ->
             toReport(

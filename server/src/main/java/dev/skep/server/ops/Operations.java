@@ -1,6 +1,7 @@
 package dev.skep.server.ops;
 
 import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.ops.containers.TerminalHangup;
 import dev.skep.server.ops.daemons.NodeApiClient;
 import dev.skep.server.ops.images.ImageLookup;
@@ -29,6 +30,8 @@ public record Operations(
     StatusOperations status,
     AuditOperations audit,
     TokenOperations tokens,
+    GitSourceOperations git,
+    KeyOperations keys,
     NetworkCheckOperations networkCheck) {
 
   /** Provides the operations of a node to its clients. */
@@ -46,6 +49,7 @@ public record Operations(
       Vertx vertx,
       NodeLifecycle lifecycle,
       ImageLookup images,
+      GitClient git,
       ClusterLogs logs,
       NodeEndpoints endpoints,
       InstantSource clock) {
@@ -71,6 +75,8 @@ public record Operations(
           new StatusOperations(authorizer, nodeChecker, clock),
           new AuditOperations(authorizer, daemons),
           new TokenOperations(authorizer),
+          new GitSourceOperations(authorizer, git, images),
+          new KeyOperations(authorizer),
           new NetworkCheckOperations(authorizer, networkChecker));
     };
   }

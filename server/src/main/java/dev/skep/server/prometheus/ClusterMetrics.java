@@ -1,5 +1,6 @@
 package dev.skep.server.prometheus;
 
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.UpdateStatus;
@@ -82,8 +83,35 @@ final class ClusterMetrics {
                     "skep_tasks_unassigned",
                     "Number of tasks waiting to be assigned to a node.",
                     state.unassignedTasks().count())),
-            new ClusterMetrics().services(health))
+            Stream.concat(new ClusterMetrics().services(health), gitSources(health)))
         .toList();
+  }
+
+  private static Stream<GaugeSnapshot> gitSources(ClusterHealth health) {
+    GaugeBuilder conditions = healthGauge("gitsource", "source", "state", "reason");
+    GaugeBuilder commits =
+        new GaugeBuilder(
+            "skep_gitsource_commit_info",
+            "A metric with a constant value of 1, labeled with the source's latest commit and its outcome.",
+            "source",
+            "commit",
+            "outcome");
+    GaugeBuilder drift =
+        new GaugeBuilder(
+            "skep_gitsource_drift",
+            "Number of manual changes to the objects of the source.",
+            "source");
+    for (GitSource source : health.state().gitSources().toList()) {
+      String name = source.meta().name();
+      HealthView condition = health.of(source);
+      conditions.addSeries(1, name, condition.state(), condition.reason());
+      source
+          .latest()
+          .ifPresent(
+              sync -> commits.addSeries(1, name, sync.commit().id(), sync.outcome().wireName()));
+      drift.addSeries(source.drift().size(), name);
+    }
+    return Stream.of(conditions, commits, drift).map(GaugeBuilder::snapshot);
   }
 
   private static GaugeSnapshot nodes(ClusterState state) {

@@ -2,6 +2,7 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.EventScope;
 import dev.skep.api.state.HistoryEntry;
@@ -84,6 +85,7 @@ final class EventViews {
       case "config" -> of(ObjectLookup.config(state, ref).id());
       case "policy" -> of(ObjectLookup.policy(state, ref).id());
       case "notification" -> of(ObjectLookup.notification(state, ref).id());
+      case "gitsource" -> of(ObjectLookup.named(state, Kind.GITSOURCE, GitSource.class, ref).id());
       case "set" -> of(idByName(state, Kind.SET, ref));
       case "cluster" -> of(idByName(state, Kind.CLUSTER, ref));
       default ->
@@ -91,7 +93,7 @@ final class EventViews {
               "invalid kind '"
                   + kind
                   + "': must be service, stack, node, task, network, secret, config, policy,"
-                  + " notification, set or cluster");
+                  + " notification, gitsource, set or cluster");
     };
   }
 

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 /** Resolves the name of the stack, service or node to watch. */
 final class WatchTargets {
   /** The kinds that can be watched, in order of precedence. */
-  private static final List<Kind> KINDS = List.of(Kind.STACK, Kind.SERVICE, Kind.NODE);
+  private static final List<Kind> KINDS =
+      List.of(Kind.STACK, Kind.SERVICE, Kind.NODE, Kind.GITSOURCE);
 
   private WatchTargets() {}
 
@@ -83,6 +84,7 @@ final class WatchTargets {
     return switch (candidate.kind()) {
       case STACK -> stack(candidate.name());
       case SERVICE -> service(candidate.name());
+      case GITSOURCE -> EventScope.standalone(candidate.id())::equals;
       // Hostnames are not unique, so the lookup selects the current node or rejects the name.
       default ->
           node(

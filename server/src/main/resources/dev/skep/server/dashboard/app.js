@@ -2,6 +2,7 @@ import { Feed } from './feed.js';
 import { html, render } from './preact.js';
 import { ClusterView } from './cluster.js';
 import { EventsView } from './events.js';
+import { GitSourcesView, GitSourceView } from './git-source.js';
 import { NodeView } from './node.js';
 import { Sidebar } from './sidebar.js';
 import { ServiceView } from './service.js';
@@ -22,6 +23,8 @@ const VIEWS = {
   networks: NetworksView,
   secrets: SecretsView,
   configs: ConfigsView,
+  gitsources: GitSourcesView,
+  gitsource: GitSourceView,
   node: NodeView,
   service: ServiceView,
   stack: StackView,
@@ -39,12 +42,13 @@ const NAV_ITEMS = [
   ['networks', 'Networks'],
   ['secrets', 'Secrets'],
   ['configs', 'Configs'],
+  ['gitsources', 'Git'],
   ['events', 'Events'],
   ['apply', 'Apply'],
 ];
 
 /** The navigation item that each detail page belongs to. */
-const PARENTS = { stack: 'stacks', service: 'services', task: 'services', node: 'nodes' };
+const PARENTS = { stack: 'stacks', service: 'services', task: 'services', node: 'nodes', gitsource: 'gitsources' };
 
 function currentRoute() {
   const [, view = '', ref = ''] = location.hash.split('/');

@@ -12,7 +12,7 @@ import { CpuMeter, MemoryMeter, useUsage } from './usage.js';
 const NAME = { title: 'Name', text: (row) => row.name };
 const STACK = { title: 'Stack', text: (row) => row.stack, render: (row) => row.stack && html`<${Link} kind="stack" name=${row.stack} />` };
 const LABELS = { title: 'Labels', optional: true, text: (row) => labelTexts(row.labels).join(' '), render: (row) => html`<${Labels} labels=${row.labels} />` };
-const HEALTH = {
+export const HEALTH = {
   title: 'Health',
   text: ({ health }) => `${health.state} ${health.reason} ${health.message}`,
   sortKey: ({ health }) => -severity(health),

@@ -92,6 +92,11 @@ class RouteAccessTest {
         enforce: warn
         message: use secrets
         schema: {properties: {environment: {additionalProperties: {maxLength: 1, pattern: "^a$"}}}}
+      ---
+      apiVersion: skep.dev/v1
+      kind: GitSource
+      metadata: {name: prod}
+      spec: {url: "https://127.0.0.1:1/prod.git"}
       """;
 
   private AccessFixture cluster;

@@ -3,15 +3,18 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -81,6 +84,10 @@ class DistributionIT {
     }
     assertThat(loaded(workerClassLog, "io.atomix.")).isEmpty();
     assertThat(loaded(workerClassLog, "dev.skep.controllers.runtime.")).isEmpty();
+    for (Path log : List.of(managerClassLog, workerClassLog)) {
+      assertThat(loaded(log, "org.eclipse.jgit.")).as("Git classes without a source").isEmpty();
+      assertThat(loaded(log, "org.apache.sshd.")).as("SSH classes without a source").isEmpty();
+    }
     assertThat(loaded(managerClassLog, "com.fasterxml.jackson.core."))
         .as("classes of a second JSON library")
         .isEmpty();
@@ -91,6 +98,19 @@ class DistributionIT {
         .endsWith("shared objects file (top)");
     assertThat(cacheHitRatio(workerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
     assertThat(cacheHitRatio(managerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
+  }
+
+  /** Checks that the release's runtime image and libraries include all that Git sources need. */
+  @Test
+  @Tag("soak")
+  void deploysFromGit() throws Exception {
+    GitOpsScenario.run(
+        Files.createDirectory(files.resolve("gitops")),
+        arguments ->
+            Command.of(skep(unpacked), arguments.toArray(String[]::new))
+                .run(Duration.ofSeconds(TIMEOUT_SECONDS)),
+        isolated(unpacked.resolve("bin/skepd").toString()),
+        3);
   }
 
   @Test

@@ -15,6 +15,7 @@ import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
@@ -104,7 +105,13 @@ final class DashboardFixture implements AutoCloseable {
         new NativeApi(
             vertx,
             Operations.factory(
-                vertx, manager, ImageLookup.none(), logs, endpoints, InstantSource.system()));
+                vertx,
+                manager,
+                ImageLookup.none(),
+                new GitClient(),
+                logs,
+                endpoints,
+                InstantSource.system()));
     Router router = api.router();
     router.get(NativeApi.PREFIX + "/usage").order(OVERRIDE_ROUTE_ORDER).handler(this::usage);
     router
@@ -194,13 +201,17 @@ final class DashboardFixture implements AutoCloseable {
     AccessToken token = AccessToken.generate("0".repeat(50), random);
     Instant expiresAt = Instant.now().plusSeconds(3_600);
     Metadata meta = Metadata.of(token.id(), name, Map.of());
-    Mutation put = new Mutation.Put(new Token(meta, access, token.hash(), "", "", expiresAt));
+    commit(new Mutation.Put(new Token(meta, access, token.hash(), "", "", expiresAt)));
+    return token.text();
+  }
+
+  /** Commits a change directly to the store, without admission. */
+  void commit(Mutation mutation) {
     manager
         .store()
-        .commit(Transaction.of(Id.random(random), List.of(put)))
+        .commit(Transaction.of(Id.random(new SecureRandom()), List.of(mutation)))
         .toCompletableFuture()
         .join();
-    return token.text();
   }
 
   InMemoryManager manager() {

@@ -4,6 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.GitCommit;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.GitSync;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.rest.InMemoryManager;
@@ -12,7 +19,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -425,6 +434,66 @@ class DashboardIT {
   }
 
   /** Signs out, and waits for the sign-in form. */
+  @Test
+  void gitSourceShowsItsCommitsAsTextAndCanBeSuspended() throws IOException {
+    bed.commit(new Mutation.Put(sourceWithRejectedCommit()));
+    show("");
+    browser.await("the problem", "document.querySelector('.problems [href$=\"gitsource/prod\"]')");
+    show("gitsources");
+    browser.awaitText("Add the cart");
+    show("gitsource/prod");
+    browser.awaitText("Break " + XSS_PAYLOAD);
+    browser.awaitText("shop.yml:3:5: unknown field");
+    browser.awaitText("anna: service scale");
+    assertThat(browser.evaluate("document.querySelectorAll('main img').length"))
+        .isEqualTo(Tree.of(0));
+    assertThat(AccessibilityChecker.violations(browser)).isEmpty();
+
+    browser.click("Sync");
+    browser.awaitText("skep git sync prod");
+    browser.confirm();
+    browser.awaitText("fetching the repository");
+    browser.click("Suspend");
+    browser.awaitText("skep git suspend prod");
+    browser.confirm();
+    browser.awaitText("Resume");
+    signedInAs(
+        "bob", Access.VIEWER, () -> assertThat(actionsOf("gitsource/prod", "Syncs")).isEmpty());
+  }
+
+  private static GitSource sourceWithRejectedCommit() {
+    GitSync converged =
+        new GitSync(
+            1,
+            new GitCommit("1a".repeat(20), "Anna <anna@example.com>", "Add the cart"),
+            1,
+            false,
+            Instant.now(),
+            1,
+            "digest",
+            GitSync.Outcome.CONVERGED,
+            "",
+            List.of("service shop_cart created"),
+            List.of(),
+            List.of());
+    GitSync rejected =
+        converged
+            .withNumber(2)
+            .withCommit(new GitCommit("2b".repeat(20), XSS_PAYLOAD, "Break " + XSS_PAYLOAD))
+            .withOutcome(GitSync.Outcome.REJECTED)
+            .withMessage("the manifests are invalid")
+            .withChanges(List.of())
+            .withProblems(List.of("shop.yml:3:5: unknown field " + XSS_PAYLOAD));
+    GitSource.Difference scaled =
+        new GitSource.Difference(
+            Kind.SERVICE, "shop_cart", "deploy.replicas", "changed", "anna: service scale");
+    return GitSource.of(
+            Metadata.of(new Id(9, 1), "prod", Map.of()),
+            GitSourceSpec.of("https://127.0.0.1:1/shop.git", "prod"))
+        .withSyncs(List.of(converged, rejected))
+        .withDrift(List.of(scaled));
+  }
+
   private static void signOut() {
     browser.evaluate("fetch('/sign-out', {method: 'POST'}).then(() => {})");
     browser.open(browser.evaluate("location.origin").text() + "/");
@@ -538,6 +607,7 @@ class DashboardIT {
         "service/shop_web",
         "stack/shop",
         "node/node-1",
+        "gitsources",
         "events",
         "apply/shop"
       })

@@ -9,6 +9,7 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.httpclient.BufferedResponse;
+import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
@@ -93,6 +94,7 @@ final class DockerClient implements AutoCloseable {
             vertx,
             manager,
             ImageLookup.none(),
+            new GitClient(),
             logs,
             new NodeEndpoints(local, local, Optional.of(address)),
             InstantSource.system());

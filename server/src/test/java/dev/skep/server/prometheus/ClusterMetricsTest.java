@@ -2,6 +2,11 @@ package dev.skep.server.prometheus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.GitCommit;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.GitSync;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
@@ -9,9 +14,11 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
+import dev.skep.api.value.Kind;
 import dev.skep.controllers.health.ClusterHealth;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ClusterMetricsTest {
@@ -35,6 +42,42 @@ class ClusterMetricsTest {
         .flatExtracting(gauge -> gauge.getDataPoints())
         .extracting(point -> point.getLabels().get("state") + " " + point.getLabels().get("reason"))
         .containsExactly("Degraded NetworkProblem", "Healthy ScaledToZero");
+  }
+
+  @Test
+  void exportsHealthCommitAndDriftOfGitSources() {
+    String commit = "1a".repeat(20);
+    GitSync sync =
+        new GitSync(
+            1,
+            new GitCommit(commit, "", ""),
+            1,
+            false,
+            Instant.EPOCH,
+            1,
+            "digest",
+            GitSync.Outcome.CONVERGED,
+            "",
+            List.of(),
+            List.of(),
+            List.of());
+    GitSource source =
+        GitSource.of(
+                Metadata.of(Samples.id("prod"), "prod", Map.of()),
+                GitSourceSpec.of("https://example.com/a.git", "prod"))
+            .withSyncs(List.of(sync))
+            .withDrift(List.of(new GitSource.Difference(Kind.SERVICE, "web", "", "removed", "")));
+    InMemoryStore store = new InMemoryStore(Samples.id("a"), () -> Instant.EPOCH, Runnable::run);
+    store.commit(Transaction.of(Samples.id("1"), List.of(new Mutation.Put(source))));
+
+    assertThat(ClusterMetrics.of(new ClusterHealth(store.state(), Instant.EPOCH), List.of()))
+        .filteredOn(gauge -> gauge.getMetadata().getName().startsWith("skep_gitsource_"))
+        .flatExtracting(gauge -> gauge.getDataPoints())
+        .extracting(point -> point.getLabels() + " " + point.getValue())
+        .containsExactly(
+            "{reason=\"Drifted\",source=\"prod\",state=\"Degraded\"} 1.0",
+            "{commit=\"" + commit + "\",outcome=\"Converged\",source=\"prod\"} 1.0",
+            "{source=\"prod\"} 1.0");
   }
 
   @Test

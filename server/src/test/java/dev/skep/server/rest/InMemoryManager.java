@@ -42,6 +42,7 @@ import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddressResolver;
+import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
@@ -168,6 +169,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         vertx,
         this,
         images,
+        new GitClient(),
         logs,
         new NodeEndpoints(UNREACHABLE, daemons, Optional.empty(), this::volumes),
         clock);

@@ -16,6 +16,7 @@ import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
@@ -63,6 +64,7 @@ class UsageApiTest {
             vertx,
             manager,
             ImageLookup.none(),
+            new GitClient(),
             InMemoryManager.noLogs(vertx),
             endpoints,
             () -> now);

@@ -2,6 +2,7 @@ package dev.skep.simulation.writers;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Config;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
@@ -57,6 +58,8 @@ final class WriteCases {
                   ? "its host joined again"
                   : "a running task uses it",
               mutation);
+      case Mutation.Put(GitSource _) ->
+          writeCase("GitSource", "an applied commit has an outcome", mutation);
       case Mutation.Put put -> writeCase(kindName(put.resource().kind()), ALWAYS, mutation);
       case Mutation.Delete delete ->
           writeCase(kindName(delete.kind()), "garbage-collected", mutation);

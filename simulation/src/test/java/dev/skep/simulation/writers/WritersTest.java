@@ -22,6 +22,7 @@ import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.GitSync;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
@@ -117,6 +118,16 @@ class WritersTest {
           "Notification.spec",
           "Notification.lastSentEvent",
           "Notification.problem",
+          "GitSource.spec",
+          "GitSource.generation",
+          "GitSource.forcedGeneration",
+          "GitSource.pollRequests",
+          "GitSource.syncs",
+          "GitSource.error",
+          "GitSource.drift",
+          "DecryptionKey.recipient",
+          "DecryptionKey.identity",
+          "DecryptionKey.stacks",
           "Volume.node",
           "Volume.hostname",
           "Volume.provisional",
@@ -254,6 +265,7 @@ class WritersTest {
     runOtherModes(cluster, content);
     failUpdateWithoutRollbackTarget(cluster);
     adoptAndTakeOverVolume(cluster);
+    concludeSync(cluster);
     cluster.request((state, request) -> StackAdmission.remove(state, request, SHOP));
     cluster.commit(
         List.of(
@@ -400,6 +412,12 @@ class WritersTest {
             .withDescription(
                 N2.description().withVolumes(VolumeInventory.of(List.of("data"), List.of())));
     cluster.commit(List.of(new Mutation.Put(volume.boundTo(N2)), new Mutation.Put(again)));
+    cluster.settle();
+  }
+
+  private static void concludeSync(RecordingCluster cluster) {
+    GitSync open = Samples.sync(GitSync.Outcome.PROGRESSING);
+    cluster.commit(List.of(new Mutation.Put(Samples.source("prod").withSyncs(List.of(open)))));
     cluster.settle();
   }
 

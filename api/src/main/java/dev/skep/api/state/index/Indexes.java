@@ -69,7 +69,9 @@ public record Indexes(
           SET,
           NOTIFICATION,
           VOLUME,
-          TOKEN ->
+          TOKEN,
+          GITSOURCE,
+          DECRYPTION_KEY ->
           new NameKey(resource.kind(), resource.meta().name());
       case SERVICE ->
           ((Service) resource).isRemoving()

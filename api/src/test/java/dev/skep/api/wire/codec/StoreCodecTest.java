@@ -5,14 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.DecryptionKey;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.GitSync;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -235,6 +240,46 @@ class StoreCodecTest {
                 Samples.id("tx"),
                 List.of(new Mutation.Put(new Notification(meta, spec, 7, "it is down")))),
             Instant.EPOCH);
+    assertThat(StoreCodec.decodeEntry(StoreCodec.encode(entry))).isEqualTo(entry);
+  }
+
+  @Test
+  void roundTripsGitSourcesAndDecryptionKey() {
+    GitSource plain = Samples.source("plain");
+    GitSync sync =
+        Samples.sync(GitSync.Outcome.FAILED)
+            .withSelfHeal(true)
+            .withRevision(7)
+            .withMessage("it crashed")
+            .withChanges(List.of("updated"))
+            .withProblems(List.of("a warning"))
+            .withServices(List.of(Samples.id("web")));
+    GitSource full =
+        Samples.source("full")
+            .reconfigure(
+                plain
+                    .spec()
+                    .withPath("prod")
+                    .withPrune(true)
+                    .withVariables(Map.of("A", "b"))
+                    .withProfiles(List.of("debug"))
+                    .withAccess(Access.deployer(List.of("shop-*"), Access.Grant.HOST_PORTS))
+                    .withCredentials(new GitSourceSpec.Credentials("u", "t", "ca", "k", "hosts"))
+                    .withAllowedSigners(List.of("signer"))
+                    .withWebhookSecret("hook"))
+            .withSyncs(List.of(Samples.sync(GitSync.Outcome.REJECTED).withDigest(""), sync))
+            .withError(new GitSource.FetchError("Timeout", "no answer", 2, Instant.EPOCH))
+            .withDrift(List.of(new GitSource.Difference(Kind.SERVICE, "web", "", "removed", "")));
+    DecryptionKey key =
+        new DecryptionKey(
+            Metadata.of(Samples.id("key"), "key", Map.of()),
+            "age1",
+            Samples.encrypted("identity"),
+            List.of("*"));
+    List<Mutation> puts =
+        List.of(new Mutation.Put(plain), new Mutation.Put(full), new Mutation.Put(key));
+    LogEntry entry = new LogEntry(Transaction.of(Samples.id("tx"), puts), Instant.EPOCH);
+
     assertThat(StoreCodec.decodeEntry(StoreCodec.encode(entry))).isEqualTo(entry);
   }
 

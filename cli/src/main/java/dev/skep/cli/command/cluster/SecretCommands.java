@@ -9,5 +9,7 @@ import picocli.CommandLine.Command;
 public final class SecretCommands extends CommandGroup {
   public SecretCommands() {
     new PayloadCommands(Kind.SECRET).addTo(commands);
+    commands.put("encrypt", EncryptCommand::new);
+    commands.put("key", KeyCommands::new);
   }
 }

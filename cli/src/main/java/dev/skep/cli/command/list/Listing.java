@@ -5,6 +5,8 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.DecryptionKeyView;
+import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.NotificationView;
@@ -17,6 +19,7 @@ import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.TokenView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.text.GitSourceFormatter;
 import dev.skep.cli.text.HistoryTable;
 import dev.skep.cli.text.ListFields;
 import dev.skep.cli.text.NodeTable;
@@ -141,6 +144,22 @@ public record Listing<T extends Record>(
           NotificationView::name,
           NotificationView::id);
 
+  public static final Listing<GitSourceView> GIT_SOURCES =
+      ofTable(
+          "gitsource",
+          GitSourceView.class,
+          GitSourceFormatter::table,
+          GitSourceView::name,
+          GitSourceView::name);
+
+  public static final Listing<DecryptionKeyView> DECRYPTION_KEYS =
+      ofTable(
+          "decryption-key",
+          DecryptionKeyView.class,
+          (keys, wide, now) -> GitSourceFormatter.keys(keys, now),
+          DecryptionKeyView::name,
+          DecryptionKeyView::name);
+
   public static final Listing<RegistryView> REGISTRIES =
       ofTable(
           "registry",
@@ -222,7 +241,16 @@ public record Listing<T extends Record>(
 
   /** The object kinds that can appear in manifests, in dependency order. */
   public static final List<Listing<?>> MANIFEST_KINDS =
-      List.of(CLUSTERS, NODES, NETWORKS, SECRETS, CONFIGS, POLICIES, NOTIFICATIONS, STACKS);
+      List.of(
+          CLUSTERS,
+          NODES,
+          NETWORKS,
+          SECRETS,
+          CONFIGS,
+          POLICIES,
+          NOTIFICATIONS,
+          GIT_SOURCES,
+          STACKS);
 
   /** All object kinds that commands accept as an argument. */
   private static final List<Listing<?>> ALL =
@@ -258,7 +286,7 @@ public record Listing<T extends Record>(
 
   /** Returns the API path that lists the objects of this kind. */
   public String path() {
-    return kind.endsWith("y")
+    return kind.endsWith("y") && !kind.endsWith("ey")
         ? "/" + kind.substring(0, kind.length() - 1) + "ies"
         : "/" + kind + "s";
   }

@@ -98,7 +98,7 @@ public final class ManifestExporter {
       name = object.at(ambiguous.contains(object.at("hostname").text()) ? "id" : "hostname");
     }
     return DocumentWriter.write(
-        DockerFormat.capitalize(listing.kind()),
+        listing.equals(Listing.GIT_SOURCES) ? "GitSource" : DockerFormat.capitalize(listing.kind()),
         name,
         object.at("labels"),
         spec(listing.kind(), object, detail));
@@ -113,6 +113,7 @@ public final class ManifestExporter {
       case "config" -> content(detail.at("content").text());
       case "policy" -> policySpec(object);
       case "notification" -> notificationSpec(object);
+      case "gitsource" -> object.at("spec").fields();
       default -> throw new IllegalArgumentException("cannot export a manifest for kind " + kind);
     };
   }

@@ -1,11 +1,17 @@
 package dev.skep.cli.command.manifest;
 
+import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ChangeReport;
-import dev.skep.cli.client.DaemonClient;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ImageOptions;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -49,6 +55,18 @@ public final class ApplyCommand extends ClientCommand {
       description = "Wait until all services are running and stable")
   private boolean wait;
 
+  @Option(
+      names = {"-o", "--output"},
+      paramLabel = "FORMAT",
+      description = "Output format: text, or json to report the changes and the outcome")
+  private Format format = Format.text;
+
+  /** Output formats. */
+  enum Format {
+    text,
+    json
+  }
+
   @Override
   public Integer call() throws InterruptedException {
     if (prune && noPrune) {
@@ -61,14 +79,61 @@ public final class ApplyCommand extends ClientCommand {
               + " only with --prune");
     }
     ContextCheck.check(this, manifest);
+    if (format == Format.json) {
+      return applyWithJson(isApplySet ? prune : !noPrune);
+    }
     ManifestUpload upload = new ManifestUpload(invocation(), manifest, parseOptions, images);
-    DaemonClient daemon = daemon();
     ChangeReport changes =
         RecordMapper.read(
-            upload.send(daemon, dryRun, isApplySet ? prune : !noPrune, force), ChangeReport.class);
+            upload.send(daemon(), dryRun, isApplySet ? prune : !noPrune, force),
+            ChangeReport.class);
     print(ChangeFormatter.format(changes, dryRun));
     return wait && !dryRun
-        ? waitOptions.awaitStacks(invocation(), daemon, upload.stacks(), changes)
+        ? waitOptions.awaitStacks(invocation(), daemon(), upload.stacks(), changes)
         : ok();
+  }
+
+  /** Prints one JSON object, unless the daemon's response was lost and the outcome is unknown. */
+  private int applyWithJson(boolean pruned) throws InterruptedException {
+    ManifestUpload upload;
+    Tree report;
+    try {
+      upload = new ManifestUpload(invocation(), manifest, parseOptions, images);
+      report = upload.send(daemon(), dryRun, pruned, force);
+    } catch (CliException | DaemonException e) {
+      if (!(e instanceof DaemonException failure
+          && (failure.isTransient() || failure.hasCode(ErrorResponse.OUTCOME_UNKNOWN)))) {
+        String message = String.valueOf(e.getMessage());
+        printOutcome(
+            Scalar.NULL_VALUE,
+            "rejected",
+            message.isEmpty() ? "invalid manifests; see standard error" : message);
+      }
+      throw e;
+    }
+    ChangeReport changes = RecordMapper.read(report, ChangeReport.class);
+    if (!wait || dryRun) {
+      printOutcome(report, dryRun || DiffFormatter.isEmpty(changes) ? "unchanged" : "applied", "");
+      return ok();
+    }
+    try {
+      waitOptions.withQuiet(true).awaitStacks(invocation(), daemon(), upload.stacks(), changes);
+    } catch (CliException e) {
+      printOutcome(
+          report,
+          waitOptions.failureOutcome(daemon(), upload.stacks(), changes),
+          String.valueOf(e.getMessage()));
+      throw e;
+    }
+    printOutcome(report, "converged", "");
+    return ok();
+  }
+
+  private void printOutcome(Tree report, String outcome, String message) {
+    Map<String, Tree> fields = new LinkedHashMap<>();
+    fields.put("outcome", Tree.of(outcome));
+    fields.put("message", Tree.of(message));
+    fields.putAll(report.fields());
+    println(JsonWriter.pretty(Tree.of(fields)));
   }
 }

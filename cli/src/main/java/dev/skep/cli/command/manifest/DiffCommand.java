@@ -4,11 +4,16 @@ import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.ManifestProblem;
+import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ErrorHandler;
 import dev.skep.cli.command.base.ImageOptions;
+import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -41,34 +46,80 @@ public final class DiffCommand extends ClientCommand {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "Output format: text or json")
+      description = "Output format: text, json or markdown")
   private Format format = Format.text;
+
+  @Option(
+      names = "--source",
+      paramLabel = "SOURCE",
+      description = "Compare with the repository of a Git source instead of local files")
+  private String source = "";
+
+  @Option(
+      names = "--ref",
+      paramLabel = "REF",
+      description = "Branch, tag, full ref or commit ID for --source (default: the source's ref)")
+  private String ref = "";
 
   /** Output formats. */
   enum Format {
     text,
-    json
+    json,
+    markdown
   }
 
   @Override
   public Integer call() {
     try {
-      ContextCheck.check(this, manifest);
-      boolean pruned = manifest.isApplySet(invocation()) ? prune : !noPrune;
-      Tree plan =
-          new ManifestUpload(invocation(), manifest, parseOptions, images)
-              .send(daemon(), true, pruned, false);
+      Tree plan = source.isEmpty() ? planFiles() : planSource();
       ChangeReport changes = RecordMapper.read(plan, ChangeReport.class);
-      if (format == Format.json) {
-        println(JsonWriter.pretty(plan));
-      } else {
-        print(DiffFormatter.format(changes));
-      }
+      print(
+          switch (format) {
+            case text -> DiffFormatter.format(changes);
+            case json -> JsonWriter.pretty(plan) + "\n";
+            case markdown -> DiffFormatter.markdown(changes);
+          });
       invocation().flushOutput();
       return DiffFormatter.isEmpty(changes) ? EXIT_NO_CHANGES : EXIT_CHANGES;
     } catch (CliException | DaemonException failure) {
       ErrorHandler.report(failure, invocation());
       return EXIT_ERROR;
+    }
+  }
+
+  private Tree planFiles() {
+    if (!ref.isEmpty()) {
+      throw CliException.usage("--ref requires --source");
+    }
+    ContextCheck.check(this, manifest);
+    boolean pruned = manifest.isApplySet(invocation()) ? prune : !noPrune;
+    return new ManifestUpload(invocation(), manifest, parseOptions, images)
+        .send(daemon(), true, pruned, false);
+  }
+
+  private Tree planSource() {
+    if (!manifest.isEmpty() || prune || noPrune) {
+      throw CliException.usage(
+          "--source uses the source's files and settings; remove -f, --prune and --no-prune");
+    }
+    ProblemFormatter problems = new ProblemFormatter(List.of(), Map.of());
+    try {
+      Tree plan =
+          daemon()
+              .get(
+                  "/gitsources/"
+                      + DaemonClient.encode(source)
+                      + "/diff?ref="
+                      + DaemonClient.encode(ref));
+      problems.print(
+          RecordMapper.readAll(plan.at("warnings"), ManifestProblem.class), invocation().err());
+      return plan;
+    } catch (DaemonException e) {
+      if (!e.hasCode(ErrorResponse.INVALID_MANIFEST)) {
+        throw e;
+      }
+      problems.print(e.error().problems(), invocation().err());
+      throw CliException.failed("");
     }
   }
 }

@@ -1,16 +1,21 @@
 package dev.skep.cli.command.manifest;
 
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ChangeReport.FieldChange;
 import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Formats planned changes as a diff of objects and their fields. */
 final class DiffFormatter {
   private static final String NOT_SET = "(not set)";
   private static final String FIELD_INDENT = "    ";
+
+  /** GitHub limits a comment to 65,536 characters. */
+  private static final int MAX_MARKDOWN_LENGTH = 60_000;
 
   private DiffFormatter() {}
 
@@ -34,6 +39,28 @@ final class DiffFormatter {
       out.append(TaskPreviewFormatter.format(plan.tasks()));
     }
     return out.append(summary(plan)).append('\n').toString();
+  }
+
+  /** Returns the summary and the diff as Markdown, short enough for a pull request comment. */
+  static String markdown(ChangeReport plan) {
+    String heading = "**" + summary(plan).replace("_", "\\_") + "**\n";
+    String warnings =
+        plan.warnings().stream()
+            .map(warning -> "! " + warning.message() + "\n")
+            .collect(Collectors.joining());
+    if (isEmpty(plan) && warnings.isEmpty()) {
+      return heading;
+    }
+    String text = format(plan);
+    String body =
+        Strings.truncate(
+            warnings + text.substring(0, text.lastIndexOf(summary(plan))), MAX_MARKDOWN_LENGTH);
+    // A value must not be able to close the code block.
+    String fence = "```";
+    while (body.contains(fence)) {
+      fence += "`";
+    }
+    return heading + "\n" + fence + "diff\n" + body.stripTrailing() + "\n" + fence + "\n";
   }
 
   private static String sign(ObjectChange change) {

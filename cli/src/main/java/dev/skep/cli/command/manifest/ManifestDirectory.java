@@ -2,8 +2,11 @@ package dev.skep.cli.command.manifest;
 
 import dev.skep.cli.command.base.CliException;
 import dev.skep.manifests.kinds.ManifestFile;
+import dev.skep.manifests.kinds.ManifestFilter;
+import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,13 +15,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/**
- * Reads the manifests in a directory: all non-hidden files that end in {@code .yml} or {@code
- * .yaml}, except those that the {@link IgnoreFile} lists.
- */
+/** Reads the files in a directory that the {@link ManifestFilter} selects. */
 final class ManifestDirectory {
-  /** Maximum recursion depth, well above that of any real manifest directory. */
-  private static final int MAX_DEPTH = 32;
 
   private ManifestDirectory() {}
 
@@ -53,11 +51,10 @@ final class ManifestDirectory {
    */
   static SortedMap<Path, String> find(String name, Path directory, boolean recursive) {
     SortedMap<Path, String> manifests = new TreeMap<>();
-    IgnoreFile ignored = IgnoreFile.read(name, directory);
-    try (Stream<Path> found = Files.walk(directory, recursive ? MAX_DEPTH : 1)) {
+    ManifestFilter filter = filter(name, directory);
+    try (Stream<Path> found = Files.walk(directory, recursive ? ManifestFilter.MAX_DEPTH : 1)) {
       found
-          .filter(path -> isManifest(directory.relativize(path)))
-          .filter(path -> !ignored.ignores(directory.relativize(path)))
+          .filter(path -> filter.accepts(directory.relativize(path)))
           .filter(Files::isRegularFile)
           .forEach(path ->
               manifests.put(
@@ -69,13 +66,14 @@ final class ManifestDirectory {
     return manifests;
   }
 
-  private static boolean isManifest(Path relative) {
-    for (Path part : relative) {
-      if (part.toString().startsWith(".")) {
-        return false;
-      }
+  private static ManifestFilter filter(String name, Path directory) {
+    Path file = directory.resolve(ManifestFilter.IGNORE_FILE);
+    String displayName = Path.of(name, ManifestFilter.IGNORE_FILE).normalize().toString();
+    byte[] content = Files.exists(file) ? ManifestFiles.readFile(displayName, file) : new byte[0];
+    try {
+      return ManifestFilter.parse(displayName, new String(content, StandardCharsets.UTF_8));
+    } catch (InvalidValueException e) {
+      throw CliException.failed(e.problem());
     }
-    String name = relative.toString();
-    return name.endsWith(".yml") || name.endsWith(".yaml");
   }
 }

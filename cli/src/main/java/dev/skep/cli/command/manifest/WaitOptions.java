@@ -36,6 +36,7 @@ public final class WaitOptions {
   private Duration timeout = Duration.ofMinutes(5);
 
   private boolean quiet = false;
+  private boolean timedOut;
 
   /** Sets whether progress output is suppressed, and returns this object. */
   public WaitOptions withQuiet(boolean suppress) {
@@ -132,6 +133,19 @@ public final class WaitOptions {
         committed + "; check the progress with 'skep stack ps " + stackArgument + "'.");
   }
 
+  /** Returns why {@link #awaitStacks} failed: rolled-back, timed-out or failed. */
+  String failureOutcome(DaemonClient daemon, List<String> stacks, ChangeReport report) {
+    boolean rolledBack =
+        stacks.stream()
+            .map(stack ->
+                DaemonClient.stackPath(stack) + "/services" + changeQuery(report.revision()))
+            .flatMap(path -> daemon.get(path).items().stream())
+            .anyMatch(service ->
+                service.at("outcome").at("state").text().equals("failed")
+                    && service.at("update").at("state").text().startsWith("rollback"));
+    return rolledBack ? "rolled-back" : timedOut ? "timed-out" : "failed";
+  }
+
   /** Returns the names of the services that the stack's files define, keyed by ID. */
   private static Map<String, String> desiredServices(
       String stack, List<ChangeReport.ObjectChange> changes) {
@@ -198,6 +212,9 @@ public final class WaitOptions {
           new ConvergenceWaiter(pollers, display, invocation.clock(), invocation.sleeper());
       ConvergenceWaiter.Result result = waiter.run(timeout);
       waiter.warnings().forEach(warning -> invocation.err().println("warning: " + warning));
+      timedOut =
+          result instanceof ConvergenceWaiter.Result.NotConverged(_, boolean inProgress)
+              && inProgress;
       return switch (result) {
         case ConvergenceWaiter.Result.Converged converged -> ExitCode.OK.number();
         case ConvergenceWaiter.Result.NotConverged notConverged ->

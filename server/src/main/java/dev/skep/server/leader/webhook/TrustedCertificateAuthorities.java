@@ -1,8 +1,10 @@
 package dev.skep.server.leader.webhook;
 
 import io.vertx.core.net.TrustOptions;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -25,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * host's CA bundle, including any added with {@code update-ca-certificates}. They are loaded once,
  * on first use.
  */
-final class TrustedCertificateAuthorities {
+public final class TrustedCertificateAuthorities {
   /** Locations of the CA bundle on Debian, Red Hat, SUSE and their derivatives. */
   private static final List<Path> BUNDLES =
       List.of(
@@ -63,6 +65,23 @@ final class TrustedCertificateAuthorities {
   private X509TrustManager createTrustManager() throws GeneralSecurityException, IOException {
     List<Certificate> all = new ArrayList<>(List.of(trustManagerFor(null).getAcceptedIssuers()));
     all.addAll(loadHostCertificates());
+    return trusting(all);
+  }
+
+  /**
+   * Returns a trust manager for other HTTPS clients of the leader.
+   *
+   * @param ca PEM-encoded CA certificates, or an empty string to trust those of Java and the host
+   */
+  public static X509TrustManager of(String ca) throws GeneralSecurityException, IOException {
+    InputStream pem = new ByteArrayInputStream(ca.getBytes(StandardCharsets.UTF_8));
+    return ca.isEmpty()
+        ? forLocalHost().createTrustManager()
+        : trusting(List.copyOf(CertificateFactory.getInstance("X.509").generateCertificates(pem)));
+  }
+
+  private static X509TrustManager trusting(List<Certificate> all)
+      throws GeneralSecurityException, IOException {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
     for (int i = 0; i < all.size(); i++) {

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 public final class StatusViews {
   /** The kinds of problems, ordered so that causes come before their effects. */
   private static final List<String> KINDS =
-      List.of("cluster", "node", "certificate", "disk", "service");
+      List.of("cluster", "node", "certificate", "disk", "service", "gitsource");
 
   private static final Comparator<Problem> WORST_FIRST =
       Comparator.comparing(Problem::health, HealthView.WORST_FIRST)
@@ -59,6 +59,7 @@ public final class StatusViews {
                 nodes,
                 checks.problems(),
                 RotationProblems.of(state),
+                state.gitSources().map(source -> entry(source, health.of(source))).toList(),
                 services)
             .flatMap(List::stream)
             .filter(problem -> !problem.health().is(HealthView.HEALTHY))

@@ -34,6 +34,7 @@ import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.TcpKeepAlive;
+import dev.skep.server.leader.git.PushWebhook;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
@@ -47,6 +48,7 @@ import io.vertx.core.http.HttpServerRequest;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -62,7 +64,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The server that a manager exposes to other nodes on a single TLS 1.3 port. It provides enrollment
  * to nodes with a join token, sessions and certificate renewal to members, and the API to managers
- * and to users with an access token.
+ * and to users with an access token. It also receives the webhooks of Git servers.
  */
 final class ClusterServer implements AutoCloseable {
 
@@ -94,6 +96,7 @@ final class ClusterServer implements AutoCloseable {
   private final Dispatcher dispatcher;
   private final EnrollmentService enrollment;
   private final NodeTunnels tunnels;
+  private final PushWebhook webhook;
   private final Handler<HttpServerRequest> api;
   private final RejectionLogger rejections;
   private final AuditLog auditLog;
@@ -141,6 +144,7 @@ final class ClusterServer implements AutoCloseable {
       Dispatcher dispatcher,
       EnrollmentService enrollment,
       NodeTunnels tunnels,
+      PushWebhook webhook,
       Handler<HttpServerRequest> api,
       RejectionLogger rejections,
       AuditLog auditLog) {
@@ -150,6 +154,7 @@ final class ClusterServer implements AutoCloseable {
     this.dispatcher = dispatcher;
     this.enrollment = enrollment;
     this.tunnels = tunnels;
+    this.webhook = webhook;
     this.api = api;
     this.rejections = rejections;
     this.auditLog = auditLog;
@@ -202,6 +207,10 @@ final class ClusterServer implements AutoCloseable {
     if (!ConnectionGuard.admits(request)) {
       return;
     }
+    if (String.valueOf(request.path()).startsWith(PushWebhook.PATH)) {
+      webhook.receive(request).thenAccept(response -> respondToWebhook(request, response));
+      return;
+    }
     if (UserRequests.hasCredential(request) && !NODE_PATHS.contains(request.path())) {
       api.handle(request);
       return;
@@ -232,6 +241,14 @@ final class ClusterServer implements AutoCloseable {
     } else {
       peer.ifPresentOrElse(node -> serveMember(node, request), () -> forbid(request));
     }
+  }
+
+  private void respondToWebhook(HttpServerRequest request, PushWebhook.Response response) {
+    if (response.status() == UNAUTHORIZED.code()) {
+      recordRejection(request, UNAUTHORIZED, response.message(), true);
+    }
+    ConnectionGuard.reject(
+        request, response.status(), ApiCodec.encode(Map.of("message", response.message())));
   }
 
   private Optional<Node.Tls> rootsOf(HttpServerRequest request) {

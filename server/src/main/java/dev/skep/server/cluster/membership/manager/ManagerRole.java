@@ -19,6 +19,8 @@ import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.server.leader.git.GitSyncWorker;
+import dev.skep.server.leader.git.PushWebhook;
 import dev.skep.server.leader.volume.VolumeMover;
 import dev.skep.server.leader.webhook.Notifier;
 import dev.skep.server.leader.webhook.WebhookClient;
@@ -170,6 +172,7 @@ public final class ManagerRole implements AutoCloseable {
                 environment.random()));
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
     VolumeMover mover = register(new VolumeMover(access, environment.volumes()));
+    GitSyncWorker git = register(new GitSyncWorker(access, environment.gitSync(), clock));
     ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
     KeyFileUpdater keyFiles =
         register(new KeyFileUpdater(store::state, startup::isReady, files, key, executor));
@@ -180,14 +183,17 @@ public final class ManagerRole implements AutoCloseable {
               peers.committed(committed);
               reconciler.committed(committed);
               mover.committed(committed);
+              git.committed(committed);
               keyFiles.committed(committed);
             },
             () -> {
               peers.savePeers();
               mover.reconcile();
+              git.reconcile();
               keyFiles.request();
             }));
     register(store.leadership().listen(_ -> mover.reconcile()));
+    register(store.leadership().listen(_ -> git.reconcile()));
     Notifier notifier =
         register(
             new Notifier(
@@ -207,6 +213,7 @@ public final class ManagerRole implements AutoCloseable {
                 dispatcher,
                 enrollment,
                 tunnels,
+                new PushWebhook(access),
                 environment.api(),
                 environment.rejections(),
                 environment.auditLog()));

@@ -72,6 +72,9 @@ final class TestNode implements AutoCloseable {
                 _ -> {
                   throw new UnreachableException("test nodes have no volumes");
                 },
+                _ -> {
+                  throw new IllegalStateException("test nodes have no Git sources");
+                },
                 request -> request.response().end("api"),
                 rejections,
                 new InMemoryAuditLog(),

@@ -1,0 +1,134 @@
+package dev.skep.admission.gitsync;
+
+import dev.skep.admission.applyset.SourceRules;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.payload.StackPayloads;
+import dev.skep.api.Id;
+import dev.skep.api.intent.DesiredGitSource;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.Resource;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ResourceReferences;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Admission rules for the commands that manage Git sources. */
+public final class GitSourceAdmission {
+  /** The label of the secrets that were created together with a source. Its value is the name. */
+  private static final String SOURCE_LABEL = "skep.dev/gitsource";
+
+  private GitSourceAdmission() {}
+
+  /**
+   * Creates a source and its secrets.
+   *
+   * @param secrets the staged content of the secrets to create, by name
+   */
+  public static AdmittedRequest create(
+      ClusterState state,
+      Request request,
+      DesiredGitSource desired,
+      Map<String, PayloadVersion> secrets) {
+    if (state.idByName(Kind.GITSOURCE, desired.name()).isPresent()) {
+      throw Rejection.alreadyExists(
+          "Git source %1$s already exists; to change it, edit the output of 'skep get gitsource %1$s -o yaml' and apply it"
+              .formatted(desired.name()));
+    }
+    TransactionBuilder tx = new TransactionBuilder(request, "git add");
+    new TreeMap<>(secrets)
+        .forEach((name, version) -> {
+          StackPayloads.checkName(Kind.SECRET, name);
+          if (state.idByName(Kind.SECRET, name).isPresent()) {
+            throw Rejection.alreadyExists(
+                "secret "
+                    + name
+                    + " already exists; remove it, or choose another name for the source");
+          }
+          StackPayloads.create(
+              tx, Kind.SECRET, name, Map.of(SOURCE_LABEL, desired.name()), version);
+        });
+    SourceRules.create(tx, desired);
+    SourceRules.check(state, tx);
+    return tx.build();
+  }
+
+  /**
+   * Deletes a source, and the secrets that were created with it unless something else uses them.
+   */
+  public static AdmittedRequest remove(ClusterState state, Request request, String ref) {
+    GitSource source = find(state, ref);
+    TransactionBuilder tx = new TransactionBuilder(request, "git rm");
+    SourceRules.delete(state, tx, source, true);
+    Set<String> shared =
+        state
+            .gitSources()
+            .filter(other -> !other.id().equals(source.id()))
+            .flatMap(other -> other.spec().secrets().stream())
+            .collect(Collectors.toSet());
+    List<Resource> created =
+        state
+            .resources(Kind.SECRET)
+            .filter(secret -> source.meta().name().equals(secret.meta().labels().get(SOURCE_LABEL)))
+            .filter(secret -> !shared.contains(secret.meta().name()))
+            .toList();
+    ResourceReferences.in(state).unreferenced(created).forEach(tx::delete);
+    return tx.build();
+  }
+
+  /** Suspends or resumes a source. */
+  public static AdmittedRequest suspend(
+      ClusterState state, Request request, String ref, boolean suspend) {
+    GitSource source = find(state, ref);
+    TransactionBuilder tx = new TransactionBuilder(request, suspend ? "git suspend" : "git resume");
+    if (source.spec().suspend() != suspend) {
+      tx.update(source, source.reconfigure(source.spec().withSuspend(suspend)));
+      tx.event(source, "SourceUpdated", suspend ? "suspended" : "resumed");
+    }
+    return tx.build();
+  }
+
+  /**
+   * Requests that the current commit is applied, even if it has been attempted before.
+   *
+   * @param force whether to confirm changes that would otherwise be rejected as harmful
+   */
+  public static AdmittedRequest sync(
+      ClusterState state, Request request, String ref, boolean force) {
+    GitSource source = find(state, ref);
+    if (source.spec().suspend()) {
+      throw Rejection.failedPrecondition(
+          "Git source %1$s is suspended; run 'skep git resume %1$s'"
+              .formatted(source.meta().name()));
+    }
+    long generation = source.generation() + 1;
+    TransactionBuilder tx = new TransactionBuilder(request, "git sync");
+    tx.update(
+        source, source.withGeneration(generation).withForcedGeneration(force ? generation : 0));
+    return tx.event(source, "SyncRequested", force ? "requested a forced sync" : "requested a sync")
+        .build();
+  }
+
+  /** Requests an immediate poll, which applies only a new commit. */
+  public static AdmittedRequest poll(ClusterState state, Request request, Id id) {
+    TransactionBuilder tx = new TransactionBuilder(request, "webhook");
+    state
+        .gitSource(id)
+        .filter(source -> !source.spec().suspend())
+        .ifPresent(source -> tx.update(source, source.withPollRequests(source.pollRequests() + 1)));
+    return tx.build();
+  }
+
+  /** Finds a source by name, ID or ID prefix, or rejects the request. */
+  public static GitSource find(ClusterState state, String ref) {
+    return ObjectLookup.named(state, Kind.GITSOURCE, GitSource.class, ref);
+  }
+}

@@ -1,0 +1,82 @@
+package dev.skep.admission.gitsync;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.state.ClusterState;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Records the fetch errors and drift of Git sources. An unchanged status writes nothing. */
+public final class StatusAdmission {
+  private StatusAdmission() {}
+
+  /**
+   * Records a failure to read the repository.
+   *
+   * @param polled the source as it was before the poll
+   */
+  public static AdmittedRequest fetchFailed(
+      ClusterState state, Request request, GitSource polled, String reason, String message) {
+    TransactionBuilder tx = new TransactionBuilder(request, GitSource.EVENT_SOURCE);
+    state
+        .gitSource(polled.id())
+        .filter(source -> source.spec().equals(polled.spec()))
+        .ifPresent(source -> {
+          GitSource.@Nullable FetchError old = source.error();
+          GitSource.FetchError error =
+              new GitSource.FetchError(
+                  reason,
+                  message,
+                  polled.generation(),
+                  old == null ? request.receivedAt() : old.since());
+          if (!error.equals(old)) {
+            tx.update(source, source.withError(error));
+          }
+          if (old == null || !old.reason().equals(reason)) {
+            tx.event(source, "FetchFailed", message);
+          }
+        });
+    return tx.build();
+  }
+
+  /** Clears the fetch error of a source. */
+  public static AdmittedRequest fetchSucceeded(ClusterState state, Request request, Id id) {
+    TransactionBuilder tx = new TransactionBuilder(request, GitSource.EVENT_SOURCE);
+    state
+        .gitSource(id)
+        .filter(source -> source.error() != null)
+        .ifPresent(source ->
+            tx.event(source, "FetchRecovered", "the repository is readable again")
+                .update(source, source.withError(null)));
+    return tx.build();
+  }
+
+  /**
+   * Records the differences between the cluster and the latest sync.
+   *
+   * @param checked the source whose latest sync was compared; nothing is written if it has changed
+   */
+  public static AdmittedRequest drift(
+      ClusterState state, Request request, GitSource checked, List<GitSource.Difference> drift) {
+    TransactionBuilder tx = new TransactionBuilder(request, GitSource.EVENT_SOURCE);
+    state
+        .gitSource(checked.id())
+        .filter(source -> source.equals(checked) && !source.drift().equals(drift))
+        .ifPresent(source -> {
+          tx.update(source, source.withDrift(drift));
+          String added =
+              drift.stream()
+                  .filter(difference -> !source.drift().contains(difference))
+                  .map(GitSource.Difference::describe)
+                  .collect(Collectors.joining("; "));
+          if (!added.isEmpty()) {
+            tx.event(source, "DriftDetected", added);
+          }
+        });
+    return tx.build();
+  }
+}

@@ -1,0 +1,256 @@
+package dev.skep.admission.gitsync;
+
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectChange;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.intent.ObjectName;
+import dev.skep.api.intent.SyncAttempt;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.GitCommit;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSync;
+import dev.skep.api.model.GitSync.Outcome;
+import dev.skep.api.model.Resource;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.value.Kind;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Records the result of one attempt to apply a commit. All methods reject the request if the
+ * attempt {@linkplain SyncAttempt#isCurrent is outdated}.
+ *
+ * @param commit the details of the attempt's commit
+ */
+public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
+  /**
+   * Adds the record of the sync to the transaction that applies the commit.
+   *
+   * @param digest the keyed digest of the files that were read
+   * @param warnings the warnings about the manifests
+   */
+  public AdmittedRequest applied(
+      ClusterState state,
+      Request request,
+      AdmittedRequest manifests,
+      String digest,
+      List<String> warnings) {
+    GitSource source = current(state);
+    Map<ObjectName, Resource> written = new HashMap<>();
+    for (Mutation mutation : manifests.transaction().mutations()) {
+      if (mutation instanceof Mutation.Put(Resource resource)) {
+        written.put(ObjectName.of(resource), resource);
+      }
+    }
+    List<String> changes =
+        manifests.changed().stream()
+            .filter(change -> change.kind() != Kind.STACK)
+            .map(ObjectChange::summary)
+            .toList();
+    List<Id> services = servicesToAwait(state, source, manifests, written);
+    GitSync sync =
+        newSync(request, services.isEmpty() ? Outcome.CONVERGED : Outcome.PROGRESSING)
+            .withDigest(digest)
+            .withChanges(changes)
+            .withProblems(
+                Stream.concat(
+                        warnings.stream(),
+                        manifests.warnings().stream().map(AdmissionWarning::message))
+                    .toList())
+            .withServices(services);
+    // The commit can contain the manifest of this source.
+    GitSource updated = (GitSource) written.getOrDefault(ObjectName.of(source), source);
+    List<Event> events = new ArrayList<>(List.of(appliedEvent(source, changes)));
+    if (services.isEmpty()) {
+      events.add(sync.toEvent(source));
+    }
+    return record(source, append(supersede(updated), sync).withDrift(List.of()), events, manifests);
+  }
+
+  /**
+   * Returns the services that the commit changes, and those that the previous commit was still
+   * waiting for. A service that fails for an unrelated reason does not fail every commit, but a new
+   * generation reports on all services.
+   */
+  private static List<Id> servicesToAwait(
+      ClusterState state,
+      GitSource source,
+      AdmittedRequest manifests,
+      Map<ObjectName, Resource> written) {
+    Optional<GitSync> previous =
+        source.lastApplied().filter(sync -> sync.generation() == source.generation());
+    Set<Id> unresolved = Set.copyOf(previous.map(GitSync::services).orElse(List.of()));
+    List<Id> services = new ArrayList<>();
+    for (ObjectChange change : manifests.changes()) {
+      if (change.kind() == Kind.SERVICE && change.action() != ObjectChange.Action.REMOVED) {
+        Optional.ofNullable(written.get(new ObjectName(Kind.SERVICE, change.name())))
+            .or(() -> state.serviceByName(change.name()))
+            .map(Resource::id)
+            .filter(id -> change.isChange() || previous.isEmpty() || unresolved.contains(id))
+            .ifPresent(services::add);
+      }
+    }
+    return services;
+  }
+
+  private GitSource supersede(GitSource source) {
+    return source.withSyncs(
+        source.syncs().stream()
+            .map(sync -> sync.withServices(List.of()))
+            .map(sync ->
+                sync.outcome() == Outcome.PROGRESSING
+                    ? sync.withOutcome(Outcome.SUPERSEDED)
+                        .withMessage(
+                            sync.commit().id().equals(commit.id())
+                                ? "the commit was applied again"
+                                : "commit " + commit.shortId() + " was applied before it converged")
+                    : sync)
+            .toList());
+  }
+
+  private Event appliedEvent(GitSource source, List<String> changes) {
+    String summary = changes.isEmpty() ? "no changes" : String.join("; ", changes);
+    return attempt.selfHeal()
+        ? event(source, "DriftReverted", "restored commit " + commit.shortId() + ": " + summary)
+        : event(
+            source,
+            "CommitApplied",
+            "commit %s by %s (%s): %s"
+                .formatted(commit.shortId(), commit.author(), commit.subject(), summary));
+  }
+
+  /**
+   * Returns whether the commit's files are those of the latest sync. Such a commit is {@linkplain
+   * #unchanged only recorded}, so that it neither repeats a failed rollout nor reverts drift.
+   */
+  public boolean repeatsLatest(String digest) {
+    GitSource source = attempt.source();
+    return !attempt.selfHeal()
+        && !source.spec().resolveImage().equals("always")
+        && source
+            .latest()
+            .filter(
+                sync -> sync.generation() == source.generation() && sync.digest().equals(digest))
+            .isPresent();
+  }
+
+  /** Records a commit that {@linkplain #repeatsLatest repeats the latest sync} with its outcome. */
+  public AdmittedRequest unchanged(ClusterState state, Request request) {
+    GitSource source = current(state);
+    GitSync latest = source.latest().orElseThrow();
+    GitSync sync =
+        latest
+            .withNumber(attempt.number())
+            .withCommit(commit)
+            .withSelfHeal(false)
+            .withAt(request.receivedAt())
+            .withChanges(List.of());
+    GitSource emptied = source.updateSyncs(latest.revision(), old -> old.withServices(List.of()));
+    return record(
+        source, append(emptied, sync), List.of(appliedEvent(source, List.of())), nothing(request));
+  }
+
+  /**
+   * Records that the commit was not applied. Nothing is written if it is still blocked as before.
+   *
+   * @param outcome {@code REJECTED} or {@code BLOCKED}
+   * @param problems at least one error
+   */
+  public AdmittedRequest notApplied(
+      ClusterState state, Request request, Outcome outcome, List<String> problems) {
+    GitSource source = current(state);
+    GitSync sync =
+        newSync(request, outcome).withMessage(problems.getFirst()).withProblems(problems);
+    boolean known =
+        source
+            .latest()
+            .filter(old -> outcome == Outcome.BLOCKED && isRepeatedBy(old, sync))
+            .filter(old -> old.outcome() == outcome && old.problems().equals(sync.problems()))
+            .isPresent();
+    return known && source.error() == null
+        ? nothing(request)
+        : record(
+            source,
+            append(source, sync).withDrift(List.of()),
+            List.of(sync.toEvent(source)),
+            nothing(request));
+  }
+
+  private GitSync newSync(Request request, Outcome outcome) {
+    return new GitSync(
+        attempt.number(),
+        commit,
+        attempt.source().generation(),
+        attempt.selfHeal(),
+        request.receivedAt(),
+        0,
+        "",
+        outcome,
+        "",
+        List.of(),
+        List.of(),
+        List.of());
+  }
+
+  /** Appends a sync. Repeated retries and self-healing replace each other in the history. */
+  private static GitSource append(GitSource source, GitSync sync) {
+    List<GitSync> syncs = new ArrayList<>(source.syncs());
+    if (!syncs.isEmpty() && isRepeatedBy(syncs.getLast(), sync)) {
+      syncs.removeLast();
+    }
+    syncs.add(sync);
+    if (syncs.size() > GitSource.MAX_SYNCS) {
+      // The last applied sync is kept, because it identifies what is running.
+      boolean keepFirst =
+          source.withSyncs(syncs).lastApplied().equals(Optional.of(syncs.getFirst()));
+      syncs.remove(keepFirst ? 1 : 0);
+    }
+    // Self-healing works from memory, so it does not show that the server is reachable.
+    return source.withSyncs(syncs).withError(sync.selfHeal() ? source.error() : null);
+  }
+
+  private static boolean isRepeatedBy(GitSync old, GitSync next) {
+    return old.commit().id().equals(next.commit().id())
+        && old.generation() == next.generation()
+        && (old.outcome() == Outcome.BLOCKED
+            || (old.selfHeal() && next.selfHeal() && next.outcome().isApplied()));
+  }
+
+  private GitSource current(ClusterState state) {
+    return state
+        .gitSource(attempt.source().id())
+        .filter(attempt::isCurrent)
+        .orElseThrow(() -> Rejection.failedPrecondition("the Git source changed during the sync"));
+  }
+
+  private static Event event(GitSource source, String reason, String message) {
+    return Event.of(GitSource.EVENT_SOURCE, source, reason, message);
+  }
+
+  private static AdmittedRequest nothing(Request request) {
+    return new TransactionBuilder(request, GitSource.EVENT_SOURCE).build();
+  }
+
+  private static AdmittedRequest record(
+      GitSource before, GitSource after, List<Event> events, AdmittedRequest base) {
+    Transaction tx = base.transaction();
+    List<Precondition> preconditions = new ArrayList<>(tx.preconditions());
+    preconditions.add(Precondition.unchanged(before));
+    List<Mutation> mutations = new ArrayList<>(tx.mutations());
+    mutations.add(new Mutation.Put(after));
+    events.forEach(event -> mutations.add(new Mutation.EmitEvent(event)));
+    return base.withTransaction(new Transaction(tx.id(), preconditions, mutations, tx.term()));
+  }
+}

@@ -1,0 +1,11 @@
+package dev.skep.api.intent;
+
+import dev.skep.api.model.GitSourceSpec;
+import java.util.Map;
+
+/** A Git source as declared in a manifest. */
+public record DesiredGitSource(String name, Map<String, String> labels, GitSourceSpec spec) {
+  public DesiredGitSource {
+    labels = Map.copyOf(labels);
+  }
+}

@@ -1,0 +1,151 @@
+package dev.skep.api.model;
+
+import dev.skep.api.Withers;
+import dev.skep.api.value.Immutable;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.Strings;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A directory in a Git repository that the leader applies to the cluster (docs/guides/gitops.md).
+ *
+ * @param meta the metadata, including the name and labels
+ * @param spec the configuration
+ * @param generation starts at 1, and increases whenever the current commit must be applied again:
+ *     when a user requests a sync, or the spec changes how commits are applied
+ * @param forcedGeneration the last generation for which a user confirmed harmful changes, or 0
+ * @param pollRequests increases whenever the repository must be polled immediately
+ * @param syncs the most recent syncs, oldest first and at most {@link #MAX_SYNCS}
+ * @param error why the repository cannot be read, or null if the last poll succeeded
+ * @param drift the differences between the cluster and the latest sync, at most {@link #MAX_DRIFT}
+ */
+@Withers
+public record GitSource(
+    Metadata meta,
+    GitSourceSpec spec,
+    long generation,
+    long forcedGeneration,
+    long pollRequests,
+    List<GitSync> syncs,
+    @Nullable FetchError error,
+    List<Difference> drift)
+    implements Resource, GitSourceBuilder.With {
+  /** Maximum number of sources in a cluster. The leader runs one thread for each. */
+  public static final int MAX_SOURCES = 100;
+
+  /** Maximum number of retained syncs. Every status change rewrites all of them. */
+  public static final int MAX_SYNCS = 20;
+
+  /** Maximum number of differences that are stored. Self-healing also reverts the others. */
+  public static final int MAX_DRIFT = 50;
+
+  /** The source of the events about syncs. */
+  public static final String EVENT_SOURCE = "gitsync";
+
+  private static final String ACTOR_PREFIX = "git:";
+
+  public GitSource {
+    syncs = Immutable.list(syncs);
+    drift = Immutable.list(drift);
+  }
+
+  /** Creates a source that has not synced yet. */
+  public static GitSource of(Metadata meta, GitSourceSpec spec) {
+    return new GitSource(meta, spec, 1, 0, 0, List.of(), null, List.of());
+  }
+
+  /** Returns a copy with another spec, which requests the poll or sync that the change needs. */
+  public GitSource reconfigure(GitSourceSpec next) {
+    return next.equals(spec)
+        ? this
+        : withSpec(next)
+            .withGeneration(next.appliesLike(spec) ? generation : generation + 1)
+            .withPollRequests(pollRequests + 1);
+  }
+
+  /** Returns the most recent sync, or empty if there has been none. */
+  public Optional<GitSync> latest() {
+    return syncs.isEmpty() ? Optional.empty() : Optional.of(syncs.getLast());
+  }
+
+  /** Returns the most recent sync that was applied, or empty if there has been none. */
+  public Optional<GitSync> lastApplied() {
+    return syncs.reversed().stream().filter(sync -> sync.outcome().isApplied()).findFirst();
+  }
+
+  /** Returns a copy in which each applied sync of a cluster revision is updated. */
+  public GitSource updateSyncs(long revision, UnaryOperator<GitSync> update) {
+    return withSyncs(
+        syncs.stream()
+            .map(sync ->
+                sync.outcome().isApplied() && sync.revision() == revision
+                    ? update.apply(sync)
+                    : sync)
+            .toList());
+  }
+
+  /**
+   * Returns the user name under which a commit is applied, such as {@code git:prod@1a2b3c4}. Stack
+   * histories, events and the audit log show the commit through this name.
+   */
+  public String actor(String commit) {
+    return ACTOR_PREFIX + meta.name() + "@" + GitCommit.abbreviate(commit);
+  }
+
+  /** Returns whether a user name, or a string that starts with one, belongs to this source. */
+  public boolean isActor(String user) {
+    return user.startsWith(actor(""));
+  }
+
+  /**
+   * A failure to read the repository.
+   *
+   * @param reason the cause as a CamelCase word, such as {@code AuthenticationFailed}
+   * @param message a description that includes the fix
+   * @param generation the source's generation when the poll started
+   * @param since the time of the first of the consecutive failures
+   */
+  public record FetchError(String reason, String message, long generation, Instant since) {
+    /** Maximum length of the message. It can contain an RSA public key. */
+    private static final int MAX_MESSAGE_LENGTH = 1_500;
+
+    public FetchError {
+      message = Strings.storedLine(message, MAX_MESSAGE_LENGTH);
+    }
+  }
+
+  /**
+   * A manual change to an object that the source manages.
+   *
+   * @param kind the object's kind
+   * @param name the object's name
+   * @param field the changed field, or empty if the whole object was added or removed
+   * @param change the values in Git and in the cluster unless they may be confidential, or else a
+   *     word such as "changed" or "removed"
+   * @param author the user and the operation, as in {@code anna: service scale}; empty if unknown
+   */
+  @Withers
+  public record Difference(Kind kind, String name, String field, String change, String author)
+      implements GitSourceDifferenceBuilder.With {
+    public Difference {
+      field = Strings.storedLine(Immutable.string(field), GitSync.MAX_LINE_LENGTH);
+      change = Strings.storedLine(change, GitSync.MAX_LINE_LENGTH);
+      author = Immutable.string(author);
+    }
+
+    /** Returns a one-line description. */
+    public String describe() {
+      return "%s %s: %s%s%s"
+          .formatted(
+              kind.displayName(),
+              name,
+              field.isEmpty() ? "" : field + " ",
+              change,
+              author.isEmpty() ? "" : " (" + author + ")");
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package dev.skep.api.wire.compose;
+
+import dev.skep.api.model.Access;
+import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+
+/** Converts the spec of a Git source to the {@code spec} of its manifest. */
+public final class GitSourceSpecs {
+  private GitSourceSpecs() {}
+
+  /** Returns the manifest's fields, without those that are empty or false. */
+  public static Mapping toTree(GitSourceSpec spec) {
+    Access access = spec.access();
+    return new JsonObjectBuilder()
+        .put("url", Tree.of(spec.url()))
+        .putIfNotEmpty("ref", ref(spec.ref()))
+        .putIfNotEmpty("path", Tree.of(spec.path()))
+        .put("interval", duration(spec.interval()))
+        .put("timeout", duration(spec.timeout()))
+        .putIfNotEmpty("prune", Tree.of(spec.prune()))
+        .putIfNotEmpty("suspend", Tree.of(spec.suspend()))
+        .putIfNotEmpty("selfHeal", Tree.of(spec.selfHeal()))
+        .put("set", Tree.of(spec.set()))
+        .putIfNotEmpty("variables", Tree.ofStringMap(spec.variables()))
+        .putIfNotEmpty("profiles", Tree.ofStrings(spec.profiles()))
+        .put("resolveImage", Tree.of(spec.resolveImage()))
+        .put("role", Tree.of(access.role().wireName()))
+        .putIfNotEmpty("stacks", Tree.ofStrings(access.stacks()))
+        .putIfNotEmpty(
+            "grants", Tree.ofStrings(access.grants().stream().map(Access.Grant::wireName).toList()))
+        .putIfNotEmpty("credentials", RecordMapper.writeSparse(spec.credentials()))
+        .putIfNotEmpty("allowedSigners", Tree.ofStrings(spec.allowedSigners()))
+        .putIfNotEmpty("webhookSecret", Tree.of(spec.webhookSecret()))
+        .build();
+  }
+
+  private static Tree duration(Duration duration) {
+    return Tree.of(duration.toString().substring("PT".length()).toLowerCase(Locale.ROOT));
+  }
+
+  private static Tree ref(String ref) {
+    if (ref.startsWith(GitSourceSpec.BRANCH_PREFIX)) {
+      return Tree.ofStringMap(
+          Map.of("branch", ref.substring(GitSourceSpec.BRANCH_PREFIX.length())));
+    } else if (ref.startsWith(GitSourceSpec.TAG_PREFIX)) {
+      return Tree.ofStringMap(Map.of("tag", ref.substring(GitSourceSpec.TAG_PREFIX.length())));
+    }
+    return Tree.ofStringMap(
+        ref.equals(GitSourceSpec.DEFAULT_BRANCH) ? Map.of() : Map.of("commit", ref));
+  }
+}

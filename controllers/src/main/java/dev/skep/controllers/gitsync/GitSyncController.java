@@ -1,0 +1,80 @@
+package dev.skep.controllers.gitsync;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSync;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.controllers.Controller;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.Plan;
+import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.SyncProgress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** Records whether the last applied commit of a Git source converged, failed or was rolled back. */
+public final class GitSyncController implements Controller<Id, GitSyncController.View> {
+  /** Tasks become stable without a commit, so a rollout is evaluated periodically. */
+  private static final Duration PROGRESSING_INTERVAL = Duration.ofMillis(500);
+
+  /** A failed commit rarely recovers, so it is evaluated less often. */
+  private static final Duration FAILED_INTERVAL = Duration.ofSeconds(10);
+
+  /**
+   * A source whose last applied commit has no final outcome.
+   *
+   * @param state the state from which the health of the commit's services is derived
+   */
+  public record View(ClusterState state, GitSource source, GitSync sync) {}
+
+  @Override
+  public Stream<Id> allKeys(ClusterState state, Observations observations) {
+    return state.gitSources().map(GitSource::id);
+  }
+
+  @Override
+  public Set<Id> affectedKeys(Change change, ClusterState state) {
+    return change.resource() instanceof GitSource source ? Set.of(source.id()) : Set.of();
+  }
+
+  @Override
+  public Optional<View> observe(ClusterState state, Observations observations, Id key) {
+    return state
+        .gitSource(key)
+        .flatMap(source ->
+            source
+                .lastApplied()
+                .filter(sync -> sync.outcome().isOpen())
+                .map(sync -> new View(state, source, sync)));
+  }
+
+  @Override
+  public Plan plan(View view, Instant now) {
+    GitSource source = view.source();
+    GitSync sync = view.sync();
+    SyncProgress progress = SyncProgress.of(new ClusterHealth(view.state(), now), source, sync);
+    GitSync.Outcome outcome = progress.outcome();
+    if (outcome == sync.outcome()) {
+      return Plan.requeueAt(
+          now.plus(outcome == GitSync.Outcome.FAILED ? FAILED_INTERVAL : PROGRESSING_INTERVAL));
+    }
+    UnaryOperator<GitSync> update =
+        old ->
+            old.withOutcome(outcome)
+                .withMessage(progress.message())
+                .withServices(outcome == GitSync.Outcome.CONVERGED ? List.of() : old.services());
+    return Plan.of(
+        List.of(Precondition.unchanged(source)),
+        List.of(
+            new Mutation.Put(source.updateSyncs(sync.revision(), update)),
+            new Mutation.EmitEvent(update.apply(sync).toEvent(source))));
+  }
+}

@@ -1,0 +1,54 @@
+package dev.skep.controllers.health;
+
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSync;
+import dev.skep.api.wire.rest.HealthView;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/** Computes the condition of a Git source. The first rule that applies wins. */
+final class SourceHealth {
+  private SourceHealth() {}
+
+  static HealthView of(ClusterHealth health, GitSource source) {
+    Instant updated = source.meta().updatedAt();
+    GitSource.@Nullable FetchError error = source.error();
+    @Nullable GitSync sync = source.latest().orElse(null);
+    if (source.spec().suspend()) {
+      return HealthView.healthy("Suspended", "syncing is suspended", updated);
+    } else if (error != null && error.generation() == source.generation()) {
+      return HealthView.degraded(error.reason(), error.message(), error.since());
+    } else if (sync == null || error != null || sync.generation() != source.generation()) {
+      return HealthView.progressing("Syncing", "fetching the repository", updated);
+    }
+    String reason = sync.outcome().wireName();
+    String summary = "commit " + sync.commit().shortId() + " " + sync.outcome().phrase();
+    String cause =
+        sync.outcome().isOpen() ? SyncProgress.of(health, source, sync).message() : sync.message();
+    String message = cause.isEmpty() ? summary : summary + ": " + cause;
+    return switch (sync.outcome()) {
+      case PROGRESSING -> HealthView.progressing(reason, message, sync.at());
+      case ROLLED_BACK, FAILED, REJECTED, BLOCKED ->
+          HealthView.degraded(reason, message, sync.at());
+      case CONVERGED, SUPERSEDED ->
+          source.drift().isEmpty()
+              ? HealthView.healthy(reason, message, sync.at())
+              : drifted(source);
+    };
+  }
+
+  private static HealthView drifted(GitSource source) {
+    int others = source.drift().size() - 1;
+    String message =
+        source.drift().getFirst().describe() + (others == 0 ? "" : ", and " + others + " more");
+    return source.spec().selfHeal()
+        ? HealthView.progressing("Drifted", "reverting " + message, source.meta().updatedAt())
+        : HealthView.degraded(
+            "Drifted",
+            message
+                + "; commit the change, or revert it with 'skep git sync "
+                + source.meta().name()
+                + "'",
+            source.meta().updatedAt());
+  }
+}

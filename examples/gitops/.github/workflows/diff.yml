@@ -1,0 +1,33 @@
+# Posts the changes that a pull request would make to the cluster as a comment.
+name: diff
+on: pull_request
+
+permissions:
+  pull-requests: write
+
+jobs:
+  diff:
+    # Pull requests from forks do not receive the token.
+    if: github.event.pull_request.head.repo.full_name == github.repository
+    # The runner needs skep and gh, and must reach port 2377 of a manager.
+    runs-on: self-hosted
+    strategy:
+      fail-fast: false
+      matrix:
+        source: [cluster, staging, production]
+    env:
+      SOURCE: ${{ matrix.source }}
+      NUMBER: ${{ github.event.pull_request.number }}
+    steps:
+      - name: Compare the pull request with the cluster
+        env:
+          SKEP_HOST: ${{ vars.SKEP_HOST }}
+          SKEP_TOKEN: ${{ secrets.SKEP_VIEWER_TOKEN }}
+        run: |
+          printf '## Source %s\n\n' "$SOURCE" > diff.md
+          # Exit code 1 means that there are differences. Only code 2 is an error.
+          skep diff --source "$SOURCE" --ref "refs/pull/$NUMBER/merge" -o markdown >> diff.md || [ $? -eq 1 ]
+      - name: Post the comment
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh pr comment "$NUMBER" --repo "$GITHUB_REPOSITORY" --body-file diff.md

@@ -1,0 +1,6 @@
+# Merges the base file with the settings of this environment.
+apiVersion: skep.dev/v1
+kind: Stack
+metadata:
+  name: shop-staging
+file: [../base/shop.yml, overrides.yml]

@@ -1,0 +1,171 @@
+package dev.skep.manifests.kinds;
+
+import dev.skep.api.intent.DesiredGitSource;
+import dev.skep.api.model.Access;
+import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.value.NameRules;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.manifests.input.UnixPath;
+import dev.skep.manifests.tree.Fields;
+import java.net.URL;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Reads GitSource documents. Referenced secrets are not checked until the source is polled. */
+record GitSourceDocument(Fields spec) {
+  private static final String HOST = "(\\w[\\w.-]*|\\[[0-9a-fA-F:]+])";
+  private static final String USER = "(\\w[\\w.+-]*@)?";
+  private static final String PORT = "(:\\d{1,5})?";
+  private static final String PATH = "[^\\s?#]+";
+
+  /** Keeps a scheme from being read as a host. JGit treats {@code file:/path} as a local path. */
+  private static final String NO_SCHEME = "(?!(?i:file|https?|ssh):)";
+
+  /** Matches HTTP, HTTPS and SSH URLs, and Git's short form {@code user@host:path}. */
+  private static final Pattern URL =
+      Pattern.compile(
+          String.join(
+              "|",
+              "https?://" + HOST + PORT + "/" + PATH,
+              "ssh://" + USER + HOST + PORT + "/" + PATH,
+              NO_SCHEME + USER + HOST + ":(?![/:]/|:)" + PATH));
+
+  private static final Pattern URL_WITH_CREDENTIALS =
+      Pattern.compile("https?://[^/]*@.*|ssh://[^/]*:[^/]*@.*|[^/@]*:[^/]*@.*");
+
+  private static final Duration MIN_DURATION = Duration.ofSeconds(1);
+  private static final Duration MAX_DURATION = Duration.ofHours(24);
+
+  /** Maximum size of the spec in characters of JSON. Every status change stores it again. */
+  private static final int MAX_SPEC_LENGTH = 128 * 1024;
+
+  static DesiredGitSource read(Document document) {
+    ObjectDocuments.checkName(document, NameRules.validateObjectName(document.name()));
+    if (JsonWriter.compact(document.spec().mapping()).length() > MAX_SPEC_LENGTH) {
+      document.reject("'spec' is longer than " + MAX_SPEC_LENGTH + " characters of JSON");
+    }
+    return new DesiredGitSource(
+        document.name(),
+        document.labels(),
+        new GitSourceDocument(document.spec()).read(document.name()));
+  }
+
+  private GitSourceSpec read(String name) {
+    GitSourceSpec defaults = GitSourceSpec.of(url(), name);
+    if (!spec.text("set").isEmpty()) {
+      NameRules.validateObjectName(spec.text("set"))
+          .ifPresent(problem -> spec.reject("set", "invalid set: " + problem));
+    }
+    return new GitSourceSpec(
+        defaults.url(),
+        ref(),
+        path(),
+        duration("interval", defaults.interval()),
+        duration("timeout", defaults.timeout()),
+        spec.isSet("prune"),
+        spec.isSet("suspend"),
+        spec.isSet("selfHeal"),
+        text("set", name),
+        spec.pairs("variables"),
+        spec.texts("profiles"),
+        text("resolveImage", defaults.resolveImage()),
+        access(),
+        credentials(defaults),
+        spec.texts("allowedSigners"),
+        spec.text("webhookSecret"));
+  }
+
+  private String text(String key, String defaultValue) {
+    return spec.text(key).isEmpty() ? defaultValue : spec.text(key);
+  }
+
+  /** The errors do not quote the URL, because it may contain a token. */
+  private String url() {
+    String url = spec.text("url");
+    if (URL_WITH_CREDENTIALS.matcher(url).matches()) {
+      spec.reject(
+          "url",
+          "'url' must not contain a password or token, or a user name for HTTP; remove it, and use"
+              + " 'credentials' instead");
+    } else if (!URL.matcher(url).matches()) {
+      spec.reject(
+          "url",
+          "'url' must have the form https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH");
+    }
+    return url;
+  }
+
+  private String ref() {
+    Fields ref = spec.within("ref");
+    if (!ref.text("branch").isEmpty()) {
+      return GitSourceSpec.BRANCH_PREFIX + ref.text("branch");
+    } else if (!ref.text("tag").isEmpty()) {
+      return GitSourceSpec.TAG_PREFIX + ref.text("tag");
+    }
+    return ref.text("commit").isEmpty() ? GitSourceSpec.DEFAULT_BRANCH : ref.text("commit");
+  }
+
+  private String path() {
+    if (List.of(spec.text("path").split("/")).contains("..")) {
+      spec.reject("path", "'path' must not contain '..'; it is relative to the repository's root");
+    }
+    return UnixPath.clean(spec.text("path")).substring(1);
+  }
+
+  private Duration duration(String key, Duration defaultValue) {
+    Duration value = spec.duration(key).orElse(defaultValue);
+    if (value.compareTo(MIN_DURATION) < 0 || value.compareTo(MAX_DURATION) > 0) {
+      spec.reject(key, "'" + key + "' must be between 1s and 24h");
+    }
+    return value;
+  }
+
+  private Access access() {
+    // An empty list must not fall back to the admin role.
+    String role = text("role", spec.mapping().get("stacks").isPresent() ? "deployer" : "admin");
+    try {
+      Access access =
+          new Access(
+              Access.Role.parse(role),
+              spec.texts("stacks"),
+              spec.texts("grants").stream().map(Access.Grant::parse).collect(Collectors.toSet()));
+      access.findProblem().ifPresent(problem -> spec.reject("stacks", problem));
+      return access;
+    } catch (IllegalArgumentException e) {
+      spec.reject("grants", String.valueOf(e.getMessage()));
+      return Access.NONE;
+    }
+  }
+
+  private GitSourceSpec.Credentials credentials(GitSourceSpec source) {
+    Fields fields = spec.within("credentials");
+    List<String> unused =
+        source.usesSsh() ? List.of("username", "token", "ca") : List.of("sshKey", "knownHosts");
+    for (String key : unused) {
+      if (!fields.text(key).isEmpty()) {
+        fields.reject(
+            key,
+            "'%s' cannot be used with an %s URL; remove it or change 'url'"
+                .formatted(key, source.usesSsh() ? "SSH" : "HTTP"));
+      }
+    }
+    String problem =
+        fields.text("ca").isEmpty()
+            ? ""
+            : NotificationDocument.validateCertificates(fields.text("ca"));
+    if (!problem.isEmpty()) {
+      fields.reject("ca", "'ca' " + problem);
+    }
+    if (source.url().startsWith("http://") && !fields.text("token").isEmpty()) {
+      spec.problems().warning(spec.at("url"), "the token is sent unencrypted; use an https:// URL");
+    }
+    return new GitSourceSpec.Credentials(
+        fields.text("username"),
+        fields.text("token"),
+        fields.text("ca"),
+        fields.text("sshKey"),
+        fields.text("knownHosts").strip());
+  }
+}

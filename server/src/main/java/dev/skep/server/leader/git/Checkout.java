@@ -1,0 +1,203 @@
+package dev.skep.server.leader.git;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.model.GitCommit;
+import dev.skep.manifests.kinds.ManifestFilter;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.security.PublicKey;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import org.apache.sshd.common.config.keys.PublicKeyEntry;
+import org.eclipse.jgit.lib.Config;
+import org.eclipse.jgit.lib.FileMode;
+import org.eclipse.jgit.lib.GpgConfig;
+import org.eclipse.jgit.lib.ObjectId;
+import org.eclipse.jgit.lib.ObjectLoader;
+import org.eclipse.jgit.lib.PersonIdent;
+import org.eclipse.jgit.lib.Repository;
+import org.eclipse.jgit.lib.SignatureVerifiers;
+import org.eclipse.jgit.revwalk.RevCommit;
+import org.eclipse.jgit.revwalk.RevWalk;
+import org.eclipse.jgit.signing.ssh.SigningKeyDatabase;
+import org.eclipse.jgit.treewalk.TreeWalk;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of one commit, in memory. Paths are relative to the root of the repository, and neither
+ * they nor symbolic links can leave it. Not thread-safe.
+ */
+public final class Checkout {
+  /** Maximum number of symbolic links in one path, as on Linux. */
+  private static final int MAX_LINKS = 40;
+
+  private static final int MAX_PATH_BYTES = 4096;
+
+  /** Maximum number of bytes to read in total. Compression can hide far more than this. */
+  private static final long MAX_READ_BYTES = 128L * 1024 * 1024;
+
+  static {
+    SigningKeyDatabase.setInstance(new AnySigningKey());
+  }
+
+  private final Repository repository;
+  private final RevCommit commit;
+  private long bytesRead;
+
+  private record Entry(int type, ObjectId id) {}
+
+  Checkout(Repository repository, ObjectId commitOrTag) throws IOException {
+    this.repository = repository;
+    try (RevWalk walk = new RevWalk(repository)) {
+      commit = walk.parseCommit(commitOrTag);
+    }
+  }
+
+  /** Returns the commit's ID, author and subject. */
+  public GitCommit commit() {
+    @Nullable PersonIdent author = commit.getAuthorIdent();
+    return new GitCommit(
+        commit.name(),
+        author == null ? "" : author.getName() + " <" + author.getEmailAddress() + ">",
+        commit.getShortMessage());
+  }
+
+  /** Returns why the commit is not signed by one of the SSH public keys, or empty if it is. */
+  Optional<String> findSignatureProblem(List<String> allowedSigners) throws IOException {
+    byte @Nullable [] signature = commit.getRawGpgSignature();
+    if (signature == null || SignatureVerifiers.getFormat(signature) != GpgConfig.GpgFormat.SSH) {
+      return Optional.of("the commit has no SSH signature; sign it with a key in allowedSigners");
+    }
+    var result = SignatureVerifiers.verify(repository, new GpgConfig(new Config()), commit);
+    if (result == null || !result.verified() || result.keyUser() == null) {
+      return Optional.of("the commit's signature is invalid; sign it again");
+    }
+    return allowedSigners.stream()
+            .anyMatch(line -> List.of(line.split("\\s+")).contains(result.keyUser()))
+        ? Optional.empty()
+        : Optional.of(
+            "the commit is signed by the key "
+                + result.keyFingerprint()
+                + ", which is not in allowedSigners");
+  }
+
+  /** Returns the paths of the files below a directory, relative to it. Links are not followed. */
+  List<String> list(String directory) throws IOException {
+    Entry start = find(directory);
+    if (start.type() != FileMode.TYPE_TREE) {
+      throw new IOException("it is not a directory");
+    }
+    List<String> files = new ArrayList<>();
+    try (TreeWalk walk = new TreeWalk(repository)) {
+      walk.addTree(start.id());
+      // Directories with equal content share one object, so a small commit can have many paths.
+      for (int visited = 0; walk.next(); visited++) {
+        if (visited == BoundedRepository.MAX_OBJECTS || walk.getPathLength() > MAX_PATH_BYTES) {
+          throw new IOException("it contains too many files, or a path that is too long");
+        } else if (!walk.isSubtree()) {
+          files.add(walk.getPathString());
+        } else if (walk.getDepth() < ManifestFilter.MAX_DEPTH - 1) {
+          walk.enterSubtree();
+        }
+      }
+    }
+    return files;
+  }
+
+  /**
+   * Reads at most the given number of bytes of a file.
+   *
+   * @throws NoSuchFileException if the file does not exist
+   */
+  Bytes read(String path, int maxBytes) throws IOException {
+    Entry entry = find(path);
+    if (entry.type() != FileMode.TYPE_FILE) {
+      throw new IOException("it is a directory");
+    }
+    return Bytes.of(read(entry.id(), maxBytes));
+  }
+
+  private byte[] read(ObjectId blob, int maxBytes) throws IOException {
+    ObjectLoader loader = repository.open(blob);
+    bytesRead += loader.getSize();
+    if (bytesRead > MAX_READ_BYTES) {
+      throw new IOException("the manifests use more than " + MAX_READ_BYTES + " bytes of files");
+    }
+    try (InputStream in = loader.openStream()) {
+      return in.readNBytes(maxBytes);
+    }
+  }
+
+  private Entry find(String path) throws IOException {
+    Deque<String> remaining = new ArrayDeque<>(List.of(path.split("/")));
+    Deque<Entry> parents =
+        new ArrayDeque<>(List.of(new Entry(FileMode.TYPE_TREE, commit.getTree())));
+    int links = 0;
+    while (!remaining.isEmpty()) {
+      String name = remaining.removeFirst();
+      if (name.equals("..")) {
+        parents.removeLast();
+        if (parents.isEmpty()) {
+          throw outside();
+        }
+      } else if (!name.isEmpty() && !name.equals(".")) {
+        Entry entry =
+            child(parents.getLast(), name).orElseThrow(() -> new NoSuchFileException(path));
+        if (entry.type() == FileMode.TYPE_GITLINK) {
+          throw new IOException("it is in a submodule, which is not supported");
+        } else if (entry.type() != FileMode.TYPE_SYMLINK) {
+          parents.addLast(entry);
+        } else if (++links > MAX_LINKS) {
+          throw new IOException("too many levels of symbolic links");
+        } else {
+          String target = new String(read(entry.id(), MAX_PATH_BYTES), StandardCharsets.UTF_8);
+          if (target.startsWith("/")) {
+            throw outside();
+          }
+          List.of(target.split("/")).reversed().forEach(remaining::addFirst);
+        }
+      }
+    }
+    return parents.getLast();
+  }
+
+  private Optional<Entry> child(Entry parent, String name) throws IOException {
+    if (parent.type() != FileMode.TYPE_TREE) {
+      return Optional.empty();
+    }
+    try (TreeWalk walk = TreeWalk.forPath(repository, name, parent.id())) {
+      return Optional.ofNullable(walk)
+          .map(found -> new Entry(found.getRawMode(0) & FileMode.TYPE_MASK, found.getObjectId(0)));
+    }
+  }
+
+  static IOException outside() {
+    return new IOException("it is outside the repository");
+  }
+
+  /**
+   * Reports each signing key as its own user, because JGit can read the allowed keys only from a
+   * file. The caller compares the key of a valid signature with those of its source.
+   */
+  private static final class AnySigningKey implements SigningKeyDatabase {
+    @Override
+    public boolean isRevoked(Repository repository, GpgConfig config, PublicKey key) {
+      return false;
+    }
+
+    @Override
+    public String isAllowed(
+        Repository repository,
+        GpgConfig config,
+        PublicKey key,
+        String namespace,
+        PersonIdent signer) {
+      return PublicKeyEntry.toString(key).split(" ")[1];
+    }
+  }
+}

@@ -1,0 +1,109 @@
+package dev.skep.server.leader.git;
+
+import dev.skep.api.model.GitSourceSpec;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.eclipse.jgit.lib.Ref;
+
+/** Reads Git repositories over HTTP, HTTPS or SSH. All methods block and are thread-safe. */
+public final class GitClient {
+  /** Total timeout for resolving a ref, which also stops a server that sends data slowly. */
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
+
+  /** Total timeout for downloading and reading a commit. */
+  private static final Duration FETCH_TIMEOUT = Duration.ofMinutes(2);
+
+  /** Maximum number of commits that are downloaded at the same time. */
+  private static final int MAX_DOWNLOADS = 3;
+
+  private final Semaphore downloads = new Semaphore(MAX_DOWNLOADS, true);
+
+  /**
+   * An SSH host key.
+   *
+   * @param line the key as a line of {@code known_hosts}
+   * @param fingerprint the SHA-256 fingerprint, as OpenSSH prints it
+   */
+  public record HostKey(String line, String fingerprint) {}
+
+  /** Returns the ID of the commit that the remote's ref points to, without downloading it. */
+  public String poll(GitRemote remote) throws GitException, InterruptedException {
+    return withTimeout(
+        POLL_TIMEOUT,
+        () -> {
+          try (GitConnection connection = new GitConnection(remote)) {
+            return GitConnection.commitOf(connection.resolve(remote.spec().ref()));
+          }
+        });
+  }
+
+  /**
+   * Downloads a commit and reads it on the calling thread.
+   *
+   * @param ref a full ref name, a branch or tag name, or a commit ID
+   */
+  public <T> T fetch(GitRemote remote, String ref, Function<Checkout, T> reader)
+      throws GitException, InterruptedException {
+    Checkout checkout =
+        withTimeout(
+            FETCH_TIMEOUT,
+            () -> {
+              try (GitConnection connection = new GitConnection(remote)) {
+                // A server that hangs usually does so here, where it cannot delay other sources.
+                Ref resolved = connection.resolve(ref);
+                downloads.acquire();
+                try {
+                  return connection.download(resolved);
+                } finally {
+                  downloads.release();
+                }
+              }
+            });
+    return reader.apply(checkout);
+  }
+
+  /** Returns the host key of an SSH server, without authenticating to it. */
+  public HostKey scan(GitSourceSpec spec) throws GitException, InterruptedException {
+    return withTimeout(
+        POLL_TIMEOUT,
+        () -> {
+          try (GitConnection connection = new GitConnection(new GitRemote(spec, "", ""))) {
+            try {
+              connection.resolve(spec.ref());
+            } catch (GitException e) {
+              return connection.hostKeys().rejected().orElseThrow(() -> e);
+            }
+            throw new IllegalStateException("an unknown host key was accepted");
+          }
+        });
+  }
+
+  /** Runs on a virtual thread, because only then does an interrupt abort a blocked socket. */
+  private static <T> T withTimeout(Duration timeout, Callable<T> work)
+      throws GitException, InterruptedException {
+    FutureTask<T> task = new FutureTask<>(work);
+    Thread.ofVirtual().name("skep-git-fetch").start(task);
+    try {
+      return task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException e) {
+      throw new GitException(
+          GitException.Reason.TIMEOUT,
+          "the server did not finish its response in "
+              + timeout.toSeconds()
+              + " s; check the server and the network");
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof GitException failure) {
+        throw failure;
+      }
+      throw new IllegalStateException("cannot read the repository", e.getCause());
+    } finally {
+      task.cancel(true);
+    }
+  }
+}

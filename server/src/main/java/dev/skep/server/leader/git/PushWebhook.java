@@ -1,0 +1,116 @@
+package dev.skep.server.leader.git;
+
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.gitsync.GitSourceAdmission;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.util.TokenBucket;
+import dev.skep.api.value.Kind;
+import dev.skep.server.cluster.store.ClusterAccess;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives the push webhooks of GitHub, GitLab and Gitea. A request with a valid signature only
+ * makes the leader poll, so its body is neither parsed nor buffered.
+ */
+public final class PushWebhook {
+  /** The path of a source's webhook, without the source's name. */
+  public static final String PATH = "/hooks/git/";
+
+  /** Maximum size of a request body, which is GitHub's limit. */
+  private static final long MAX_BODY_BYTES = 25L * 1024 * 1024;
+
+  /** Each accepted request is a Raft write, and a captured request can be replayed. */
+  private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
+
+  private static final String HMAC = "HmacSHA256";
+
+  private final ClusterAccess cluster;
+  private final TokenBucket limiter =
+      new TokenBucket(MIN_INTERVAL, GitSource.MAX_SOURCES, System.nanoTime());
+
+  /** The status code and message with which to respond. */
+  public record Response(int status, String message) {}
+
+  public PushWebhook(ClusterAccess cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Reads a request whose path starts with {@link #PATH}. Call this on its event loop. */
+  public CompletionStage<Response> receive(HttpServerRequest request) {
+    // The response does not reveal whether a source exists.
+    Response denied =
+        new Response(
+            401, "invalid webhook; check the source's name and the webhook secret, and use POST");
+    String name = request.path().substring(PATH.length());
+    if (!request.method().equals(HttpMethod.POST)
+        || !(ObjectLookup.findByName(cluster.store().state(), Kind.GITSOURCE, name).orElse(null)
+            instanceof GitSource source)) {
+      return CompletableFuture.completedStage(denied);
+    }
+    byte[] secret;
+    Mac mac;
+    try {
+      secret =
+          GitRemote.secret(cluster, source.spec().webhookSecret()).getBytes(StandardCharsets.UTF_8);
+      if (secret.length == 0) {
+        return CompletableFuture.completedStage(denied);
+      }
+      mac = Mac.getInstance(HMAC);
+      mac.init(new SecretKeySpec(secret, HMAC));
+    } catch (GitException | GeneralSecurityException e) {
+      return CompletableFuture.completedStage(denied);
+    }
+    request.handler(chunk -> {
+      mac.update(chunk.getBytes());
+      if (request.bytesRead() > MAX_BODY_BYTES) {
+        request.connection().close();
+      }
+    });
+    return request
+        .end()
+        .toCompletionStage()
+        .thenCompose(_ ->
+            isAuthentic(request, secret, HexFormat.of().formatHex(mac.doFinal()))
+                ? requestPoll(source)
+                : CompletableFuture.completedStage(denied));
+  }
+
+  private static boolean isAuthentic(HttpServerRequest request, byte[] secret, String signature) {
+    return hasHeader(
+            request,
+            "X-Hub-Signature-256",
+            ("sha256=" + signature).getBytes(StandardCharsets.UTF_8))
+        || hasHeader(request, "X-Gitea-Signature", signature.getBytes(StandardCharsets.UTF_8))
+        || hasHeader(request, "X-Gitlab-Token", secret);
+  }
+
+  private static boolean hasHeader(HttpServerRequest request, String name, byte[] expected) {
+    @Nullable String value = request.getHeader(name);
+    return value != null && MessageDigest.isEqual(value.getBytes(StandardCharsets.UTF_8), expected);
+  }
+
+  private CompletionStage<Response> requestPoll(GitSource source) {
+    if (!limiter.tryConsume(System.nanoTime())) {
+      return CompletableFuture.completedStage(
+          new Response(429, "too many webhooks; try again later"));
+    }
+    return cluster
+        .submit("webhook", (state, request) -> GitSourceAdmission.poll(state, request, source.id()))
+        .handle((_, failure) ->
+            failure == null
+                ? new Response(
+                    202, source.spec().suspend() ? "the source is suspended" : "sync requested")
+                : new Response(503, "the cluster is unavailable; try again later"));
+  }
+}

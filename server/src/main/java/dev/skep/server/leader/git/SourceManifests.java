@@ -1,0 +1,210 @@
+package dev.skep.server.leader.git;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.intent.ObjectName;
+import dev.skep.api.intent.Problem;
+import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.wire.json.Position;
+import dev.skep.manifests.ReadOptions;
+import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.ReferencedFiles;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.kinds.ManifestFile;
+import dev.skep.manifests.kinds.ManifestFilter;
+import dev.skep.manifests.support.FeatureCheck;
+import dev.skep.manifests.tree.Dialect;
+import dev.skep.manifests.values.InvalidValueException;
+import dev.skep.manifests.yaml.Limits;
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Reads the manifests of a source from a checkout, like {@code skep apply -R} in a fresh clone with
+ * only the source's variables. Invalid content never causes an exception.
+ */
+public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
+  /** The imaginary directory that contains the clone. The parser needs absolute paths. */
+  private static final String MOUNT_POINT = "/.skep-checkout/";
+
+  /** Reads the manifests. The commit must have an allowed signature if {@code verify} is set. */
+  public ReadResult read(boolean verify) {
+    try {
+      if (verify) {
+        verifySignature();
+      }
+      List<ManifestFile> files = files();
+      if (files.isEmpty()) {
+        throw new InvalidValueException(
+            "the commit has no .yml or .yaml files in '/"
+                + spec.path()
+                + "'; check the source's path. Nothing was pruned");
+      }
+      ReadResult result =
+          ApplySetReader.read(files, Environment.of(spec.variables()), this::readFile, options());
+      if (!(result instanceof ReadResult.Accepted accepted)) {
+        return rejected(result.problems());
+      }
+      List<Problem> errors =
+          Stream.concat(relativeMounts(accepted), emptyFiles(files, accepted)).toList();
+      return errors.isEmpty() ? accepted : rejected(errors);
+    } catch (InvalidValueException e) {
+      return rejected(List.of(error(Position.NONE, e.problem())));
+    }
+  }
+
+  /** Returns the objects that the commit declares, or empty if they cannot be determined. */
+  public Optional<Set<ObjectName>> names() {
+    try {
+      verifySignature();
+      List<ManifestFile> files = files();
+      if (files.isEmpty()) {
+        return Optional.of(Set.of());
+      }
+      return ApplySetReader.readNames(files, Environment.of(spec.variables()), options())
+              instanceof ReadResult.Accepted accepted
+          ? Optional.of(Set.copyOf(accepted.state().names()))
+          : Optional.empty();
+    } catch (InvalidValueException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Rewrites the paths in a message so that they are relative to the repository. */
+  public static String relativize(String message) {
+    return message.replaceAll(Pattern.quote(MOUNT_POINT) + "[^/\\s]*/?", "");
+  }
+
+  private ReadOptions options() {
+    return new ReadOptions(
+        "", "", FeatureCheck.ENABLED, Dialect.COMPOSE_SPEC, Set.copyOf(spec.profiles()));
+  }
+
+  private void verifySignature() throws InvalidValueException {
+    try {
+      Optional<String> problem =
+          spec.allowedSigners().isEmpty()
+              ? Optional.empty()
+              : checkout.findSignatureProblem(spec.allowedSigners());
+      if (problem.isPresent()) {
+        throw new InvalidValueException(problem.get());
+      }
+    } catch (IOException e) {
+      throw new InvalidValueException("cannot verify the commit's signature: " + e.getMessage());
+    }
+  }
+
+  /** Returns the directory of the clone, whose name is the default name of a top-level stack. */
+  private String root() {
+    String url = spec.url().replaceFirst("(/?\\.git)?/*$", "");
+    return MOUNT_POINT
+        + url.substring(Math.max(url.lastIndexOf('/'), url.lastIndexOf(':')) + 1)
+        + "/";
+  }
+
+  private List<ManifestFile> files() throws InvalidValueException {
+    String prefix = spec.path().isEmpty() ? "" : spec.path() + "/";
+    List<String> paths;
+    try {
+      paths = checkout.list(spec.path());
+    } catch (NoSuchFileException e) {
+      return List.of();
+    } catch (IOException e) {
+      throw new InvalidValueException("cannot read '/" + spec.path() + "': " + e.getMessage());
+    }
+    String ignoreFile = prefix + ManifestFilter.IGNORE_FILE;
+    ManifestFilter filter =
+        ManifestFilter.parse(
+            ignoreFile, paths.contains(ManifestFilter.IGNORE_FILE) ? text(ignoreFile) : "");
+    List<ManifestFile> files = new ArrayList<>();
+    for (String path : paths) {
+      // The reader reports that there are too many files.
+      if (files.size() <= ApplySetReader.MAX_FILES && accepts(filter, path)) {
+        files.add(
+            new ManifestFile(prefix + path, text(prefix + path), root() + prefix + path, false));
+      }
+    }
+    return files;
+  }
+
+  /** A daemon without a UTF-8 locale cannot represent every name as a path. */
+  private static boolean accepts(ManifestFilter filter, String path) {
+    try {
+      return filter.accepts(Path.of(path));
+    } catch (InvalidPathException e) {
+      return filter.accepts(Path.of(path.replaceAll("[^ -~]", "?")));
+    }
+  }
+
+  private String text(String path) throws InvalidValueException {
+    ReferencedFiles files = checkout::read;
+    return Source.decode(path, files.read("the file", path, Limits.MAX_BYTES).toArray()).text();
+  }
+
+  private Bytes readFile(String path, int maxBytes) throws IOException {
+    if (!path.startsWith(root())) {
+      throw Checkout.outside();
+    }
+    return checkout.read(path.substring(root().length()), maxBytes);
+  }
+
+  /** The repository's files do not exist on the nodes, so such a mount would fail or be empty. */
+  private static Stream<Problem> relativeMounts(ReadResult.Accepted accepted) {
+    return accepted.state().stacks().stream()
+        .flatMap(stack -> stack.services().stream())
+        .filter(service ->
+            service.task().container().mounts().stream()
+                .anyMatch(mount -> (mount.source() + "/").startsWith(MOUNT_POINT)))
+        .map(service ->
+            error(
+                accepted.positionOf(service.name(), List.of("volumes")),
+                "service "
+                    + service.name()
+                    + " mounts a relative path, but the repository's files do not exist"
+                    + " on the nodes; use 'configs', a volume, or an absolute path"));
+  }
+
+  /** A failed script or merge can truncate a file, which must not prune its objects. */
+  private Stream<Problem> emptyFiles(List<ManifestFile> files, ReadResult.Accepted accepted) {
+    return files.stream()
+        .filter(file -> spec.prune() && !accepted.inputs().files().containsKey(file.path()))
+        .filter(file ->
+            file.text()
+                .lines()
+                .map(String::strip)
+                .allMatch(line -> line.isEmpty() || line.startsWith("#") || line.equals("---")))
+        .map(file ->
+            error(
+                Position.of(file.name()),
+                "the file is empty; to prune its objects, delete the file or list it in .skepignore"));
+  }
+
+  private static Problem error(Position at, String message) {
+    return new Problem(Problem.Severity.ERROR, at.file(), at.line(), at.column(), message);
+  }
+
+  private static ReadResult rejected(List<Problem> problems) {
+    return new ReadResult.Rejected(
+        problems.stream()
+            .map(it ->
+                new Problem(
+                    it.severity(),
+                    relativize(it.file()),
+                    it.line(),
+                    it.column(),
+                    relativize(it.message())))
+            .toList(),
+        Inputs.none(),
+        List.of());
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.ops.encryption;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,432 @@
+package dev.skep.server.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.skep.api.model.Access;
+import dev.skep.api.model.Service;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.server.cluster.store.ChangeFeed;
+import dev.skep.server.e2e.GitServer;
+import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.git.GitSyncWorker;
+import dev.skep.server.leader.git.PushWebhook;
+import dev.skep.server.leader.git.SshKeys;
+import dev.skep.server.ops.ManifestSynchronizer;
+import dev.skep.server.ops.Principal;
+import dev.skep.server.ops.images.ImageLookup;
+import dev.skep.server.rest.CliFixture.CliResult;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Syncs from a real {@code git http-backend} with the CLI and an in-memory manager. */
+class CliGitTest {
+  private static final String STACK =
+      """
+      services:
+        web:
+          image: %s
+          deploy:
+            update_config: {monitor: 10ms, failure_action: rollback}
+            rollback_config: {monitor: 10ms}
+      """;
+
+  @TempDir Path directory;
+  private CliFixture cli;
+  private GitServer server;
+  private GitServer.Repository repository;
+  private GitSyncWorker worker;
+  private ChangeFeed feed;
+
+  @BeforeEach
+  void start() {
+    cli = new CliFixture(directory);
+    server = new GitServer(directory.resolve("git"));
+    repository = server.create("deploy");
+    InMemoryManager manager = cli.manager();
+    worker =
+        new GitSyncWorker(
+            manager.cluster(),
+            cluster ->
+                new ManifestSynchronizer(
+                    cluster, new GitClient(), ImageLookup.none(), manager.auditLog()),
+            InstantSource.system());
+    feed = new ChangeFeed(manager.store(), worker::committed, worker::reconcile);
+  }
+
+  @AfterEach
+  void stop() {
+    feed.close();
+    worker.close();
+    server.close();
+    cli.close();
+  }
+
+  private String push(String stack, String image) {
+    return repository.write(stack + "/stack.yml", STACK.formatted(image)).push("Deploy " + image);
+  }
+
+  private CliResult add(String name, String url, String... options) {
+    return cli.skep(
+        Stream.concat(Stream.of("git", "add", name, url, "--timeout=30s"), Stream.of(options))
+            .toArray(String[]::new));
+  }
+
+  private void follow(String name, String... options) {
+    CliResult result = add(name, repository.httpUrl(), options);
+    assertThat(result.code()).as("%s", result).isZero();
+  }
+
+  private CliResult waitFor(String source, String commit) {
+    return cli.skep("wait", "gitsource", source, "--commit", commit, "--timeout=30s");
+  }
+
+  private void awaitStatus(String source, String... texts) {
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(
+            () -> assertThat(cli.runOk("describe", "gitsource", source)).contains(texts));
+  }
+
+  private Service service(String name) {
+    return cli.manager().store().state().serviceByName(name).orElseThrow();
+  }
+
+  @Test
+  void failedCommitIsRolledBackOnceAndDoesNotBlockTheFix() {
+    String first = push("shop", "web:1");
+    follow("prod", "--interval=1s", "--self-heal");
+    assertThat(cli.runOk("stack", "history", "shop")).contains("git:prod@" + first.substring(0, 7));
+
+    CliResult broken = waitFor("prod", push("shop", InMemoryManager.BROKEN_IMAGE));
+    assertThat(broken.code()).isEqualTo(3);
+    assertThat(broken.err()).contains("was rolled back", "shop_web");
+    long rolledBack = service("shop_web").number();
+    CliResult unrelated =
+        waitFor("prod", repository.write("README.md", "text").push("Add a README"));
+    assertThat(unrelated.err()).contains("was rolled back");
+    assertThat(service("shop_web").number()).isEqualTo(rolledBack);
+    assertThat(cli.runOk("describe", "gitsource", "prod")).doesNotContain("Drift");
+
+    assertThat(waitFor("prod", push("shop", "web:2")).out())
+        .contains("image: web:1 → web:2", "converged");
+  }
+
+  @Test
+  void unchangedPollWritesNothingAndBadCommitsChangeNothing() {
+    push("shop", "web:1");
+    follow("prod", "--interval=1s", "--prune");
+    long revision = cli.revision();
+    int requests = server.requests();
+    await().atMost(Duration.ofSeconds(60)).until(() -> server.requests() >= requests + 4);
+    assertThat(cli.revision()).isEqualTo(revision);
+
+    Service before = service("shop_web");
+    Map.of(
+            "services: {web: {imag: web}}", "shop/stack.yml:1:",
+            "services: {web: {image: web, volumes: ['./data:/data']}}", "mounts a relative path",
+            "services: {web: {image: web, env_file: /etc/hostname}}", "outside the repository",
+            "services: {web: {image: '${PATH:?not set}'}}", "not set")
+        .forEach((text, error) -> {
+          String commit = repository.write("shop/stack.yml", text).push("Break it");
+          cli.runOk("git", "sync", "prod", "--detach");
+          assertThat(waitFor("prod", commit).err()).contains("was rejected", error);
+        });
+    repository.delete("shop").push("Delete everything");
+    assertThat(cli.skep("git", "sync", "prod").err()).contains("no .yml or .yaml files");
+    cli.runOk("git", "rm", "prod");
+    assertThat(service("shop_web")).isEqualTo(before);
+  }
+
+  @Test
+  void symbolicLinksWorkOnlyInsideTheRepository() throws IOException {
+    repository.write("base/web.txt", STACK.formatted("web:1")).write("prod/shop/README", "");
+    Path link = repository.directory().resolve("prod/shop/stack.yml");
+    Files.createSymbolicLink(link, Path.of("../../base/web.txt"));
+    repository.push("Add a link");
+    follow("prod", "--path=prod");
+    for (String target : List.of("../../../stack.yml", "/etc/hostname")) {
+      Files.delete(link);
+      Files.createSymbolicLink(link, Path.of(target));
+      repository.push("Change the link");
+      assertThat(cli.skep("git", "sync", "prod").err()).contains("outside the repository");
+    }
+  }
+
+  @Test
+  void driftNamesTheFieldAndAuthorAndIsRevertedBySelfHeal() throws IOException {
+    push("shop", "web:1");
+    follow("prod");
+    cli.runOk("service", "scale", "-d", "shop_web=3");
+    awaitStatus("prod", "Drifted", "deploy.replicas 1 → 3", ": scale");
+    assertThat(cli.skep("diff", "--source=prod", "-o", "markdown").out())
+        .contains("```diff", "deploy.replicas: 3 → 1");
+
+    String manifest = cli.runOk("get", "gitsource", "prod", "-o", "yaml");
+    cli.write("source.yml", manifest.replace("spec:\n", "spec:\n  selfHeal: true\n"));
+    cli.runOk("apply", "-f", "source.yml");
+    awaitStatus("prod", "DriftReverted", "Converged");
+    assertThat(cli.runOk("diff", "--source=prod")).contains("up to date");
+  }
+
+  @Test
+  void stackMovesBetweenSourcesWithoutRestartingInEitherOrder() {
+    push("a/keep-a", "web:1");
+    push("b/keep-b", "web:1");
+    push("a/shop", "web:1");
+    follow("a", "--path=a", "--prune");
+    follow("b", "--path=b", "--prune");
+    Service before = service("shop_web");
+
+    push("b/shop", "web:1");
+    assertThat(cli.skep("git", "sync", "b").err())
+        .contains("is blocked", "b/shop/stack.yml:1", "belongs to Git source a");
+    repository.delete("a/shop").push("Move to b");
+    cli.runOk("git", "sync", "b");
+    cli.runOk("git", "sync", "a");
+
+    repository.delete("b/shop");
+    push("a/shop", "web:1");
+    cli.runOk("git", "sync", "b");
+    cli.runOk("git", "sync", "a");
+    assertThat(service("shop_web")).isEqualTo(before);
+
+    repository.delete("a/shop").push("Remove the shop");
+    assertThat(cli.runOk("git", "sync", "a")).contains("service shop_web removed");
+  }
+
+  @Test
+  void sourceIsLimitedToItsStacksAndSigners() {
+    push("shop", "web:1");
+    assertThat(add("team", repository.httpUrl(), "--stack=team-*").err())
+        .contains("not one of your stacks");
+    assertThat(
+            add("signed", repository.httpUrl(), "--allowed-signers=" + server.allowedSigners())
+                .err())
+        .contains("no SSH signature");
+    repository.commitSigned("Sign it");
+    repository.push();
+    cli.runOk("git", "sync", "signed");
+  }
+
+  @Test
+  void commitSignedByAnotherKeyIsRejected() throws Exception {
+    repository.write("shop/stack.yml", STACK.formatted("web:1")).commitSigned("Sign it");
+    repository.push();
+    cli.write("signers", SshKeys.publicKeyOf(SshKeys.generate()));
+    assertThat(add("prod", repository.httpUrl(), "--allowed-signers=signers").err())
+        .contains("not in allowedSigners");
+  }
+
+  @Test
+  void fetchErrorsNameTheFix() throws IOException {
+    push("shop", "web:1");
+    repository.git("tag", "-a", "v1", "-m", "Release");
+    repository.push();
+    assertThat(add("a", repository.httpUrl(), "--branch=mian").err())
+        .contains("no ref refs/heads/mian");
+    assertThat(add("b", repository.httpUrl() + "-typo").err()).contains("repository not found");
+    assertThat(add("c", "http://127.0.0.1:1/deploy").err()).contains("cannot connect to 127.0.0.1");
+    assertThat(add("d", repository.httpsUrl()).err()).contains("credentials.ca");
+    assertThat(add("e", "https://hunter2@127.0.0.1/deploy").err())
+        .contains("must not contain")
+        .doesNotContain("hunter2");
+    server.requireLogin("git", "right-token");
+    cli.write("token", "wrong-token\n");
+    assertThat(add("f", repository.httpUrl(), "--token-file=token").err())
+        .contains("rejected the token")
+        .doesNotContain("wrong-token");
+    cli.write("token", "right-token\n");
+    CliResult result =
+        add(
+            "g",
+            repository.httpsUrl(),
+            "--token-file=token",
+            "--tag=v1",
+            "--ca=" + server.certificate());
+    assertThat(result.code()).as("%s", result).isZero();
+    cli.runOk("git", "rm", "g");
+    assertThat(cli.runOk("secret", "ls")).contains("git-f-token").doesNotContain("git-g-token");
+  }
+
+  @Test
+  void hangingServerTimesOutWithoutDelayingOtherSources() {
+    try (GitServer hanging = new GitServer(directory.resolve("hanging"))) {
+      hanging.setResponding(false);
+      cli.runOk("git", "add", "slow", hanging.create("slow").httpUrl(), "--detach");
+      push("shop", "web:1");
+      follow("prod");
+      awaitStatus("slow", "Timeout", "check the server");
+    }
+  }
+
+  @Test
+  void diffOfAnotherBranchHidesConfidentialValuesFromViewers() {
+    push("shop", "web:1");
+    follow("prod");
+    repository.git("switch", "-c", "change");
+    repository
+        .write("shop/stack.yml", STACK.formatted("web:2") + "    command: [serve, hunter2]\n")
+        .push("Change it");
+
+    assertThat(viewerDiff("change").toString())
+        .contains("web:2", "command")
+        .doesNotContain("hunter2");
+    assertThat(cli.skep("diff", "--source=prod", "--ref=change").out()).contains("hunter2");
+    assertThat(cli.runOk("service", "ls")).contains("web:1");
+  }
+
+  @Test
+  void diffDoesNotConfirmAViewersGuessOfASecret() throws IOException {
+    String key = cli.runOk("secret", "key", "create", "shop", "--stack=shop").strip();
+    cli.write("plain", "hunter2");
+    repository
+        .write(
+            "shop/stack.yml", STACK.formatted("web:1") + "secrets: {password: {file: password}}\n")
+        .write("shop/password", cli.runOk("secret", "encrypt", "-r", key, "plain"))
+        .push("Add a secret");
+    follow("prod");
+    repository.git("switch", "-c", "change");
+    repository.push("Change nothing");
+    assertThat(viewerDiff("change").changes())
+        .allMatch(change -> change.action().equals("unchanged"));
+
+    for (String guess : List.of("hunter2", cli.runOk("secret", "encrypt", "-r", key, "plain"))) {
+      repository.write("shop/password", guess).push("Guess");
+      assertThat(viewerDiff("change").changes())
+          .anyMatch(change -> change.action().equals("updated"));
+    }
+  }
+
+  private ChangeReport viewerDiff(String ref) {
+    return cli.manager()
+        .operations(cli.vertx())
+        .forPrincipal(new Principal("token:ci", Access.VIEWER, ""))
+        .git()
+        .diff("prod", ref)
+        .toCompletableFuture()
+        .join();
+  }
+
+  @Test
+  void truncatedFileDoesNotPruneItsStack() {
+    push("blog", "web:1");
+    push("shop", "web:1");
+    follow("prod", "--prune");
+    repository.write("shop/stack.yml", "").push("Truncate a file");
+    assertThat(cli.skep("git", "sync", "prod").err())
+        .contains("shop/stack.yml", "the file is empty");
+    assertThat(service("shop_web").isRemoving()).isFalse();
+  }
+
+  @Test
+  void sourceCanStayOnAnOlderCommit() {
+    String first = push("shop", "web:1");
+    push("shop", "web:2");
+    follow("prod", "--commit=" + first);
+    assertThat(cli.runOk("service", "ls")).contains("web:1");
+  }
+
+  @Test
+  void oversizedCommitIsRejected() throws IOException {
+    byte[] noise = new byte[34 * 1024 * 1024];
+    new Random(1).nextBytes(noise);
+    Files.write(repository.directory().resolve("large.bin"), noise);
+    repository.git("config", "core.compression", "0");
+    push("shop", "web:1");
+    assertThat(add("prod", repository.httpUrl()).err()).contains("was rejected", "too large");
+  }
+
+  @Test
+  void onlyAuthenticWebhooksTriggerAPoll() throws Exception {
+    push("shop", "web:1");
+    String secret =
+        add("prod", repository.httpUrl(), "--interval=1h", "--webhook")
+            .out()
+            .replaceFirst("(?s).*Webhook secret: (\\w+).*", "$1");
+    PushWebhook webhook = new PushWebhook(cli.manager().cluster());
+    int port =
+        cli.vertx()
+            .createHttpServer()
+            .requestHandler(request ->
+                webhook
+                    .receive(request)
+                    .thenAccept(
+                        response -> request.response().setStatusCode(response.status()).end()))
+            .listen(0, "127.0.0.1")
+            .await()
+            .actualPort();
+    Mac mac = Mac.getInstance("HmacSHA256");
+    mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
+    String signature = HexFormat.of().formatHex(mac.doFinal("{}".getBytes(StandardCharsets.UTF_8)));
+
+    assertThat(post(port, "prod", "X-Hub-Signature-256", "sha256=00")).isEqualTo(401);
+    assertThat(post(port, "other", "X-Gitlab-Token", secret)).isEqualTo(401);
+    int version = 1;
+    for (var header :
+        Map.of(
+                "X-Hub-Signature-256",
+                "sha256=" + signature,
+                "X-Gitea-Signature",
+                signature,
+                "X-Gitlab-Token",
+                secret)
+            .entrySet()) {
+      String commit = push("shop", "web:" + ++version);
+      assertThat(post(port, "prod", header.getKey(), header.getValue())).isEqualTo(202);
+      assertThat(waitFor("prod", commit).code()).isZero();
+    }
+  }
+
+  private static int post(int port, String source, String header, String value) throws Exception {
+    try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      URI uri = URI.create("http://127.0.0.1:" + port + PushWebhook.PATH + source);
+      return client
+          .send(
+              HttpRequest.newBuilder(uri)
+                  .header(header, value)
+                  .POST(HttpRequest.BodyPublishers.ofString("{}"))
+                  .build(),
+              HttpResponse.BodyHandlers.discarding())
+          .statusCode();
+    }
+  }
+
+  @Test
+  void applyDecryptsSecretsAndReportsItsOutcomeAsJson() throws IOException {
+    String key = cli.runOk("secret", "key", "create", "shop", "--stack=shop").strip();
+    cli.write("plain", "hunter2");
+    cli.runOk("secret", "encrypt", "-r", key, "plain", "-o", "password.age");
+    String secrets = "    secrets: [password]\nsecrets: {password: {file: password.age}}\n";
+    cli.write("stack.yml", STACK.formatted("web:1") + secrets);
+
+    assertThat(cli.skep("apply", "-f", "stack.yml", "-s", "other", "-o", "json").out())
+        .contains("\"outcome\": \"rejected\"");
+    assertThat(cli.runOk("apply", "-f", "stack.yml", "-s", "shop", "-o", "json", "--wait"))
+        .contains("\"outcome\": \"converged\"")
+        .doesNotContain("hunter2");
+    assertThat(cli.runOk("get", "secret", "-o", "json")).contains("\"sizeBytes\": 7,");
+    cli.write("stack.yml", STACK.formatted(InMemoryManager.BROKEN_IMAGE) + secrets);
+    assertThat(cli.skep("apply", "-f", "stack.yml", "-s", "shop", "-o", "json", "--wait").out())
+        .contains("\"outcome\": \"rolled-back\"");
+  }
+}

@@ -1,0 +1,152 @@
+package dev.skep.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.gitsync.GitSourceAdmission;
+import dev.skep.api.intent.DesiredGitSource;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.GitSync;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.Leadership;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Syncs a Git source while users push commits, request syncs and scale services, and while faults
+ * are injected. {@code -Dskep.sim.git.seeds} and {@code -Dskep.sim.git.from} select other seeds.
+ */
+class GitSyncSimulationTest {
+  private static final long FROM = Long.getLong("skep.sim.git.from", 0);
+  private static final long SEEDS = Long.getLong("skep.sim.git.seeds", 10);
+  private static final long FAULT_PHASE_DURATION = 400_000;
+
+  /** Time in milliseconds for a slow fetch, a rollout and the source's timeout. */
+  private static final long SETTLE_TIME = 240_000;
+
+  /** Time in milliseconds for several polls of an unchanged repository. */
+  private static final long STEADY_STATE_DURATION = 30_000;
+
+  private static final GitSourceSpec SPEC =
+      GitSourceSpec.of("https://git.example/prod.git", SimSyncWorker.SOURCE)
+          .withInterval(Duration.ofSeconds(5))
+          .withTimeout(Duration.ofMinutes(1))
+          .withSelfHeal(true);
+
+  @Test
+  void commitsAreAppliedOnceAndInOrderDespiteFaults() {
+    Set<String> observed = new TreeSet<>();
+    for (long seed = FROM; seed < FROM + SEEDS; seed++) {
+      Scenario scenario = new Scenario(seed);
+      try {
+        scenario.run();
+      } catch (InvariantViolation | AssertionError e) {
+        throw new AssertionError(
+            "seed " + seed + ": " + e.getMessage() + "\n" + scenario.world.trace().text(), e);
+      }
+      observed.addAll(scenario.invariant.observed());
+    }
+    if (SEEDS > 1) {
+      assertThat(observed).contains("Converged", "RolledBack", "Rejected", "self-heal");
+    }
+  }
+
+  private static final class Scenario {
+    private final SimWorld world;
+    private final SimRepository repository;
+    private final GitSyncInvariant invariant;
+    private long lastTermWithWorker;
+
+    Scenario(long seed) {
+      world = new SimWorld(seed, Trace.DEFAULT_LIMIT);
+      repository = new SimRepository(world.random());
+      invariant = new GitSyncInvariant(repository);
+      world.invariants().add(invariant);
+    }
+
+    void run() {
+      world.startWithoutOperators();
+      DesiredGitSource desired = new DesiredGitSource(SimSyncWorker.SOURCE, Map.of(), SPEC);
+      submit(
+          "add the source",
+          (state, request) -> GitSourceAdmission.create(state, request, desired, Map.of()));
+      startWorkers();
+      act();
+      runFor(FAULT_PHASE_DURATION);
+      world.stopFaults();
+      assertThat(settle().outcome()).isNotEqualTo(GitSync.Outcome.PROGRESSING);
+
+      repository.pushWorkingCommit();
+      assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.CONVERGED);
+      assertThat(source().drift()).isEmpty();
+      long commits = world.commits();
+      runFor(STEADY_STATE_DURATION);
+      assertThat(world.commits()).as("commits while nothing changes").isEqualTo(commits);
+    }
+
+    /** Returns the sync of the branch's head after it has had time to finish. */
+    private GitSync settle() {
+      runFor(SETTLE_TIME);
+      GitSync sync = source().latest().orElseThrow();
+      assertThat(sync.commit().id()).isEqualTo(repository.head().id());
+      assertThat(sync.generation()).isEqualTo(source().generation());
+      assertThat(source().error()).isNull();
+      return sync;
+    }
+
+    private void startWorkers() {
+      for (SimManager manager : world.managers()) {
+        Leadership.View view = manager.store().leadership().view();
+        if (manager.store().isResponsive() && view.isSelf() && view.term() > lastTermWithWorker) {
+          lastTermWithWorker = view.term();
+          new SimSyncWorker(world, manager, repository).step();
+        }
+      }
+      world.eventQueue().schedule(500, this::startWorkers);
+    }
+
+    private void act() {
+      if (world.isFaultFree()) {
+        return;
+      }
+      SimRandom random = world.random();
+      switch (random.below(8)) {
+        case 0 ->
+            submit(
+                "request a sync",
+                (state, request) ->
+                    GitSourceAdmission.sync(state, request, SimSyncWorker.SOURCE, false));
+        case 1, 2, 3 ->
+            submit(
+                ServiceOperations.scale(
+                    SimRepository.service(random.pick(SimRepository.STACKS)),
+                    random.between(1, 3)));
+        default -> repository.pushAnything();
+      }
+      world.eventQueue().schedule(random.between(100, 30_000), this::act);
+    }
+
+    private void submit(
+        String description, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
+      submit(Operation.of(description, admission, _ -> {}));
+    }
+
+    private void submit(Operation operation) {
+      new Submission(world, "anna", operation, _ -> {}).admit();
+    }
+
+    private void runFor(long millis) {
+      world.runUntil(world.eventQueue().millis() + millis);
+    }
+
+    private GitSource source() {
+      return SimSyncWorker.source(world.consensus().state()).orElseThrow();
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package dev.skep.simulation;
+
+import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** A simulated Git repository with one branch, whose commits each define two stacks. */
+final class SimRepository {
+  static final List<String> STACKS = List.of("shop", "blog");
+
+  /** An image whose containers never start. */
+  static final String CRASHING_IMAGE = "app:crashing";
+
+  private final SimRandom random;
+
+  /** Every commit that the branch has pointed to, oldest first. */
+  private final List<Content> heads = new ArrayList<>();
+
+  /**
+   * The content of a commit.
+   *
+   * @param images the image of the only service in each of the {@link #STACKS}
+   * @param valid false if both stacks publish the same port, which admission rejects
+   */
+  record Content(String id, List<String> images, boolean valid) {
+    String digest() {
+      return images + " " + valid;
+    }
+
+    List<DesiredStack> stacks() {
+      return List.of(stack(0), stack(1));
+    }
+
+    private DesiredStack stack(int index) {
+      String name = STACKS.get(index);
+      ServiceSpec spec =
+          SpecModifier.applyAll(
+              Samples.spec(service(name), 2),
+              SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, name)),
+              SpecModifier.image(images.get(index)),
+              SpecModifier.onFailure(UpdatePolicy.FailureAction.ROLLBACK, 0),
+              valid ? SpecModifier.ports() : SpecModifier.ports(SpecModifier.ingressPort(80, 80)));
+      return new DesiredStack(name, digest(), List.of(spec), List.of(), List.of(), List.of());
+    }
+  }
+
+  SimRepository(SimRandom random) {
+    this.random = random;
+    pushWorkingCommit();
+  }
+
+  static String service(String stack) {
+    return stack + "_web";
+  }
+
+  /** Returns the number of times that the branch has moved. */
+  int position() {
+    return heads.size() - 1;
+  }
+
+  Content head() {
+    return heads.getLast();
+  }
+
+  Content commit(String id) {
+    return heads.stream().filter(commit -> commit.id().equals(id)).findFirst().orElseThrow();
+  }
+
+  /** Pushes a crashing, invalid, empty or working commit, or force-pushes an earlier one. */
+  void pushAnything() {
+    switch (random.below(7)) {
+      case 0 -> push(List.of(newImage(), CRASHING_IMAGE), true);
+      case 1 -> push(List.of(newImage(), newImage()), false);
+      case 2 -> push(head().images(), head().valid());
+      case 3 -> heads.add(random.pick(heads));
+      case 4 -> push(List.of(newImage(), head().images().getLast()), true);
+      default -> pushWorkingCommit();
+    }
+  }
+
+  void pushWorkingCommit() {
+    push(List.of(newImage(), newImage()), true);
+  }
+
+  private String newImage() {
+    return "app:" + heads.size();
+  }
+
+  private void push(List<String> images, boolean valid) {
+    heads.add(new Content(random.id().toString(), images, valid));
+  }
+}
