@@ -276,7 +276,7 @@ public final class GitSourceOperations {
                     .toList()));
   }
 
-  /** Returns the content of each secret by name. Of two secrets with one name, neither is used. */
+  /** Returns the content of each secret by name. A duplicate name gets random content. */
   private static Map<String, Bytes> secretsOf(ReadResult manifests) {
     if (!(manifests instanceof ReadResult.Accepted accepted)) {
       return Map.of();
