@@ -339,6 +339,46 @@ class CliGitTest {
   }
 
   @Test
+  void suspendedSourceAppliesNothingUntilItIsResumed() {
+    push("shop", "web:1");
+    follow("prod", "--interval=1s");
+    cli.runOk("git", "suspend", "prod");
+    String commit = push("shop", "web:2");
+
+    assertThat(cli.skep("wait", "gitsource", "prod", "--commit", commit, "--timeout=3s").code())
+        .isEqualTo(3);
+    assertThat(cli.runOk("service", "ls")).contains("web:1");
+    cli.runOk("git", "resume", "prod");
+    assertThat(waitFor("prod", commit).code()).isZero();
+  }
+
+  @Test
+  void renamedSourceAdoptsItsStacksWithoutChangingThem() {
+    push("shop", "web:1");
+    follow("old", "--prune");
+    Service before = service("shop_web");
+
+    cli.runOk("git", "rm", "old");
+    follow("new", "--prune");
+
+    assertThat(service("shop_web")).isEqualTo(before);
+  }
+
+  @Test
+  void ageFileWithLeadingCommentIsRejected() throws IOException {
+    String key = cli.runOk("secret", "key", "create", "shop", "--stack=shop").strip();
+    cli.write("plain", "hunter2");
+    repository
+        .write(
+            "shop/stack.yml", STACK.formatted("web:1") + "secrets: {password: {file: password}}\n")
+        .write("shop/password", "# note\n" + cli.runOk("secret", "encrypt", "-r", key, "plain"))
+        .push("Add a secret");
+
+    assertThat(add("prod", repository.httpUrl()).err())
+        .contains("cannot decrypt secret shop_password");
+  }
+
+  @Test
   void sourceCanStayOnAnOlderCommit() {
     String first = push("shop", "web:1");
     push("shop", "web:2");

@@ -57,8 +57,8 @@ public record StatusView(
   /**
    * Something that is not healthy.
    *
-   * @param kind {@code cluster}, {@code node}, {@code certificate}, {@code disk}, or {@code
-   *     service}
+   * @param kind {@code cluster}, {@code node}, {@code certificate}, {@code disk}, {@code
+   *     gitsource}, or {@code service}
    * @param id the object's ID; for a certificate or disk, the ID of its node
    * @param name the object's name; for a certificate or disk, the hostname of its node
    * @param health the condition
