@@ -58,6 +58,10 @@
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.shredzone.acme4j</groupId>
+      <artifactId>acme4j-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.exceptionfactory.jagged</groupId>
       <artifactId>jagged-api</artifactId>
     </dependency>
@@ -193,6 +197,7 @@
             <exclude>**/SwarmWorkflowsIT.java</exclude>
             <exclude>**/VolumeMoveIT.java</exclude>
             <exclude>**/VotingIT.java</exclude>
+            <exclude>**/RoutesIT.java</exclude>
             <exclude>**/NetworksIT.java</exclude>
           </excludes>
         </configuration>

@@ -60,6 +60,15 @@ groups:
           summary: "Tasks of service {{ $labels.service }} are failing repeatedly."
           action: "Run 'skep service ps {{ $labels.service }}' and 'skep logs {{ $labels.service }}' to find the cause."
 
+      # A failed renewal makes a route degraded, so this alert fires long before its certificate expires.
+      - alert: RouteUnhealthy
+        expr: max by (route, service) (skep_route_health{state!="ready", reason!="ScaledToZero"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Route {{ $labels.route }} of service {{ $labels.service }} is not ready."
+          action: "Run 'skep route ls --service {{ $labels.service }}' to find the cause."
+
   - name: nodes
     rules:
       - alert: MetricsMissing

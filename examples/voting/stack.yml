@@ -10,6 +10,8 @@ services:
   vote:
     image: ${VOTE_IMAGE:-dockersamples/examplevotingapp_vote}
     ports: ["5000:80"]
+    x-skep:
+      routes: [vote.localhost]            # HTTPS with a certificate from the cluster's CA
     networks: [front]
     healthcheck: &page
       test: [CMD-SHELL, "curl -fs http://127.0.0.1/ || wget -q -O /dev/null http://127.0.0.1/"]

@@ -61,6 +61,10 @@ tags:
   - name: notifications
   - name: gitsources
     description: Manage the Git repositories that the leader applies to the cluster.
+  - name: ingress
+    description: Read the settings of the proxy that serves all routes.
+  - name: routes
+    description: The HTTP routes that the proxy serves, and their certificates.
   - name: decryption-keys
     description: Manage the keys with which managers decrypt the secrets in manifests.
   - name: registries
@@ -1433,6 +1437,65 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/NotificationView" }
         default: { $ref: "#/components/responses/Error" }
+  /ingress:
+    get:
+      tags: [ingress]
+      operationId: inspectIngress
+      summary: Inspect the proxy's settings
+      description: To change the settings, apply a manifest of kind `Ingress` to an apply set.
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The Ingress, or the default settings if the cluster has none.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/IngressView" }
+        default: { $ref: "#/components/responses/Error" }
+  /routes:
+    get:
+      tags: [routes]
+      operationId: listRoutes
+      summary: List routes
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+        - $ref: "#/components/parameters/Change"
+        - name: stack
+          in: query
+          description: Returns only the routes of the stack with this name.
+          schema: { type: string }
+        - name: service
+          in: query
+          description: Returns only the routes of the service with this name or ID.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The routes and their status, sorted by host and then by path.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/RouteView" } }
+        default: { $ref: "#/components/responses/Error" }
+  /routes/{host}/renew:
+    post:
+      tags: [routes]
+      operationId: renewRouteCertificate
+      summary: Request a new certificate
+      description: >-
+        Requests that the leader obtains a new certificate for a host now, even if it is waiting to retry a failed
+        attempt. The response does not wait for the certificate. Only for administrators.
+      parameters:
+        - name: host
+          in: path
+          required: true
+          description: The host name of a route.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The renewal was requested. The response lists the routes of the host.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/RouteView" } }
+        default: { $ref: "#/components/responses/Error" }
   /gitsources:
     get:
       tags: [gitsources]
@@ -1769,7 +1832,7 @@ paths:
         - name: kind
           in: query
           description: The kind of the object to return events for. Requires `ref`.
-          schema: { type: string, enum: [service, stack, node, task, network, secret, config, set, gitsource, cluster] }
+          schema: { type: string, enum: [service, stack, node, task, network, secret, config, set, gitsource, ingress, cluster] }
         - name: ref
           in: query
           description: The ID, unique ID prefix, or name of the object to return events for. Requires `kind`.
@@ -2465,10 +2528,10 @@ components:
       properties:
         kind:
           type: string
-          description: One of `cluster`, `node`, `certificate`, `disk`, `service`, or `gitsource`.
+          description: One of `cluster`, `node`, `certificate`, `disk`, `service`, `route`, or `gitsource`.
         id:
           type: string
-          description: The object's ID. For a certificate or disk, the ID of its node.
+          description: The object's ID. For a certificate or disk, the ID of its node. For a route, its name.
         name:
           type: string
           description: The object's name. For a certificate or disk, the hostname of its node.
@@ -2784,7 +2847,7 @@ components:
           type: object
           description: >-
             The client's rights: `role` (`VIEWER`, `DEPLOYER` or `ADMIN`), the patterns of the `stacks` that a deployer
-            manages, and its `grants`, such as `BIND_MOUNTS`.
+            manages, its `grants`, such as `BIND_MOUNTS`, and the `domains` to which its routes are limited.
     SwarmReconnectRequest:
       description: A request to connect this node to a manager whose address it does not know.
       type: object
@@ -3015,7 +3078,7 @@ components:
           type: string
           description: >-
             The object's kind: `cluster`, `node`, `network`, `secret`, `config`, `policy`, `notification`,
-            `gitsource`, or `service`.
+            `gitsource`, `ingress`, or `service`.
         name:
           type: string
           description: The object's name.
@@ -3310,7 +3373,7 @@ components:
     ServiceViewDetail:
       description: A service together with its spec.
       type: object
-      required: [service, swarm, addresses]
+      required: [service, swarm, addresses, routes]
       properties:
         service:
           $ref: "#/components/schemas/ServiceView"
@@ -3327,6 +3390,10 @@ components:
           items:
             $ref: "#/components/schemas/ServiceViewVirtualAddress"
           description: The service's virtual IP addresses, one per network; empty until they are allocated.
+        routes:
+          type: array
+          items: { $ref: "#/components/schemas/RouteView" }
+          description: The service's HTTP routes and their status.
     ServiceViewVirtualAddress:
       description: A virtual IP address that load-balances across a service's tasks.
       type: object
@@ -3550,7 +3617,7 @@ components:
     TokenView:
       description: An access token, without its credentials.
       type: object
-      required: [id, name, role, stacks, grants, certificate, createdBy, createdAt]
+      required: [id, name, role, stacks, grants, domains, certificate, createdBy, createdAt]
       properties:
         id:
           type: string
@@ -3567,6 +3634,10 @@ components:
           type: array
           items: { type: string }
           description: The exceptions to a deployer's limits, such as `bind-mounts`.
+        domains:
+          type: array
+          items: { type: string }
+          description: The hosts to which a deployer's routes are limited, such as `*.example.com`. Empty for no limit.
         certificate:
           type: boolean
           description: Whether the token has a client certificate.
@@ -3597,6 +3668,10 @@ components:
           type: array
           items: { type: string }
           description: The exceptions to a deployer's limits, such as `bind-mounts`.
+        domains:
+          type: array
+          items: { type: string }
+          description: The hosts to which a deployer's routes are limited, such as `*.example.com`. Empty for no limit.
         ttlSeconds:
           type: integer
           format: int64
@@ -3985,8 +4060,8 @@ components:
         type:
           type: string
           description: >-
-            `peer-unreachable`, `mtu-too-large`, `firewall-broken`, `subnet-conflict`, `address-conflict`, or
-            `network-failed`.
+            `peer-unreachable`, `mtu-too-large`, `firewall-broken`, `subnet-conflict`, `address-conflict`,
+            `network-failed`, or `proxy-failed`.
         message:
           type: string
           description: What is wrong and how to fix it.
@@ -4066,8 +4141,8 @@ components:
         kind:
           type: string
           description: >-
-            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `node`,
-            or `cluster`.
+            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `ingress`,
+            `node`, or `cluster`.
         name:
           type: string
           description: The object's name; a node can also be specified by ID.
@@ -4100,8 +4175,8 @@ components:
         kind:
           type: string
           description: >-
-            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `node`,
-            or `cluster`.
+            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `ingress`,
+            `node`, or `cluster`.
         name:
           type: string
           description: The object's name, or its ID if it has been deleted.
@@ -4306,6 +4381,70 @@ components:
           type: string
           format: date-time
           description: The commit time of the last update.
+    IngressView:
+      description: The settings of the proxy that serves all routes.
+      type: object
+      required: [id, name, spec]
+      properties:
+        id:
+          type: string
+          description: The ID of the Ingress, or empty if the cluster has none and uses the default settings.
+        name:
+          type: string
+          description: The name, which is always `default`.
+        labels:
+          type: object
+          additionalProperties: { type: string }
+          description: The labels of the Ingress.
+        spec:
+          type: object
+          description: The effective settings, in the format of a manifest.
+    RouteView:
+      type: object
+      description: A route and its status.
+      required: [name, url, service, stack, port, redirect, tls, issuer, state, reason, message]
+      properties:
+        name:
+          type: string
+          description: The host and path, such as `shop.example.com/api`.
+        url:
+          type: string
+          description: The URL at which clients reach the route.
+        service:
+          type: string
+          description: The name of the route's service.
+        stack:
+          type: string
+          description: The name of the service's stack, or empty.
+        port:
+          type: integer
+          format: int32
+          description: The port of the service's tasks, or 0 for a redirect.
+        redirect:
+          type: string
+          description: The target of a redirect, or empty.
+        tls:
+          type: string
+          enum: [acme, internal, custom, none]
+          description: The origin of the certificate.
+        issuer:
+          type: string
+          description: The name of the certificate's issuer, or empty if there is no certificate.
+        expiresAt:
+          type: [string, "null"]
+          format: date-time
+          description: The time at which the certificate expires, or null if there is none.
+        state:
+          type: string
+          enum: [ready, pending, degraded, failed]
+          description: >-
+            `pending` while the route is being set up, and `degraded` if it serves requests but needs attention.
+        reason:
+          type: string
+          description: The cause of a state other than `ready` in CamelCase, or empty.
+        message:
+          type: string
+          description: What is wrong and how to fix it, or empty.
     GitSourceView:
       description: A Git source and its status. Secrets appear only by name.
       type: object

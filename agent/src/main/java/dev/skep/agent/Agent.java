@@ -2,6 +2,7 @@ package dev.skep.agent;
 
 import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -60,6 +61,7 @@ public final class Agent implements AutoCloseable {
   private final AgentScheduler scheduler;
   private final NetworkReconciler networks;
   private final Optional<ImageGarbageCollector> images;
+  private final Optional<ProxyManager> proxy;
   private final VolumeReporter volumes;
   private final TaskExecutor taskExecutor;
   private final PayloadStore payloads = new PayloadStore();
@@ -128,6 +130,24 @@ public final class Agent implements AutoCloseable {
       ExecutionContext context,
       LeaseManager leases,
       DataPlane dataPlane) {
+    this(settings, runtime, cache, outbox, context, leases, dataPlane, Optional.empty());
+  }
+
+  /**
+   * Creates an agent that can run the cluster's proxy.
+   *
+   * @param proxy configures proxy tasks; the agent starts it, but does not close it
+   */
+  public Agent(
+      Settings settings,
+      ContainerRuntime runtime,
+      AssignmentCache cache,
+      StatusOutbox outbox,
+      ExecutionContext context,
+      LeaseManager leases,
+      DataPlane dataPlane,
+      Optional<ProxyManager> proxy) {
+    this.proxy = proxy;
     this.settings = settings;
     this.runtime = runtime;
     this.cache = cache;
@@ -155,6 +175,7 @@ public final class Agent implements AutoCloseable {
             runtime,
             payloads,
             networks,
+            proxy,
             name -> images.ifPresent(collector -> collector.pulled(name)),
             this::hasUpdateImage,
             settings);
@@ -173,6 +194,7 @@ public final class Agent implements AutoCloseable {
       networks.preload(cachedState.networks());
       scheduler.schedule(settings.restoreDelay(), this::continueOffline);
     }
+    proxy.ifPresent(manager -> manager.start(workers::wakeAll));
     images.ifPresent(collector -> collector.start(cachedState.images()));
     watches =
         List.of(
@@ -220,7 +242,15 @@ public final class Agent implements AutoCloseable {
         cachedState.tasks().size(),
         rebooted ? " and restarting the tasks that the reboot interrupted" : "");
     networks.restore(cachedState.networks());
+    updateProxyTasks();
     workers.wakeAll();
+  }
+
+  /** Synchronized so that an older list of tasks never replaces a newer one. */
+  private synchronized void updateProxyTasks() {
+    if (workers.hasDesiredState()) {
+      proxy.ifPresent(manager -> manager.setTasks(workers.assigned()));
+    }
   }
 
   /**
@@ -255,7 +285,9 @@ public final class Agent implements AutoCloseable {
    *     session must be restarted
    */
   public boolean assign(Assignments message) {
-    return workers.assign(message);
+    boolean accepted = workers.assign(message);
+    updateProxyTasks();
+    return accepted;
   }
 
   /** Returns whether a task on this node runs only while the managers renew its lease. */
@@ -399,7 +431,7 @@ public final class Agent implements AutoCloseable {
 
   /** Returns whether no tasks are assigned and the last check found no leftover containers. */
   public boolean isIdle() {
-    return workers.isIdle();
+    return workers.isIdle() && proxy.map(ProxyManager::isIdle).orElse(true);
   }
 
   /**

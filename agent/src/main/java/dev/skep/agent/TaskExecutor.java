@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
@@ -33,6 +34,7 @@ final class TaskExecutor {
   private final ContainerRuntime runtime;
   private final PayloadStore payloads;
   private final NetworkReconciler networks;
+  private final Optional<ProxyManager> proxy;
   private final Consumer<String> onImagePulled;
   private final Predicate<AssignedTask> pulledForUpdate;
   private final RuntimeReachability reachability = new RuntimeReachability();
@@ -49,6 +51,7 @@ final class TaskExecutor {
    *
    * @param payloads holds secret and config data
    * @param networks tracks the cluster networks that are available on this node
+   * @param proxy supplies the files of proxy tasks, or empty if they need none
    * @param onImagePulled called with the name of each pulled image that was not already present
    * @param pulledForUpdate returns whether a task's image was pulled for its service's update
    * @param settings the concurrency limits
@@ -57,12 +60,14 @@ final class TaskExecutor {
       ContainerRuntime runtime,
       PayloadStore payloads,
       NetworkReconciler networks,
+      Optional<ProxyManager> proxy,
       Consumer<String> onImagePulled,
       Predicate<AssignedTask> pulledForUpdate,
       Agent.Settings settings) {
     this.runtime = runtime;
     this.payloads = payloads;
     this.networks = networks;
+    this.proxy = proxy;
     this.onImagePulled = onImagePulled;
     this.pulledForUpdate = pulledForUpdate;
     this.taskPermits = new Semaphore(settings.parallelTasks());
@@ -131,7 +136,10 @@ final class TaskExecutor {
    * Returns an empty string if none are missing.
    */
   String describeMissing(AssignedTask task) {
-    return Stream.of(payloads.describeMissing(task), networks.describeMissing(task))
+    return Stream.of(
+            payloads.describeMissing(task),
+            networks.describeMissing(task),
+            proxy.map(manager -> manager.describeMissing(task)).orElse(""))
         .filter(description -> !description.isEmpty())
         .collect(Collectors.joining(", "));
   }
@@ -181,7 +189,8 @@ final class TaskExecutor {
   Optional<Failure> create(AssignedTask task, String note, Consumer<ObservedContainer> onCreated)
       throws RuntimeFailure {
     try {
-      onCreated.accept(runtime.create(task, payloads.payloadsFor(task)));
+      AssignedTask mounted = proxy.map(manager -> manager.withMounts(task)).orElse(task);
+      onCreated.accept(runtime.create(mounted, payloads.payloadsFor(task)));
       return Optional.empty();
     } catch (RuntimeFailure.Rejected e) {
       // A failed pull is the real cause of "No such image", and `service ps` shows only the error.

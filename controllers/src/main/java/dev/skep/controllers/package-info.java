@@ -4,9 +4,9 @@
  * dev.skep.controllers.Plan}.
  *
  * <p>The controllers are in the packages {@code service}, {@code task}, {@code nodeavailability},
- * {@code rollingupdate}, {@code rollback}, {@code network}, {@code gitsync} and {@code gc}, which
- * never import each other. They share the rules in {@code slots}, {@code placement} and {@code
- * health}. The driver in {@code runtime} runs all controllers.
+ * {@code rollingupdate}, {@code rollback}, {@code network}, {@code certificate}, {@code gitsync}
+ * and {@code gc}, which never import each other. They share the rules in {@code slots}, {@code
+ * placement} and {@code health}. The driver in {@code runtime} runs all controllers.
  *
  * <p>Controllers never use threads, clocks or random numbers. The current time is passed as an
  * argument, new IDs are derived deterministically, and every effect is a mutation that the store
@@ -63,6 +63,8 @@
  * <tr><td>Task.desired</td><td>remove: job</td><td>SetDesiredState</td><td>JobController</td></tr>
  * <tr><td>Service</td><td>the update failed</td><td>Put</td><td>RollbackController</td></tr>
  * <tr><td>ServiceRevision</td><td>the update failed</td><td>Put</td><td>RollbackController</td></tr>
+ * <tr><td>Service</td><td>the proxy</td><td>Put</td><td>ProxyController</td></tr>
+ * <tr><td>ServiceRevision</td><td>the proxy</td><td>Put</td><td>ProxyController</td></tr>
  * <tr><td>Service.update</td><td>the update has not failed</td><td>ReportUpdate</td><td>RollingUpdateController</td></tr>
  * <tr><td>Service.update</td><td>the update failed</td><td>ReportUpdate</td><td>RollbackController</td></tr>
  * <tr><td>Service.endpoint</td><td>always</td><td>AllocateService</td><td>AllocationController</td></tr>
@@ -79,6 +81,7 @@
  * <tr><td>Network.status</td><td>node set changed</td><td>AllocateLoadBalancers</td><td>AllocationController</td></tr>
  * <tr><td>Network.waitingOn</td><td>always</td><td>SetWaitReason</td><td>AllocationController</td></tr>
  * <tr><td>GitSource</td><td>an applied commit has an outcome</td><td>Put</td><td>GitSyncController</td></tr>
+ * <tr><td>Certificate</td><td>garbage-collected</td><td>Delete</td><td>CertificateGcController</td></tr>
  * <tr><td>Task</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>Service</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>ServiceRevision</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>

@@ -46,11 +46,13 @@ class LayeringTest {
   private static final String[] CONTROLLER_PACKAGES =
       Stream.of(
               "service",
+              "ingress",
               "task",
               "nodeavailability",
               "rollingupdate",
               "rollback",
               "network",
+              "certificate",
               "gitsync",
               "gc")
           .map(name -> "dev.skep.controllers." + name)
@@ -250,6 +252,7 @@ class LayeringTest {
         "org.bouncycastle..",
         "com.exceptionfactory.jagged..",
         "org.eclipse.jgit..",
+        "org.shredzone.acme4j..",
         "org.apache.sshd..",
         "org.slf4j..",
         "ch.qos.logback..",
@@ -280,7 +283,8 @@ class LayeringTest {
         .and()
         .resideOutsideOfPackages("dev.skep.server.engineproxy", "dev.skep.server.cluster..")
         .and()
-        .haveNameNotMatching(".*\\.(NodeApiClient|WebhookClient|HostTunnelTarget|UnixListener)")
+        .haveNameNotMatching(
+            ".*\\.(NodeApiClient|WebhookClient|AcmeTransport|HostSelfCheck|HostTunnelTarget|UnixListener|MasterSocket)")
         .should()
         .callCodeUnitWhere(
             DescribedPredicate.describe(

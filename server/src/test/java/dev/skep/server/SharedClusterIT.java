@@ -1,6 +1,7 @@
 package dev.skep.server;
 
 import dev.skep.server.e2e.NetworksIT;
+import dev.skep.server.e2e.RoutesIT;
 import dev.skep.server.e2e.SwarmWorkflowsIT;
 import dev.skep.server.e2e.VolumeMoveIT;
 import dev.skep.server.e2e.VotingIT;
@@ -16,5 +17,11 @@ import org.junit.platform.suite.api.Suite;
  * starting a cluster.
  */
 @Suite(failIfNoTests = false) // A run that selects a tag can match none of these classes.
-@SelectClasses({SwarmWorkflowsIT.class, VolumeMoveIT.class, VotingIT.class, NetworksIT.class})
+@SelectClasses({
+  SwarmWorkflowsIT.class,
+  VolumeMoveIT.class,
+  VotingIT.class,
+  RoutesIT.class,
+  NetworksIT.class
+})
 class SharedClusterIT {}

@@ -77,7 +77,8 @@ final class OperationInvariant implements Invariant {
     boolean relevant = effect != null;
     for (Change change : commit.committed().changes()) {
       if (change instanceof Change.Updated(Service old, Service updated)
-          && !old.revision().equals(updated.revision())) {
+          && !old.revision().equals(updated.revision())
+          && !RouteInvariant.isProxy(updated)) {
         ServiceSpec spec = checkSpecChange(old, updated, commit);
         if (effect == null) {
           expected.put(service(updated.meta().name()), of(spec));
@@ -185,7 +186,7 @@ final class OperationInvariant implements Invariant {
     Map<String, String> found = new TreeMap<>();
     state
         .services()
-        .filter(service -> !service.isRemoving())
+        .filter(service -> !service.isRemoving() && !RouteInvariant.isProxy(service))
         .forEach(
             service -> found.put(service(service.meta().name()), of(state, service.revision())));
     state

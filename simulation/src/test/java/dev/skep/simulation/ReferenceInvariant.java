@@ -108,7 +108,8 @@ final class ReferenceInvariant implements Invariant {
   private static boolean secretsAndConfigsExist(ClusterState state, Service service) {
     ContainerSpec container = spec(state, service).container();
     return container.configs().stream().allMatch(file -> configExists(state, file))
-        && container.secrets().stream().allMatch(file -> secretExists(state, file));
+        && state.spec(service.id()).orElseThrow().secrets().stream()
+            .allMatch(file -> secretExists(state, file));
   }
 
   private static TaskSpec spec(ClusterState state, Service service) {

@@ -28,6 +28,9 @@ final class RollbackInvariant implements Invariant {
         spec.update().onFailure() == FailureAction.ROLLBACK
             && update(before).filter(UpdateStatus::isRollback).isEmpty();
     if (!before.revision().equals(after.revision())) {
+      if (RouteInvariant.isProxy(after)) {
+        return; // Its spec follows the ingress settings.
+      }
       require(hasFailed(before), "only a failed update is rolled back", after);
       require(after.previousRevision() == null, "a failed spec is not a rollback target", after);
     } else if (hasFailed(after)) {

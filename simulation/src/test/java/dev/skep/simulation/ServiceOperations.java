@@ -55,7 +55,7 @@ final class ServiceOperations {
             .consensus()
             .state()
             .services()
-            .filter(service -> !service.isRemoving())
+            .filter(service -> !service.isRemoving() && !RouteInvariant.isProxy(service))
             .filter(condition)
             .sorted(Comparator.comparing(Service::id))
             .toList();

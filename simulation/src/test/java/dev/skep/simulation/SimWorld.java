@@ -49,6 +49,7 @@ final class SimWorld {
   private final List<SimManager> managers = new ArrayList<>();
   private final SimConsensus consensus;
   private final ReachabilityTracker reachability = new ReachabilityTracker(this);
+  private final SpecGenerator generator;
   private final List<Operator> operators;
   private final FaultInjector faultInjector;
   private boolean faultsStopped;
@@ -67,10 +68,14 @@ final class SimWorld {
     for (SimHost host : hosts.subList(0, MANAGERS)) {
       addManager(host);
     }
-    SpecGenerator generator = new SpecGenerator(random);
+    generator = new SpecGenerator(random);
     operators =
         List.of(new Operator(this, "anna", generator), new Operator(this, "ben", generator));
     faultInjector = new FaultInjector(this);
+  }
+
+  SpecGenerator generator() {
+    return generator;
   }
 
   private void createHosts(int count) {

@@ -5,6 +5,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.value.WaitPhrases;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Runs one seed through three phases: fault injection, convergence without faults, and a steady
@@ -77,7 +78,13 @@ final class Simulation {
       String trace) {}
 
   static Result run(long seed, int traceLines) {
+    return run(seed, traceLines, _ -> {});
+  }
+
+  /** Runs a seed in a world that the given function has extended. */
+  static Result run(long seed, int traceLines, Consumer<SimWorld> setup) {
     SimWorld world = new SimWorld(seed, traceLines);
+    setup.accept(world);
     int managers = world.managers().size();
     Optional<InvariantViolation> violation = Optional.empty();
     long convergedAfter = 0;

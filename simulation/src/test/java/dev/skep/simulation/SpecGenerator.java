@@ -10,6 +10,7 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -63,6 +64,7 @@ final class SpecGenerator {
   private final double volumeProbability;
   private final Map<String, List<Mount>> mounts = new HashMap<>();
   private int manifestCount;
+  private double routeProbability;
 
   SpecGenerator(SimRandom random) {
     this.random = random;
@@ -77,6 +79,11 @@ final class SpecGenerator {
   /** Returns the name of one of the four test images. */
   static String image(int number) {
     return "image:" + number;
+  }
+
+  /** Gives some services routes from now on. Without this call, a seed has no routes. */
+  void enableRoutes() {
+    routeProbability = random.pick(List.of(0.15, 0.5));
   }
 
   /** Returns the history of recent requests. */
@@ -219,7 +226,22 @@ final class SpecGenerator {
         isJob(mode) ? UpdatePolicy.defaults() : singleton ? stopFirst(policy()) : policy(),
         singleton ? stopFirst(policy()) : policy(),
         endpoint(),
-        dependencies);
+        dependencies,
+        routes(mode, secrets),
+        List.of());
+  }
+
+  /** Generates at most one route, from so few names that services compete for them. */
+  private List<Route> routes(Mode mode, List<FileReference> secrets) {
+    if (routeProbability == 0 || isJob(mode) || !random.withProbability(routeProbability)) {
+      return List.of();
+    }
+    Route route =
+        Route.of(random.pick(List.of("shop.example.com", "blog.example.com")), 80)
+            .withPath(random.pick(List.of("/", "/api")))
+            .withTls(random.withProbability(0.1) ? Route.Tls.NONE : Route.Tls.AUTO);
+    return List.of(
+        secrets.isEmpty() ? route : route.withBasicAuth(Route.secret(secrets.getFirst().name())));
   }
 
   /**

@@ -82,6 +82,23 @@ public record ExampleImages(
               "GRAFANA_IMAGE",
               Image.of("skep/monitoring:grafana", "skep-pause").port(3000)));
 
+  /**
+   * The images for routes: HAProxy in two tags, and the backend that the {@code skep-echo} script
+   * describes.
+   */
+  public static final ExampleImages ROUTES =
+      new ExampleImages(
+          "routes",
+          List.of("haproxy", "python3-minimal"),
+          List.of("bin/skep-echo"),
+          Map.of(
+              "PROXY_IMAGE",
+              Image.of("skep/routes:haproxy", "haproxy"),
+              "NEXT_PROXY_IMAGE",
+              Image.of("skep/routes:haproxy-next", "haproxy").label("release", "next"),
+              "ECHO_IMAGE",
+              Image.of("skep/routes:echo", "skep-echo")));
+
   public ExampleImages {
     packages = List.copyOf(packages);
     files = List.copyOf(files);
@@ -103,5 +120,16 @@ public record ExampleImages(
     Map<String, String> variables = new TreeMap<>();
     images.forEach((variable, image) -> variables.put(variable, target.reference(image.name())));
     return variables;
+  }
+
+  /** Publishes the proxy image of {@link #ROUTES}, and returns a manifest that selects it. */
+  public static String publishProxy(TestBed bed, Path cacheDirectory) {
+    return """
+    apiVersion: skep.dev/v1
+    kind: Ingress
+    metadata: {name: default}
+    spec: {image: "%s"}
+    """
+        .formatted(ROUTES.publish(bed, cacheDirectory).get("PROXY_IMAGE"));
   }
 }

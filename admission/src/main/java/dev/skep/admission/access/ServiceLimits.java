@@ -8,10 +8,12 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ServiceRoute;
 import dev.skep.api.value.Kind;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +31,7 @@ record ServiceLimits(ClusterState state, Access access, Map<Id, Resource> writte
     List<RequiredGrant> required = new ArrayList<>(HostAccess.of(spec));
     ContainerSpec container = spec.task().container();
     addNetworks(spec, required);
-    addFiles(Kind.SECRET, container.secrets(), required);
+    addFiles(Kind.SECRET, spec.secrets(), required);
     addFiles(Kind.CONFIG, container.configs(), required);
     for (Mount mount : container.mounts()) {
       if (mount.type() == Mount.Type.VOLUME && !mount.source().isEmpty()) {
@@ -47,7 +49,36 @@ record ServiceLimits(ClusterState state, Access access, Map<Id, Resource> writte
         problems.add("its dependency " + dependency.service() + " is outside your stacks");
       }
     }
+    spec.routes().forEach(route -> checkRoute(spec, route).ifPresent(problems::add));
     return problems;
+  }
+
+  /**
+   * A route receives the cookies of its host, so a deployer can add one to the host of another
+   * stack only if the host is one of the deployer's domains.
+   */
+  private Optional<String> checkRoute(ServiceSpec spec, Route route) {
+    if (!access.domains().isEmpty()) {
+      return access.mayRoute(route.host())
+          ? Optional.empty()
+          : Optional.of(
+              "host %s is not one of your domains (%s)"
+                  .formatted(route.host(), String.join(", ", access.domains())));
+    }
+    List<ServiceRoute> existing = state.routes(route.host());
+    boolean isNew =
+        existing.stream()
+            .noneMatch(other ->
+                other.serviceName().equals(spec.name())
+                    && other.route().path().equals(route.path()));
+    boolean isShared =
+        existing.stream()
+            .anyMatch(other -> state.service(other.service()).filter(this::manages).isEmpty());
+    return isNew && isShared
+        ? Optional.of(
+            "host %s has routes outside your stacks; ask an administrator to add it to your domains"
+                .formatted(route.host()))
+        : Optional.empty();
   }
 
   /**
@@ -68,7 +99,7 @@ record ServiceLimits(ClusterState state, Access access, Map<Id, Resource> writte
   }
 
   private void addNetworks(ServiceSpec spec, List<RequiredGrant> required) {
-    if (spec.task().networks().isEmpty() && !spec.endpoint().usesRoutingMesh()) {
+    if (spec.task().networks().isEmpty() && !spec.usesIngressNetwork()) {
       required.add(
           new RequiredGrant(
               Grant.EXTERNAL_NETWORKS,

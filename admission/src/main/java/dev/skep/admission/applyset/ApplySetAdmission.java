@@ -14,6 +14,7 @@ import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.admission.stack.StackTransition;
 import dev.skep.api.intent.DesiredCluster;
+import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
@@ -21,6 +22,7 @@ import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
@@ -98,6 +100,10 @@ public final class ApplySetAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "delete");
     ApplySetAdmission admission = new ApplySetAdmission(state, tx, set, Set.of());
     admission.remove(toRemove);
+    if (toRemove.stream().anyMatch(object -> object.kind() == Kind.INGRESS)) {
+      // The proxy returns to the default ports, which a service may publish by now.
+      PortTransfers.checkAndReorder(state, tx);
+    }
     admission.write("SetRemoved");
     return tx.build();
   }
@@ -118,6 +124,10 @@ public final class ApplySetAdmission {
     desired
         .sources()
         .forEach(it -> attributeTo(Kind.GITSOURCE, it.name(), () -> objects.apply(it)));
+    @Nullable DesiredIngress ingress = desired.ingress();
+    if (ingress != null) {
+      attributeTo(Kind.INGRESS, Ingress.NAME, () -> objects.apply(ingress));
+    }
   }
 
   private void applyPayloads(

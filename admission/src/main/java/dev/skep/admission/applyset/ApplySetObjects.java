@@ -7,12 +7,14 @@ import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
 import dev.skep.api.intent.DesiredGitSource;
+import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredNotification;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredPolicy;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Notification;
@@ -28,8 +30,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the networks, secrets, configs, policies, notifications and Git sources that do not
- * belong to a stack.
+ * Applies the networks, secrets, configs, policies, notifications, Git sources and Ingress that do
+ * not belong to a stack.
  */
 record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMembers members) {
   /** Creates or updates a network. */
@@ -100,6 +102,21 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
       tx.updateIfChanged(before, after);
     } else {
       members.claim(SourceRules.create(tx, desired));
+    }
+  }
+
+  /** Creates or replaces the proxy's settings. */
+  void apply(DesiredIngress desired) {
+    if (ObjectLookup.findByName(state, Kind.INGRESS, Ingress.NAME).orElse(null)
+        instanceof Ingress before) {
+      Ingress after = new Ingress(before.meta().withLabels(desired.labels()), desired.spec());
+      members.claim(after);
+      tx.updateIfChanged(before, after);
+    } else {
+      Ingress created =
+          new Ingress(tx.newMetadata(Kind.INGRESS, Ingress.NAME, desired.labels()), desired.spec());
+      members.claim(created);
+      tx.create(created, FieldDiff.created(created));
     }
   }
 

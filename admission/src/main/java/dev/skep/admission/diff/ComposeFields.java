@@ -1,6 +1,7 @@
 package dev.skep.admission.diff;
 
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -8,12 +9,15 @@ import dev.skep.api.model.Notification;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.validation.rules.ComposePaths;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.compose.ComposeRoutes;
 import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.api.wire.compose.GitSourceSpecs;
+import dev.skep.api.wire.compose.IngressSpecs;
 import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
@@ -60,7 +64,8 @@ final class ComposeFields {
   /** Returns the flattened fields of a service. */
   static SortedMap<String, String> of(ServiceSpec spec) {
     ComposeFields service = new ComposeFields();
-    service.addRecord("", "", ApiCodec.toTree(spec));
+    service.addRecord("", "", ApiCodec.toTree(spec.withRoutes(List.of())));
+    spec.routes().forEach(service::addRoute);
     service.fields.remove("name");
     service.fields.remove("swarm_syntax");
     service.fields.keySet().removeIf(path -> path.startsWith("local_build."));
@@ -84,8 +89,8 @@ final class ComposeFields {
   }
 
   /**
-   * Returns the flattened fields of a node, network, secret, config, policy, notification or
-   * source.
+   * Returns the flattened fields of a node, network, secret, config, policy, notification, source
+   * or Ingress.
    */
   static SortedMap<String, String> of(Resource resource) {
     ComposeFields object = new ComposeFields();
@@ -97,6 +102,8 @@ final class ComposeFields {
       case Notification notification -> object.addNotification(notification.spec());
       case GitSource source ->
           GitSourceSpecs.toTree(source.spec()).fields().forEach(object::addSchema);
+      case Ingress ingress ->
+          IngressSpecs.toTree(ingress.spec()).fields().forEach(object::addSchema);
       case Node node -> {
         object.put("availability", node.availability().name().toLowerCase(Locale.ROOT));
         object.put("role", node.role().name().toLowerCase(Locale.ROOT));
@@ -108,6 +115,21 @@ final class ComposeFields {
         .labels()
         .forEach((name, value) -> object.put("labels." + name, quoteIfEmpty(value)));
     return object.fields;
+  }
+
+  /** Adds a route's port or redirect, and those of its other keys that differ from the default. */
+  private void addRoute(Route route) {
+    String path = "x-skep.routes[" + route.name() + "].";
+    Map<String, Object> defaults =
+        ComposeRoutes.of(Route.of(route.host(), 0).withPath(route.path()));
+    ComposeRoutes.of(route)
+        .forEach((key, value) -> {
+          if (!value.equals(defaults.get(key))) {
+            put(path + key, value.toString());
+          }
+        });
+    ComposeRoutes.secrets(route)
+        .forEach((key, file) -> put(path + key + ".content", ComposeValues.digest(file.digest())));
   }
 
   private void addPolicy(Policy policy) {

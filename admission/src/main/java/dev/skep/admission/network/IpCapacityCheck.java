@@ -4,6 +4,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.LoadBalancer;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -74,7 +75,11 @@ public final class IpCapacityCheck {
         .forEach(revision -> affectedNetworks.addAll(revision.spec().addressedNetworks()));
     if (!affectedNetworks.isEmpty()) {
       StaticVipCheck.check(state, tx);
-      Collection<ServiceSpec> after = tx.servicesAfter(state).values();
+      List<ServiceSpec> after = new ArrayList<>(tx.servicesAfter(state).values());
+      if (state.serviceByName(ProxyService.NAME).isEmpty()
+          && after.stream().anyMatch(spec -> !spec.routes().isEmpty())) {
+        after.add(ProxyService.spec(state.ingress()));
+      }
       affectedNetworks.forEach(name -> checker.check(name, after));
     }
   }

@@ -9,6 +9,7 @@ import dev.skep.admission.policy.PolicySubject.Finding;
 import dev.skep.api.Id;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.Policy.Enforcement;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
@@ -69,12 +70,16 @@ public final class PolicyReview {
   /** Returns all current violations of a policy, sorted by service name. */
   public static List<PolicyViolation> of(
       ClusterState state, Policy policy, SchemaValidator validator) {
-    return state
-        .activeSpecs()
+    return userServices(state)
         .sorted(Comparator.comparing(ServiceSpec::name))
         .flatMap(spec -> PolicySubject.of(spec).findings(policy, validator).stream())
         .map(finding -> finding.violation(false))
         .toList();
+  }
+
+  /** Omits the proxy, whose spec users cannot change. */
+  private static Stream<ServiceSpec> userServices(ClusterState state) {
+    return state.activeSpecs().filter(spec -> !ProxyService.isProxy(spec.name()));
   }
 
   private static Stream<Policy> policies(ClusterState state) {
@@ -93,8 +98,7 @@ public final class PolicyReview {
     List<Policy> written =
         policies.values().stream().filter(policy -> !known.contains(policy)).toList();
     if (!written.isEmpty()) {
-      state
-          .activeSpecs()
+      userServices(state)
           .filter(spec -> !removed.contains(spec.name()) && !requested.contains(spec.name()))
           .map(PolicySubject::of)
           .flatMap(other ->
@@ -116,6 +120,7 @@ public final class PolicyReview {
         .filter(change -> change.kind() == Kind.SERVICE)
         .filter(change -> removed == (change.action() == ObjectChange.Action.REMOVED))
         .map(ObjectChange::name)
+        .filter(name -> !ProxyService.isProxy(name))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 

@@ -47,11 +47,12 @@ public final class PortTransfers {
   }
 
   /**
-   * Rejects the transaction if two services would publish the same port after it is committed, or
-   * if a service publishes a port that the cluster needs. Then sorts its mutations into an order
-   * that the state machine accepts.
+   * Rejects the transaction if two services would publish the same port after it is committed, if a
+   * service publishes a port that the cluster needs, or if {@link RouteAdmission} rejects it. Then
+   * sorts its mutations into an order that the state machine accepts.
    */
   public static void checkAndReorder(ClusterState state, TransactionBuilder tx) {
+    RouteAdmission.check(state, tx);
     // No conflict is possible if the transaction publishes no ports, so skip scanning the services.
     if (tx.written(ServiceRevision.class).anyMatch(PortTransfers::publishes)) {
       Set<String> managerPorts = PortRules.managerPorts(state);

@@ -183,6 +183,7 @@ public final class ServiceAdmission {
 
   /** Removes a service as part of a larger transaction. */
   public static void remove(TransactionBuilder tx, Service service) {
+    RouteAdmission.checkRemoval(service);
     tx.remove(service, service.markRemoving());
     tx.event(service, "ServiceRemoved", "removed");
   }

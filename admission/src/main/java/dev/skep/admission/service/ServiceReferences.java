@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.value.Kind;
+import java.util.List;
 
 /** Resolves the references in service specs to networks and to versions of secrets and configs. */
 public record ServiceReferences(
@@ -30,6 +31,7 @@ public record ServiceReferences(
         throw ObjectLookup.notFound(Kind.NETWORK, attachment.network());
       }
     }
-    return spec.withTask(spec.task().withContainer(resolved));
+    return spec.withTask(spec.task().withContainer(resolved))
+        .mapRouteSecrets(secret -> secrets.resolve(List.of(secret)).getFirst());
   }
 }

@@ -43,12 +43,13 @@ record StackRestore(ClusterState state, TransactionBuilder tx, RemovedStack copy
   private ServiceSpec withoutDeletedVersions(ServiceSpec spec) {
     ContainerSpec container = spec.task().container();
     return spec.withTask(
-        spec.task()
-            .withContainer(
-                container.toBuilder()
-                    .secrets(withoutDeletedVersions(Kind.SECRET, container.secrets()))
-                    .configs(withoutDeletedVersions(Kind.CONFIG, container.configs()))
-                    .build()));
+            spec.task()
+                .withContainer(
+                    container.toBuilder()
+                        .secrets(withoutDeletedVersions(Kind.SECRET, container.secrets()))
+                        .configs(withoutDeletedVersions(Kind.CONFIG, container.configs()))
+                        .build()))
+        .mapRouteSecrets(file -> withoutDeletedVersions(Kind.SECRET, List.of(file)).getFirst());
   }
 
   private List<FileReference> withoutDeletedVersions(Kind kind, List<FileReference> files) {

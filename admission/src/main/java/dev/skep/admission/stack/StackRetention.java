@@ -132,7 +132,7 @@ final class StackRetention {
     Map<Id, Set<String>> used = new HashMap<>();
     for (ServiceSpec spec : specs) {
       ContainerSpec container = spec.task().container();
-      for (List<FileReference> files : List.of(container.secrets(), container.configs())) {
+      for (List<FileReference> files : List.of(spec.secrets(), container.configs())) {
         files.forEach(
             file -> used.computeIfAbsent(file.object(), _ -> new HashSet<>()).add(file.digest()));
       }

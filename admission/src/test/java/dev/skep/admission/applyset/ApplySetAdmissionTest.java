@@ -111,7 +111,7 @@ class ApplySetAdmissionTest {
 
   private DesiredObjects desiredObjects() {
     return new DesiredObjects(
-        cluster, nodes, networks, secrets, configs, List.of(), List.of(), List.of(), stacks);
+        cluster, nodes, networks, secrets, configs, List.of(), List.of(), List.of(), null, stacks);
   }
 
   private StagedPayloads staged() {
@@ -349,6 +349,7 @@ class ApplySetAdmissionTest {
                 List.of(),
                 List.of(),
                 List.of(),
+                null,
                 List.of())));
     nodes.clear();
     apply(true);
@@ -486,6 +487,7 @@ class ApplySetAdmissionTest {
         List.of(),
         List.of(),
         List.of(),
+        null,
         List.of());
   }
 
@@ -499,6 +501,7 @@ class ApplySetAdmissionTest {
         List.of(),
         List.of(),
         List.of(),
+        null,
         List.of());
   }
 

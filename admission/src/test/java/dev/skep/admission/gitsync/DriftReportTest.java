@@ -6,15 +6,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.value.Kind;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -67,6 +71,22 @@ class DriftReportTest {
         .singleElement()
         .asString()
         .startsWith("service shop_web: removed (root@test: ");
+  }
+
+  @Test
+  void reportsChangedIngressField() {
+    DesiredObjects inGit =
+        stacks("shop").withIngress(new DesiredIngress(Map.of(), Ingress.Spec.DEFAULTS));
+    sources.sync("prod", inGit, Set.of());
+    assertThat(drift(inGit)).isEmpty();
+
+    Ingress stored = (Ingress) cluster.state().resources(Kind.INGRESS).findFirst().orElseThrow();
+    cluster.and(List.of(new Mutation.Put(stored.withSpec(stored.spec().withHttpsPort(8443)))));
+
+    assertThat(drift(inGit))
+        .singleElement()
+        .asString()
+        .contains("ingress default", "httpsPort 443 → 8443");
   }
 
   @Test

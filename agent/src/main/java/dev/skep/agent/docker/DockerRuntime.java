@@ -21,6 +21,7 @@ import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.ImageStore;
+import dev.skep.agent.runtime.ProxyHost;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ConfigErrorClassifier;
 import dev.skep.agent.task.ObservedContainer;
@@ -115,6 +116,11 @@ public final class DockerRuntime implements ContainerRuntime {
    */
   public static int defaultMtu(Overlay network) {
     return network.mtu() == 0 ? DEFAULT_MTU : network.mtu();
+  }
+
+  @Override
+  public Optional<ProxyHost> proxyHost() {
+    return Optional.of(new DockerProxyHost(this, engine, files));
   }
 
   @Override

@@ -68,6 +68,11 @@ public final class TaskFiles {
     }
   }
 
+  /** Returns the directory for the files of the node's proxy, which belong to no single task. */
+  public Path proxyDirectory() {
+    return root.resolve("proxy");
+  }
+
   /** Removes a task's files, if it has any. */
   public void remove(Id task) throws IOException {
     AtomicFile.deleteTree(directory(task));
@@ -91,7 +96,7 @@ public final class TaskFiles {
    * Creates the root directory and ensures that it is on a tmpfs. This method is synchronized
    * because mounting a second tmpfs would hide the files already written to the first.
    */
-  private synchronized void prepareRoot() throws IOException {
+  public synchronized void prepareRoot() throws IOException {
     if (!Files.exists(root)) {
       Files.createDirectories(root.toAbsolutePath().getParent());
       createPrivateDirectory(root);

@@ -148,6 +148,11 @@ public interface ContainerRuntime extends AutoCloseable {
   int runHealthCheck(String container, List<String> command)
       throws RuntimeFailure, InterruptedException;
 
+  /** Returns what the cluster's proxy needs, or empty if this runtime does not run real proxies. */
+  default Optional<ProxyHost> proxyHost() {
+    return Optional.empty();
+  }
+
   /** Sends the stop signal to the container if it is running. */
   void signal(ContainerHandle handle) throws RuntimeFailure;
 

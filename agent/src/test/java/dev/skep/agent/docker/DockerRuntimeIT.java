@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.skep.agent.Tasks;
+import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.ProxyHost;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -13,6 +15,7 @@ import dev.skep.api.model.ContainerSpecBuilder;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task.HostPort;
@@ -78,6 +81,20 @@ class DockerRuntimeIT {
     node.close();
     assertThat(fixture.containers()).isEmpty();
     assertThat(engine.taskFiles()).isEmptyDirectory();
+  }
+
+  @Test
+  void proxyHostRunsCommandsAndReturnsOutputOfFailures() throws Exception {
+    AssignedTask task =
+        task(1, "skep/pause:1", container -> container).withServiceName(ProxyService.NAME);
+    node.agent.assign(fullAssignment(task));
+    node.awaitState(task, "running");
+    ProxyHost host = node.runtime.proxyHost().orElseThrow();
+    ContainerHandle container = host.containers().getFirst().handle();
+
+    assertThat(host.execute(container, List.of("sh", "-c", "echo valid"))).isEmpty();
+    assertThat(host.execute(container, List.of("sh", "-c", "echo invalid >&2; exit 1")))
+        .contains("invalid\n");
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.skep.api.intent;
 
 import dev.skep.api.Withers;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.function.Function;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param policies the policies, which also apply to the stacks in the same request
  * @param notifications the event notifications
  * @param sources the Git sources
+ * @param ingress the proxy's settings, or null if no manifest declares them
  * @param stacks the stacks, without duplicates
  */
 @Withers
@@ -33,6 +35,7 @@ public record DesiredObjects(
     List<DesiredPolicy> policies,
     List<DesiredNotification> notifications,
     List<DesiredGitSource> sources,
+    @Nullable DesiredIngress ingress,
     List<DesiredStack> stacks)
     implements DesiredObjectsBuilder.With {
   public DesiredObjects {
@@ -57,6 +60,7 @@ public record DesiredObjects(
             names(Kind.POLICY, policies, DesiredPolicy::name),
             names(Kind.NOTIFICATION, notifications, DesiredNotification::name),
             names(Kind.GITSOURCE, sources, DesiredGitSource::name),
+            Stream.ofNullable(ingress).map(_ -> new ObjectName(Kind.INGRESS, Ingress.NAME)),
             names(Kind.STACK, stacks, DesiredStack::name))
         .flatMap(Function.identity())
         .toList();
@@ -78,6 +82,7 @@ public record DesiredObjects(
         List.of(),
         List.of(),
         List.of(),
+        null,
         List.of(stacks));
   }
 }

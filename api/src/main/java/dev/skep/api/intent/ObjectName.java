@@ -20,6 +20,7 @@ public record ObjectName(Kind kind, String name) {
           Kind.POLICY,
           Kind.NOTIFICATION,
           Kind.GITSOURCE,
+          Kind.INGRESS,
           Kind.STACK);
 
   /** Returns the name of a stored object. */

@@ -20,8 +20,10 @@ import java.util.stream.Collectors;
  * @param stacks the names of the stacks that a deployer manages, in which {@code *} matches any
  *     characters; a deployer without patterns manages no stack
  * @param grants the exceptions to a deployer's limits
+ * @param domains the hosts to which a deployer's routes are limited, in which {@code *} matches any
+ *     characters, or empty for no limit
  */
-public record Access(Role role, List<String> stacks, Set<Grant> grants) {
+public record Access(Role role, List<String> stacks, Set<Grant> grants, List<String> domains) {
   /** The rights of a client that presented no valid credentials. */
   public static final Access NONE = new Access(Role.NONE, List.of(), Set.of());
 
@@ -31,10 +33,13 @@ public record Access(Role role, List<String> stacks, Set<Grant> grants) {
   /** The rights of an administrator. */
   public static final Access ADMIN = new Access(Role.ADMIN, List.of(), Set.of());
 
-  /** Maximum number of stack patterns, which bounds the cost of each authorization decision. */
+  /** Maximum number of stack patterns and of domains, which bounds the cost of authorization. */
   public static final int MAX_PATTERNS = 64;
 
   private static final Pattern STACK_PATTERN = Pattern.compile("[a-zA-Z0-9_.*-]{1,63}");
+
+  private static final Pattern DOMAIN_PATTERN =
+      Pattern.compile("(?=.{1,253}$)[a-z0-9*-]+(?:\\.[a-z0-9*-]+)*");
 
   public Access {
     role = Objects.requireNonNullElse(role, Role.NONE);
@@ -44,6 +49,12 @@ public record Access(Role role, List<String> stacks, Set<Grant> grants) {
         grants == null || grants.isEmpty()
             ? Set.of()
             : Collections.unmodifiableSet(EnumSet.copyOf(grants));
+    domains = Immutable.list(domains);
+  }
+
+  /** Creates rights that are not limited to domains. */
+  public Access(Role role, List<String> stacks, Set<Grant> grants) {
+    this(role, stacks, grants, List.of());
   }
 
   /** Returns the rights of a deployer of the stacks that match the patterns. */
@@ -56,6 +67,10 @@ public record Access(Role role, List<String> stacks, Set<Grant> grants) {
     if (role == Role.NONE) {
       return Optional.of("a role is required: viewer, deployer or admin");
     }
+    return findStackProblem().or(this::findDomainProblem);
+  }
+
+  private Optional<String> findStackProblem() {
     if (role != Role.DEPLOYER) {
       return stacks.isEmpty() && grants.isEmpty()
           ? Optional.empty()
@@ -71,6 +86,23 @@ public record Access(Role role, List<String> stacks, Set<Grant> grants) {
         .findFirst()
         .map(pattern ->
             "invalid stack pattern '" + pattern + "': must be a stack name, which may contain '*'");
+  }
+
+  /** Returns why the domains are invalid, or empty if they are valid. */
+  public Optional<String> findDomainProblem() {
+    if (role != Role.DEPLOYER && !domains.isEmpty()) {
+      return Optional.of("domains apply only to the deployer role");
+    }
+    if (domains.size() > MAX_PATTERNS) {
+      return Optional.of(
+          "a deployer can have at most %d domains; combine them with '*'".formatted(MAX_PATTERNS));
+    }
+    return domains.stream()
+        .filter(pattern -> !DOMAIN_PATTERN.matcher(pattern).matches())
+        .findFirst()
+        .map(pattern ->
+            "invalid domain '%s': must be a lowercase DNS name, such as shop.example.com or *.example.com"
+                .formatted(Strings.oneLine(pattern)));
   }
 
   /** Returns whether the role is {@link Role#ADMIN}. */
@@ -94,6 +126,13 @@ public record Access(Role role, List<String> stacks, Set<Grant> grants) {
         || (role == Role.DEPLOYER
             && !stack.isEmpty()
             && stacks.stream().anyMatch(pattern -> Strings.matchesWildcard(pattern, stack)));
+  }
+
+  /** Returns whether the client's domains permit a route for a lowercase host name. */
+  public boolean mayRoute(String host) {
+    return isAdmin()
+        || domains.isEmpty()
+        || domains.stream().anyMatch(pattern -> Strings.matchesWildcard(pattern, host));
   }
 
   /** A named set of permissions. */

@@ -12,6 +12,8 @@ public final class EventReasons {
       Set.of(
           "AddressesExhausted",
           "AttemptFailed",
+          "CertificateExpiring",
+          "CertificateFailed",
           "ClockSkew",
           "CommitBlocked",
           "CommitFailed",

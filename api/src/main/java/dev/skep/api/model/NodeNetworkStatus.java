@@ -20,6 +20,8 @@ import java.util.Objects;
  * @param conditions the problems that the node cannot repair; at most {@link #MAX_CONDITIONS}
  * @param attachments the standalone containers on cluster networks; at most {@link
  *     #MAX_ATTACHMENTS}
+ * @param closedPorts the routed ports on which a running task does not listen; at most {@link
+ *     #MAX_CLOSED_PORTS}
  */
 @Withers
 public record NodeNetworkStatus(
@@ -28,7 +30,8 @@ public record NodeNetworkStatus(
     String encryptionError,
     String publicKey,
     List<Condition> conditions,
-    List<Attachment> attachments)
+    List<Attachment> attachments,
+    List<ClosedPort> closedPorts)
     implements NodeNetworkStatusBuilder.With {
   /** Maximum number of routes that a node reports. The widest ranges are kept. */
   public static final int MAX_ROUTES = 256;
@@ -39,12 +42,16 @@ public record NodeNetworkStatus(
   /** Maximum number of attachments that a node reports. */
   public static final int MAX_ATTACHMENTS = 1_000;
 
+  /** Maximum number of closed ports that a node reports. */
+  public static final int MAX_CLOSED_PORTS = 64;
+
   public NodeNetworkStatus {
     routes = limit(routes, MAX_ROUTES);
     encryptionError = Immutable.string(encryptionError);
     publicKey = Immutable.string(publicKey);
     conditions = limit(conditions, MAX_CONDITIONS);
     attachments = limit(attachments, MAX_ATTACHMENTS);
+    closedPorts = limit(closedPorts, MAX_CLOSED_PORTS);
   }
 
   private static <T> List<T> limit(List<T> items, int max) {
@@ -54,7 +61,7 @@ public record NodeNetworkStatus(
 
   /** Returns the status of a node that has the given MTU, in bytes, and nothing else to report. */
   public static NodeNetworkStatus healthy(int mtu) {
-    return new NodeNetworkStatus(mtu, List.of(), "", "", List.of(), List.of());
+    return new NodeNetworkStatus(mtu, List.of(), "", "", List.of(), List.of(), List.of());
   }
 
   /**
@@ -95,7 +102,9 @@ public record NodeNetworkStatus(
       /** A standalone container has an address that belongs to something else. */
       ADDRESS_CONFLICT,
       /** A network cannot be configured on the node. */
-      NETWORK_FAILED
+      NETWORK_FAILED,
+      /** The node's proxy cannot load or apply its configuration. */
+      PROXY_FAILED
     }
   }
 
@@ -129,6 +138,33 @@ public record NodeNetworkStatus(
               .limit(MAX_ENTRIES)
               .toList();
       otherAddresses = limit(otherAddresses, MAX_ENTRIES);
+    }
+  }
+
+  /**
+   * A routed port on which a running task does not accept connections from the proxy.
+   *
+   * @param service the ID of the task's service
+   * @param port the port of the route
+   * @param listening the lowest TCP ports on which the task listens on any address, in ascending
+   *     order
+   * @param loopbackOnly whether the task listens on the route's port, but only on loopback
+   */
+  public record ClosedPort(Id service, int port, List<Integer> listening, boolean loopbackOnly) {
+    /** Maximum number of listening ports. */
+    private static final int MAX_LISTENING = 8;
+
+    private static final int MAX_PORT = 65_535;
+
+    public ClosedPort {
+      Objects.requireNonNull(service, "service");
+      listening =
+          Immutable.list(listening).stream()
+              .filter(number -> number > 0 && number <= MAX_PORT)
+              .distinct()
+              .sorted()
+              .limit(MAX_LISTENING)
+              .toList();
     }
   }
 }

@@ -32,7 +32,10 @@ import java.util.Set;
   @Type(value = Volume.class, name = "volume"),
   @Type(value = Token.class, name = "token"),
   @Type(value = GitSource.class, name = "git-source"),
-  @Type(value = DecryptionKey.class, name = "decryption-key")
+  @Type(value = DecryptionKey.class, name = "decryption-key"),
+  @Type(value = Ingress.class, name = "ingress"),
+  @Type(value = RouteCertificate.class, name = "certificate"),
+  @Type(value = AcmeAccount.class, name = "acme-account")
 })
 public sealed interface Resource
     permits Cluster,
@@ -51,7 +54,10 @@ public sealed interface Resource
         Volume,
         Token,
         GitSource,
-        DecryptionKey {
+        DecryptionKey,
+        Ingress,
+        RouteCertificate,
+        AcmeAccount {
   /** The resource kinds for which {@link #contents} can be non-empty. */
   Set<Kind> KINDS_WITH_CONTENTS =
       Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER, Kind.REMOVED_STACK);
@@ -85,6 +91,9 @@ public sealed interface Resource
       case Token ignored -> Kind.TOKEN;
       case GitSource ignored -> Kind.GITSOURCE;
       case DecryptionKey ignored -> Kind.DECRYPTION_KEY;
+      case Ingress ignored -> Kind.INGRESS;
+      case RouteCertificate ignored -> Kind.CERTIFICATE;
+      case AcmeAccount ignored -> Kind.ACME_ACCOUNT;
     };
   }
 
@@ -122,6 +131,9 @@ public sealed interface Resource
       case Token token -> token.withMeta(newMeta);
       case GitSource source -> source.withMeta(newMeta);
       case DecryptionKey key -> key.withMeta(newMeta);
+      case Ingress ingress -> ingress.withMeta(newMeta);
+      case RouteCertificate certificate -> certificate.withMeta(newMeta);
+      case AcmeAccount account -> account.withMeta(newMeta);
     };
   }
 }

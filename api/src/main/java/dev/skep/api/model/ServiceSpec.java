@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.skep.api.Withers;
+import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * @param endpoint the resolution mode and published ports
  * @param dependencies the services that this service's tasks wait for before they start; changing
  *     them does not restart tasks
+ * @param routes the HTTP routes. Changing them restarts tasks only if the service joins or leaves
+ *     the ingress network as a result.
  * @param swarmSyntax the optional forms of Swarm's JSON that the client used. They affect only the
  *     Docker API's responses.
  */
@@ -47,15 +51,17 @@ public record ServiceSpec(
     UpdatePolicy rollback,
     Endpoint endpoint,
     List<Dependency> dependencies,
+    List<Route> routes,
     List<SwarmSyntax> swarmSyntax)
     implements ServiceSpecBuilder.With {
   public ServiceSpec {
     labels = Immutable.map(labels);
     dependencies = Immutable.list(dependencies);
+    routes = Immutable.list(routes);
     swarmSyntax = Immutable.list(swarmSyntax);
   }
 
-  /** Creates a spec that the Docker API returns in its standard form. */
+  /** Creates a spec without routes that the Docker API returns in its standard form. */
   public ServiceSpec(
       String name,
       Map<String, String> labels,
@@ -65,7 +71,7 @@ public record ServiceSpec(
       UpdatePolicy rollback,
       Endpoint endpoint,
       List<Dependency> dependencies) {
-    this(name, labels, task, mode, update, rollback, endpoint, dependencies, List.of());
+    this(name, labels, task, mode, update, rollback, endpoint, dependencies, List.of(), List.of());
   }
 
   /**
@@ -117,9 +123,9 @@ public record ServiceSpec(
    * determines whether a change starts a rollout.
    *
    * <p>The specs must have the same task template and host ports, and either both or neither must
-   * use the routing mesh. All other settings change in place: replicas, labels, update settings and
-   * the specific routing mesh ports. The constraints of a job also change in place, so that the job
-   * does not run again.
+   * use the ingress network. All other settings change in place: replicas, labels, update settings,
+   * and the specific routing mesh ports and routes. The constraints of a job also change in place,
+   * so that the job does not run again.
    */
   public boolean hasSameTaskConfig(ServiceSpec other) {
     return hasSameTaskConfigExceptConstraints(other) && (isJob() || hasSameConstraints(other));
@@ -141,23 +147,51 @@ public record ServiceSpec(
         || (task.container().equals(other.task.container())
             && task.withoutConstraints().equals(other.task.withoutConstraints())
             && (endpoint.equals(other.endpoint)
-                || (endpoint.hostPorts().equals(other.endpoint.hostPorts())
-                    && endpoint.usesRoutingMesh() == other.endpoint.usesRoutingMesh())));
+                || endpoint.hostPorts().equals(other.endpoint.hostPorts()))
+            && usesIngressNetwork() == other.usesIngressNetwork());
+  }
+
+  /** Returns whether the proxy forwards requests to the service's tasks. */
+  public boolean isProxied() {
+    for (Route route : routes) {
+      if (route.forwards()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether the routing mesh or the proxy connects to the service's tasks. */
+  public boolean usesIngressNetwork() {
+    return endpoint.usesRoutingMesh() || isProxied();
+  }
+
+  /** Returns the secrets that the tasks mount, followed by those that the routes use. */
+  public List<FileReference> secrets() {
+    List<FileReference> mounted = task.container().secrets();
+    return routes.isEmpty()
+        ? mounted
+        : Stream.concat(mounted.stream(), routes.stream().flatMap(Route::secrets)).toList();
+  }
+
+  /** Returns a copy in which each reference of a route to a secret is replaced. */
+  public ServiceSpec mapRouteSecrets(UnaryOperator<FileReference> mapper) {
+    return withRoutes(routes.stream().map(route -> route.mapSecrets(mapper)).toList());
   }
 
   /**
    * Returns the networks on which each task has its own address. These are the attached cluster
-   * networks, plus the ingress network if the service publishes ports through the routing mesh.
+   * networks, plus the ingress network if the service has routing mesh ports or is proxied.
    */
   public List<String> addressedNetworks() {
-    boolean mesh = endpoint.usesRoutingMesh();
+    boolean ingress = usesIngressNetwork();
     if (task.networks().isEmpty()) {
-      return mesh ? List.of(Network.INGRESS) : List.of();
+      return ingress ? List.of(Network.INGRESS) : List.of();
     }
     Set<String> names = new LinkedHashSet<>();
     task.networks().forEach(attachment -> names.add(attachment.network()));
     names.removeAll(Network.PREDEFINED);
-    if (mesh) {
+    if (ingress) {
       names.add(Network.INGRESS);
     }
     return List.copyOf(names);
@@ -176,7 +210,13 @@ public record ServiceSpec(
 
   /** Returns the networks on which the service has a virtual IP address. */
   public List<String> vipNetworks() {
-    return endpoint.mode() == Endpoint.ResolutionMode.VIP ? addressedNetworks() : List.of();
+    if (endpoint.mode() != Endpoint.ResolutionMode.VIP) {
+      return List.of();
+    }
+    // The proxy connects directly to the tasks.
+    return isProxied() && !endpoint.usesRoutingMesh()
+        ? addressedNetworks().stream().filter(name -> !name.equals(Network.INGRESS)).toList()
+        : addressedNetworks();
   }
 
   /** Returns a copy with the given published ports. */

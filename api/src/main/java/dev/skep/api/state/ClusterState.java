@@ -1,15 +1,18 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.AcmeAccount;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -315,6 +318,51 @@ public final class ClusterState {
 
   public Stream<GitSource> gitSources() {
     return resources(Kind.GITSOURCE).map(GitSource.class::cast);
+  }
+
+  /** Returns the proxy's settings, or the defaults if the cluster has no Ingress. */
+  public Ingress.Spec ingress() {
+    return findAll(Kind.INGRESS, Ingress.class)
+        .findAny()
+        .map(Ingress::spec)
+        .orElse(Ingress.Spec.DEFAULTS);
+  }
+
+  /** Returns the hosts that have a route. Services that are being removed have no routes. */
+  public Stream<String> routedHosts() {
+    return indexes.routes().keys();
+  }
+
+  /** Returns the routes of a host, sorted by path. */
+  public List<ServiceRoute> routes(String host) {
+    return indexes
+        .routes()
+        .get(host)
+        .flatMap(id -> ServiceRoute.of(id, spec(id).orElseThrow()))
+        .filter(entry -> entry.route().host().equals(host))
+        .sorted(ServiceRoute.BY_NAME)
+        .toList();
+  }
+
+  /** Returns all routes, sorted by host and then by path. */
+  public List<ServiceRoute> routes() {
+    return routedHosts()
+        .flatMap(indexes.routes()::get)
+        .distinct()
+        .flatMap(id -> ServiceRoute.of(id, spec(id).orElseThrow()))
+        .sorted(ServiceRoute.BY_NAME)
+        .toList();
+  }
+
+  /** Returns the certificate record of a host, which can outlive the host's routes. */
+  public Optional<RouteCertificate> certificate(String host) {
+    return idByName(Kind.CERTIFICATE, host)
+        .flatMap(id -> find(Kind.CERTIFICATE, id, RouteCertificate.class));
+  }
+
+  /** Returns the cluster's ACME account key, or empty if no route has needed it yet. */
+  public Optional<AcmeAccount> acmeAccount() {
+    return findAll(Kind.ACME_ACCOUNT, AcmeAccount.class).findAny();
   }
 
   public Optional<ApplySet> applySet(Id id) {

@@ -50,6 +50,10 @@ final class Commit {
         return reject(tx.id(), new TransactionOutcome.Rejected(rejection));
       }
     }
+    @Nullable String routeConflict = new UniquenessRules(draft).checkRoutes(tx.mutations());
+    if (routeConflict != null) {
+      return reject(tx.id(), new TransactionOutcome.Rejected(routeConflict));
+    }
     TransactionOutcome outcome = new TransactionOutcome.Accepted(draft.revision());
     return new ApplyResult(draft.finish(tx.id(), outcome), outcome, draft.changes());
   }

@@ -56,7 +56,7 @@ final class PutRules {
    */
   private static @Nullable String checkFileReferences(StateDraft state, ServiceSpec spec) {
     ContainerSpec container = spec.task().container();
-    for (FileReference reference : container.secrets()) {
+    for (FileReference reference : spec.secrets()) {
       if (isDangling(state, Kind.SECRET, reference)) {
         return "secret not found: " + reference.name();
       }

@@ -110,8 +110,7 @@ public record ResourceReferences(
       case NETWORK ->
           task.networks().stream()
               .anyMatch(attachment -> attachment.network().equals(resource.meta().name()));
-      case SECRET ->
-          task.container().secrets().stream().anyMatch(f -> resource.id().equals(f.object()));
+      case SECRET -> spec.secrets().stream().anyMatch(f -> resource.id().equals(f.object()));
       case CONFIG ->
           task.container().configs().stream().anyMatch(f -> resource.id().equals(f.object()));
       default -> false;

@@ -143,6 +143,14 @@ final class StateDraft {
     return indexes.idByName(kind, name);
   }
 
+  /** Returns all routes of the services that have a route for a host. */
+  Stream<ServiceRoute> routesOfServicesOn(String host) {
+    return indexes
+        .routes()
+        .get(host)
+        .flatMap(id -> ServiceRoute.of(id, specOf(findService(id).orElseThrow().revision())));
+  }
+
   /**
    * Returns the ID of the service that publishes the given port through the routing mesh, if any.
    */

@@ -16,8 +16,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces that names, routing mesh ports, and subnets each have a single owner. The methods return
- * a description of the conflict, or null if there is none.
+ * Enforces that names, routing mesh ports, routes, and subnets each have a single owner. The
+ * methods return a description of the conflict, or null if there is none.
  *
  * @param draft the state to check against
  */
@@ -64,6 +64,27 @@ record UniquenessRules(StateDraft draft) {
                 .map(other -> AddressBlock.overlapMessage(network, block, other)))
         .findFirst()
         .orElse(null);
+  }
+
+  /**
+   * Checks the routes of the services that a transaction has written. Returns the conflict, or null
+   * if there is none. It runs after the last mutation, so that services can swap routes.
+   */
+  @Nullable String checkRoutes(List<Mutation> applied) {
+    for (Mutation mutation : applied) {
+      if (mutation instanceof Mutation.Put(Service written)) {
+        Optional<String> conflict =
+            draft.findService(written.id()).filter(service -> !service.isRemoving()).stream()
+                .flatMap(service -> ServiceRoute.of(service.id(), draft.specOf(service.revision())))
+                .flatMap(entry ->
+                    entry.findConflict(draft.routesOfServicesOn(entry.route().host())).stream())
+                .findFirst();
+        if (conflict.isPresent()) {
+          return conflict.get();
+        }
+      }
+    }
+    return null;
   }
 
   private String describeOwner(Node.Port port) {

@@ -19,7 +19,10 @@ public enum Kind {
   VOLUME,
   TOKEN,
   GITSOURCE,
-  DECRYPTION_KEY;
+  DECRYPTION_KEY,
+  INGRESS,
+  CERTIFICATE,
+  ACME_ACCOUNT;
 
   /** Returns the lowercase name shown to users, for example {@code service}. */
   public String displayName() {

@@ -29,4 +29,18 @@ class NodeNetworkStatusTest {
     assertThat(ATTACHMENT.withNames(Collections.nCopies(99, "c")).names()).hasSize(16);
     assertThat(ATTACHMENT.withNames(List.of("c", "x".repeat(254))).names()).containsExactly("c");
   }
+
+  @Test
+  void limitsTheClosedPorts() {
+    List<Integer> ports = List.of(70_000, 9, 8, 7, 6, 5, 4, 3, 2, 1, 1, 0, -1);
+    NodeNetworkStatus.ClosedPort closed =
+        new NodeNetworkStatus.ClosedPort(new Id(0, 1), 80, ports, false);
+
+    assertThat(closed.listening()).containsExactly(1, 2, 3, 4, 5, 6, 7, 8);
+    assertThat(
+            NodeNetworkStatus.healthy(1500)
+                .withClosedPorts(Collections.nCopies(999, closed))
+                .closedPorts())
+        .hasSize(NodeNetworkStatus.MAX_CLOSED_PORTS);
+  }
 }

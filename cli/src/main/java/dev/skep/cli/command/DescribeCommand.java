@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
     description = "Show details of an object, including its tasks, pending reasons and events")
 final class DescribeCommand extends ClientCommand {
   private static final String KINDS =
-      "service, task, node, stack, network, secret, config, policy, notification, gitsource, set or cluster";
+      "service, task, node, stack, network, secret, config, policy, notification, gitsource, ingress, set or cluster";
 
   @Mixin private OutputFormat outputFormat = new OutputFormat();
 
@@ -47,16 +47,17 @@ final class DescribeCommand extends ClientCommand {
       index = "1",
       arity = "0..1",
       paramLabel = "NAME",
-      description = "Name, ID or unique ID prefix (omit for cluster)")
+      description = "Name, ID or unique ID prefix (omit for cluster and ingress)")
   private String name = "";
 
   @Override
   public Integer call() {
     Listing<?> listing =
         Listing.findByName(kind)
+            .filter(found -> !found.equals(Listing.ROUTES))
             .orElseThrow(() -> CliException.usage("unknown kind '" + kind + "': use " + KINDS));
     String singular = listing.kind();
-    if (name.isEmpty() && !listing.equals(Listing.CLUSTERS)) {
+    if (name.isEmpty() && !listing.isSingleton()) {
       throw CliException.usage("specify the name or ID of the " + singular);
     }
     String path = listing.path(name);

@@ -20,8 +20,8 @@ final class GetCommand extends ListCommand {
       index = "0",
       paramLabel = "KIND",
       description =
-          "Kind of object: cluster, node, network, secret, config, policy, notification, gitsource, stack,"
-              + " set, service, task or all")
+          "Kind of object: cluster, node, network, secret, config, policy, notification, gitsource, ingress, stack,"
+              + " set, service, task, route or all")
   private String kind = "";
 
   @Parameters(
@@ -39,18 +39,27 @@ final class GetCommand extends ListCommand {
     Listing<?> first = kinds.getFirst();
     if (yaml && Listing.MANIFEST_KINDS.contains(first)) {
       ManifestExporter manifests = new ManifestExporter(this::read);
-      if (name.isEmpty() || kinds.size() > 1) {
+      if (kinds.size() > 1 || (name.isEmpty() && !first.isSingleton())) {
         kinds.forEach(manifests::addAll);
       } else {
         manifests.add(first, name);
       }
       print(manifests.toString());
-    } else if (name.isEmpty() && !first.equals(Listing.CLUSTERS)) {
+    } else if (name.isEmpty() && !first.isSingleton()) {
       print(first, read(first.path()));
+    } else if (first.equals(Listing.ROUTES)) {
+      printObject(first, route());
     } else {
       printObject(first, read(first.path(name)));
     }
     return ok();
+  }
+
+  private Tree route() {
+    return read(Listing.ROUTES.path()).items().stream()
+        .filter(route -> route.at("name").text().equals(name))
+        .findFirst()
+        .orElseThrow(() -> CliException.failed("no such route: " + name));
   }
 
   private Listing<?> listing() {
@@ -59,8 +68,8 @@ final class GetCommand extends ListCommand {
             CliException.usage(
                 "unknown kind '"
                     + kind
-                    + "': use cluster, node, network, secret, config, policy, notification, gitsource, stack,"
-                    + " set, service or task, or 'all' with -o yaml"));
+                    + "': use cluster, node, network, secret, config, policy, notification, gitsource, ingress, stack,"
+                    + " set, service, task or route, or 'all' with -o yaml"));
   }
 
   /** Prints a single object: in full for JSON and YAML, otherwise as a table row. */

@@ -14,6 +14,7 @@ import dev.skep.cli.command.base.Suggestions;
 import dev.skep.cli.command.cluster.ConfigCommand;
 import dev.skep.cli.command.cluster.NetworkCommands;
 import dev.skep.cli.command.cluster.NodeCommands;
+import dev.skep.cli.command.cluster.RouteCommands;
 import dev.skep.cli.command.cluster.SecretCommands;
 import dev.skep.cli.command.cluster.SwarmCommands;
 import dev.skep.cli.command.container.CopyCommand;
@@ -94,6 +95,7 @@ public final class RootCommand extends CommandGroup {
     add("node", NodeCommands::new);
     add("stack", StackCommands::new);
     add("service", ServiceCommands::new);
+    add("route", RouteCommands::new);
     add("network", NetworkCommands::new);
     add("volume", VolumeCommands::new);
     add("secret", SecretCommands::new);

@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.api.wire.rest.IngressView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.NotificationView;
@@ -66,6 +67,8 @@ public final class DescribeFormatter {
       case "notification" -> notification(RecordMapper.read(object, NotificationView.class));
       case "gitsource" ->
           GitSourceFormatter.describe(RecordMapper.read(object, GitSourceView.class), now, out);
+      case "ingress" ->
+          IngressFormatter.describe(RecordMapper.read(object, IngressView.class), out);
       case "set" -> set(RecordMapper.read(object, ApplySetView.class));
       case "cluster" -> cluster(RecordMapper.read(object, ClusterView.class));
       case "secret" -> out.add(PayloadFormatter.pretty(object, true).strip());

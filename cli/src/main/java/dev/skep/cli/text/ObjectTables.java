@@ -77,13 +77,15 @@ public final class ObjectTables {
 
   /** Builds the table of access tokens. */
   public static TextTable tokens(List<TokenView> tokens, Instant now) {
-    TextTable table = TextTable.of("NAME", "ROLE", "STACKS", "GRANTS", "CREATED", "BY", "EXPIRES");
+    TextTable table =
+        TextTable.of("NAME", "ROLE", "STACKS", "GRANTS", "DOMAINS", "CREATED", "BY", "EXPIRES");
     tokens.forEach(token ->
         table.addRow(
             token.name(),
             token.role(),
             String.join(",", token.stacks()),
             String.join(",", token.grants()),
+            String.join(",", token.domains()),
             HumanDuration.since(token.createdAt(), now),
             token.createdBy(),
             expiry(token.expiresAt(), now)));

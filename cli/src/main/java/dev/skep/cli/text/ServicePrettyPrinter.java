@@ -64,6 +64,7 @@ public final class ServicePrettyPrinter {
                 .collect(Collectors.joining()));
     out.add("Endpoint Mode:\t" + toKebabCase(spec.endpoint().mode()));
     endpoint(detail);
+    RouteFormatter.describe(detail.routes(), now, out);
     healthCheck(task.container().healthCheck());
     out.add("");
   }

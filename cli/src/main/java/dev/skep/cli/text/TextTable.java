@@ -13,6 +13,7 @@ public final class TextTable {
   private static final int PADDING = 3;
 
   private final List<List<String>> rows = new ArrayList<>();
+  private final StringBuilder footer = new StringBuilder();
 
   private TextTable(List<String> header) {
     rows.add(header);
@@ -50,6 +51,12 @@ public final class TextTable {
     return this;
   }
 
+  /** Adds complete lines that follow the last row. */
+  TextTable addFooter(String lines) {
+    footer.append(lines);
+    return this;
+  }
+
   /** Renders the table. Every line ends with a newline. */
   @Override
   public String toString() {
@@ -68,7 +75,7 @@ public final class TextTable {
       }
       out.append('\n');
     }
-    return out.toString();
+    return out.append(footer).toString();
   }
 
   private static int width(String cell) {

@@ -14,10 +14,10 @@ import java.util.stream.Stream;
  */
 record PayloadReference(Id object, String digest) {
 
-  /** Returns the secret and config versions mounted by the tasks of a service revision. */
+  /** Returns the secret and config versions that a service revision uses. */
   static Stream<PayloadReference> of(ServiceRevision revision) {
     ContainerSpec container = revision.spec().task().container();
-    return Stream.concat(container.secrets().stream(), container.configs().stream())
+    return Stream.concat(revision.spec().secrets().stream(), container.configs().stream())
         .flatMap(file ->
             Stream.ofNullable(file.object())
                 .map(object -> new PayloadReference(object, file.digest())));

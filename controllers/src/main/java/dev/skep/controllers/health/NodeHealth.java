@@ -85,7 +85,10 @@ final class NodeHealth {
           node.networkConditions().stream()
               .map(Condition::message)
               .collect(Collectors.joining("; "));
-      return Optional.of(degraded("NetworkProblem", message, since));
+      boolean onlyProxy =
+          node.networkConditions().stream()
+              .allMatch(condition -> condition.type() == Condition.Type.PROXY_FAILED);
+      return Optional.of(degraded(onlyProxy ? "ProxyFailed" : "NetworkProblem", message, since));
     }
     return status.reportsClockSkew()
         ? Optional.of(degraded("ClockSkew", status.message(), since))

@@ -1,6 +1,7 @@
 package dev.skep.controllers.network;
 
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
@@ -61,7 +62,8 @@ final class ServicePlan {
                 service.isRemoving() || !network.equals(Network.INGRESS)
                     ? List.of()
                     : ingressPorts(),
-                tasks()));
+                tasks(),
+                network.equals(Network.INGRESS) ? routedPorts() : List.of()));
   }
 
   private List<String> aliases(String network) {
@@ -78,6 +80,15 @@ final class ServicePlan {
         .map(port ->
             new IngressPort(
                 port.protocol(), port.published(), port.target(), port.preserveClientIp()))
+        .toList();
+  }
+
+  private List<Integer> routedPorts() {
+    return spec.routes().stream()
+        .filter(Route::forwards)
+        .map(Route::port)
+        .distinct()
+        .sorted()
         .toList();
   }
 

@@ -2,7 +2,9 @@ package dev.skep.controllers.preview;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -14,6 +16,8 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.ingress.ProxyController;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.placement.NodeFit;
 import dev.skep.controllers.placement.Placement;
@@ -80,7 +84,23 @@ public final class EligibilityCheck {
    * Services that the transaction does not affect are never included.
    */
   public static List<Finding> of(ClusterState state, Transaction transaction, Instant now) {
-    return new EligibilityCheck(state, transaction, now).run();
+    return new EligibilityCheck(state, withProxyUpdate(state, transaction, now), now).run();
+  }
+
+  /** Adds the change to the proxy service that follows from a new {@link Ingress}. */
+  private static Transaction withProxyUpdate(ClusterState state, Transaction tx, Instant now) {
+    if (tx.mutations().stream().noneMatch(change -> change instanceof Mutation.Put(Ingress _))) {
+      return tx;
+    }
+    ProxyController controller = new ProxyController();
+    List<Mutation> mutations = new ArrayList<>(tx.mutations());
+    controller
+        .observe(
+            Speculation.apply(state, tx.mutations(), now).state(),
+            Observations.none(),
+            ProxyService.NAME)
+        .ifPresent(view -> mutations.addAll(controller.plan(view, now).mutations()));
+    return Transaction.of(tx.id(), mutations);
   }
 
   private List<Finding> run() {

@@ -10,6 +10,7 @@ import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.PreviousSpec;
+import dev.skep.api.state.ServiceRoute;
 import dev.skep.api.value.Kind;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +18,8 @@ import java.util.Optional;
 
 /**
  * A service's previous spec that can still be deployed. A spec is no longer deployable if another
- * service has taken one of its ports, or if one of its networks, secrets or configs has been
- * deleted.
+ * service has taken one of its ports or routes, or if one of its networks, secrets or configs has
+ * been deleted.
  *
  * @param spec the previous spec
  * @param dependencies the networks, secrets and configs that the spec refers to, which become
@@ -31,9 +32,15 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
 
   static Optional<RollbackSpec> of(ClusterState state, Service service) {
     return PreviousSpec.of(state, service)
-        .filter(spec -> portsAreFree(state, service, spec))
+        .filter(spec -> portsAreFree(state, service, spec) && routesAreFree(state, service, spec))
         .flatMap(spec ->
             dependencies(state, spec).map(dependencies -> new RollbackSpec(spec, dependencies)));
+  }
+
+  private static boolean routesAreFree(ClusterState state, Service service, ServiceSpec spec) {
+    return ServiceRoute.of(service.id(), spec)
+        .allMatch(
+            entry -> entry.findConflict(state.routes(entry.route().host()).stream()).isEmpty());
   }
 
   private static boolean portsAreFree(ClusterState state, Service service, ServiceSpec spec) {
@@ -54,7 +61,7 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
         found.add(state.networkByName(attachment.network()));
       }
     }
-    for (FileReference file : spec.task().container().secrets()) {
+    for (FileReference file : spec.secrets()) {
       found.add(payload(state, Kind.SECRET, file));
     }
     for (FileReference file : spec.task().container().configs()) {

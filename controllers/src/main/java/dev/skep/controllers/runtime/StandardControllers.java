@@ -1,6 +1,7 @@
 package dev.skep.controllers.runtime;
 
 import dev.skep.controllers.Controller;
+import dev.skep.controllers.certificate.CertificateGcController;
 import dev.skep.controllers.gc.ApplySetGcController;
 import dev.skep.controllers.gc.BlobGcController;
 import dev.skep.controllers.gc.PayloadVersionGcController;
@@ -10,6 +11,7 @@ import dev.skep.controllers.gc.ServiceGcController;
 import dev.skep.controllers.gc.StackGcController;
 import dev.skep.controllers.gc.TaskGcController;
 import dev.skep.controllers.gitsync.GitSyncController;
+import dev.skep.controllers.ingress.ProxyController;
 import dev.skep.controllers.network.AllocationController;
 import dev.skep.controllers.nodeavailability.NodeAvailabilityController;
 import dev.skep.controllers.nodeavailability.OrphanedTaskController;
@@ -47,6 +49,7 @@ public final class StandardControllers {
         new RollingUpdateController(),
         new RollbackController(),
         new GitSyncController(),
+        new ProxyController(),
         new AllocationController(),
         new SchedulerController(),
         new ConstraintEnforcementController(),
@@ -60,6 +63,7 @@ public final class StandardControllers {
         new ApplySetGcController(),
         new PruneController(),
         new PayloadVersionGcController(),
+        new CertificateGcController(),
         new BlobGcController());
   }
 }

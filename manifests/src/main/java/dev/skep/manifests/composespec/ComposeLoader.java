@@ -94,7 +94,7 @@ public final class ComposeLoader {
       for (Document later : validated.subList(i + 1, validated.size())) {
         file = later.overrides().removeOverridden(file);
       }
-      resolved.add(resolved(file, context));
+      resolved.add(resolved(file, validated.get(i).overrides(), context));
     }
     if (problems.hasErrors() || resolved.isEmpty()) {
       return Optional.empty();
@@ -130,20 +130,20 @@ public final class ComposeLoader {
         });
   }
 
-  private Mapping resolved(Mapping file, FileContext context) {
+  private Mapping resolved(Mapping file, Overrides overrides, FileContext context) {
     IncludeResolver inclusion = new IncludeResolver(this::load, problems);
     Optional<Mapping> included = inclusion.of(file, context);
-    Mapping longForm = longForm(file.without("include"), context);
+    Mapping longForm = longForm(file.without("include"), overrides, context);
     return included.map(base -> inclusion.combine(base, longForm)).orElse(longForm);
   }
 
-  private Mapping longForm(Mapping file, FileContext context) {
+  private Mapping longForm(Mapping file, Overrides overrides, FileContext context) {
     Mapping normal = new Normalizer(context, files, dialect, problems).normalize(file);
     if (dialect.mergesLikeDockerCli()) {
       return new CanonicalForm(dialect, problems).of(normal, ComposeVersion.text(file));
     }
     return ExtendsResolver.apply(
-        normal, (path, service) -> serviceOf(path, service, context), problems);
+        normal, overrides, (path, service) -> serviceOf(path, service, context), problems);
   }
 
   /** Loads and merges the files that a manifest includes. */

@@ -8,6 +8,7 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.merge.Merge;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.yaml.Overrides;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -24,6 +25,7 @@ final class ExtendsResolver {
   private static final int MAX_CHAIN_LENGTH = 50;
 
   private final Mapping services;
+  private final Overrides overrides;
   private final BiFunction<Scalar, String, Optional<Mapping>> otherFile;
   private final Problems problems;
   private final Map<String, Mapping> resolved = new HashMap<>();
@@ -31,9 +33,11 @@ final class ExtendsResolver {
 
   private ExtendsResolver(
       Mapping services,
+      Overrides overrides,
       BiFunction<Scalar, String, Optional<Mapping>> otherFile,
       Problems problems) {
     this.services = services;
+    this.overrides = overrides;
     this.otherFile = otherFile;
     this.problems = problems;
   }
@@ -42,13 +46,17 @@ final class ExtendsResolver {
    * Returns the file with {@code extends} resolved in all services.
    *
    * @param file the file in long syntax
+   * @param overrides the keys that the file resets or replaces, which are not inherited
    * @param otherFile returns a resolved service from another file; reports an error and returns
    *     empty if the service does not exist
    */
   static Mapping apply(
-      Mapping file, BiFunction<Scalar, String, Optional<Mapping>> otherFile, Problems problems) {
+      Mapping file,
+      Overrides overrides,
+      BiFunction<Scalar, String, Optional<Mapping>> otherFile,
+      Problems problems) {
     ExtendsResolver resolver =
-        new ExtendsResolver(file.mappingOrEmpty("services"), otherFile, problems);
+        new ExtendsResolver(file.mappingOrEmpty("services"), overrides, otherFile, problems);
     return file.mapValues("services", (name, _) -> resolver.resolve(name));
   }
 
@@ -63,6 +71,7 @@ final class ExtendsResolver {
         service
             .get("extends")
             .flatMap(extended -> base(name, extended))
+            .map(base -> overrides.ofService(name).removeOverridden(base))
             .map(base -> new Merge(Dialect.COMPOSE_SPEC).services(base, definition))
             .orElse(definition);
     resolved.put(name, result);

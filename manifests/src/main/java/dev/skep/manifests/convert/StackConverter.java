@@ -69,14 +69,17 @@ public final class StackConverter {
     Namespace namespace = new Namespace(stack);
     StackRequests requests = StackRequests.of(namespace, file, files, dialect, problems);
     return new StackConverter(namespace, requests, dialect, problems)
-        .convert(new Fields(file, problems).within("services"), manifest);
+        .convert(new Fields(file, problems), manifest);
   }
 
-  private DesiredStack convert(Fields definition, String manifest) {
+  private DesiredStack convert(Fields file, String manifest) {
+    Fields definition = file.within("services");
+    RouteConverter routes = new RouteConverter(namespace, file.within("secrets"));
     List<ServiceSpec> services = new ArrayList<>();
     requests
         .services()
-        .forEach((name, request) -> services.add(service(definition.within(name), request)));
+        .forEach(
+            (name, request) -> services.add(service(definition.within(name), request, routes)));
     return new DesiredStack(
         namespace.stack(),
         manifest,
@@ -87,10 +90,10 @@ public final class StackConverter {
   }
 
   /**
-   * Converts a service. Engine options and dependencies are read from the file because a request
-   * cannot express them.
+   * Converts a service. Engine options, dependencies and routes are read from the file because a
+   * request cannot express them.
    */
-  private ServiceSpec service(Fields definition, Mapping request) {
+  private ServiceSpec service(Fields definition, Mapping request, RouteConverter routes) {
     ServiceSpec decoded = ServiceCodec.read(request, new ComposeProblems(problems));
     definition.mappings("ports").forEach(StackConverter::requireTarget);
     TaskSpec task = decoded.task();
@@ -105,10 +108,10 @@ public final class StackConverter {
             .build();
     ServiceSpec spec =
         decoded.withTask(task.withContainer(container)).withDependencies(dependencies(definition));
+    Fields extension = definition.within("x-skep");
     return dialect.appliesAllKeys()
-        ? spec.withTask(
-            spec.task()
-                .withIsolation(new IsolationConverter(definition.within("x-skep")).convert()))
+        ? spec.withTask(spec.task().withIsolation(new IsolationConverter(extension).convert()))
+            .withRoutes(extension.mappings("routes").stream().map(routes::convert).toList())
         : spec;
   }
 

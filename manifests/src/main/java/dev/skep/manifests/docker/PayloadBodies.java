@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.tree.Fields;
+import dev.skep.manifests.tree.RouteKeys;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -88,6 +89,17 @@ record PayloadBodies(
     return references;
   }
 
+  /** Records that the routes of a service use secrets, which the tasks need not mount. */
+  void addRouteReferences(Fields service) {
+    for (Fields route : service.within("x-skep").mappings("routes")) {
+      for (String key : RouteKeys.SECRETS) {
+        if (route.mapping().get(key).isPresent() && nameOf(route, key).isPresent()) {
+          used.add(route.text(key));
+        }
+      }
+    }
+  }
+
   private Mapping reference(Fields reference, String name, Map<String, Position> targets) {
     String key = reference.text("target").isEmpty() ? "source" : "target";
     String target = reference.text(key);
@@ -121,7 +133,7 @@ record PayloadBodies(
 
   /**
    * Returns all secrets or configs that the stack creates, plus the external ones that services
-   * mount as files.
+   * use.
    */
   List<DeclaredResource> required() {
     List<DeclaredResource> required = new ArrayList<>();

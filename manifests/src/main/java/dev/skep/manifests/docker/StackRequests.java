@@ -58,6 +58,9 @@ public record StackRequests(
     SortedMap<String, Mapping> services = new TreeMap<>();
     for (String name : new TreeSet<>(definitions.mapping().entries().keySet())) {
       services.put(name, service.build(name, definitions.within(name)));
+      if (dialect.appliesAllKeys()) {
+        secrets.addRouteReferences(definitions.within(name));
+      }
     }
     return new StackRequests(
         file.position(), networks.used(), secrets.required(), configs.required(), services);

@@ -2,6 +2,7 @@ package dev.skep.manifests.kinds;
 
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.intent.DesiredGitSource;
+import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredNode;
 import dev.skep.api.intent.DesiredNotification;
@@ -66,6 +67,7 @@ public final class ApplySetReader {
   private final Map<String, Position> definitions = new HashMap<>();
 
   private @Nullable DesiredCluster cluster;
+  private @Nullable DesiredIngress ingress;
   private final List<DesiredNode> nodes = new ArrayList<>();
   private final List<DesiredNetwork> networks = new ArrayList<>();
   private final List<DesiredPayload> secrets = new ArrayList<>();
@@ -89,6 +91,7 @@ public final class ApplySetReader {
     conversions.put(
         "Notification", document -> notifications.add(NotificationDocument.read(document)));
     conversions.put("GitSource", document -> gitSources.add(GitSourceDocument.read(document)));
+    conversions.put("Ingress", document -> ingress = IngressDocument.read(document));
     conversions.put(StackCollector.KIND, stacks::read);
   }
 
@@ -172,6 +175,7 @@ public final class ApplySetReader {
         policies.stream().sorted(Comparator.comparing(DesiredPolicy::name)).toList(),
         notifications.stream().sorted(Comparator.comparing(DesiredNotification::name)).toList(),
         gitSources.stream().sorted(Comparator.comparing(DesiredGitSource::name)).toList(),
+        ingress,
         stacks.read());
   }
 

@@ -130,8 +130,13 @@ record GitSourceDocument(Fields spec) {
           new Access(
               Access.Role.parse(role),
               spec.texts("stacks"),
-              spec.texts("grants").stream().map(Access.Grant::parse).collect(Collectors.toSet()));
-      access.findProblem().ifPresent(problem -> spec.reject("stacks", problem));
+              spec.texts("grants").stream().map(Access.Grant::parse).collect(Collectors.toSet()),
+              spec.texts("domains"));
+      access
+          .findDomainProblem()
+          .ifPresentOrElse(
+              problem -> spec.reject("domains", problem),
+              () -> access.findProblem().ifPresent(problem -> spec.reject("stacks", problem)));
       return access;
     } catch (IllegalArgumentException e) {
       spec.reject("grants", String.valueOf(e.getMessage()));

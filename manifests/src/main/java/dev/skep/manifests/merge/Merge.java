@@ -6,19 +6,21 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Dialect;
+import dev.skep.manifests.tree.RouteKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Merges files in long syntax according to the Docker CLI's rules. Services are merged key by key,
  * and other resources are replaced as a whole. Within a service, mappings are merged, lists are
- * concatenated, and list items that have an identity (ports, mounts, secrets and configs) are
- * merged by that identity.
+ * concatenated, and list items that have an identity (ports, mounts, routes, secrets and configs)
+ * are merged by that identity.
  *
  * <p>If {@link Dialect#mergesLikeDockerCli} is true, the files must be in canonical form, and the
  * merge discards input in the same cases as the CLI:
@@ -61,11 +63,29 @@ public record Merge(Dialect dialect) {
 
   /** Merges two definitions of a service. Values in the later definition take precedence. */
   public Mapping services(Mapping earlier, Mapping later) {
-    return mergeMappings(earlier, later, this::value)
+    return mergeMappings(withoutOverriddenRoutes(earlier, later), later, this::value)
         .mapValues((key, merged) ->
             earlier.get(key).isEmpty()
                 ? merged
                 : deduplicate(key, merged, later.get(key).isPresent()));
+  }
+
+  /** Removes the routes for which the later service has a route with the same host and path. */
+  private static Mapping withoutOverriddenRoutes(Mapping earlier, Mapping later) {
+    if (!(earlier.at("x-skep") instanceof Mapping extension)
+        || !(extension.at("routes") instanceof Sequence routes)) {
+      return earlier;
+    }
+    Set<String> overridden =
+        RouteKeys.routes(later).stream().map(Merge::routeIdentity).collect(Collectors.toSet());
+    List<Tree> kept =
+        routes.items().stream().filter(it -> !overridden.contains(routeIdentity(it))).toList();
+    return earlier.with("x-skep", extension.with("routes", new Sequence(routes.position(), kept)));
+  }
+
+  private static String routeIdentity(Tree route) {
+    String path = route.at("path").text();
+    return route.at("host").text() + (path.isEmpty() ? "/" : path);
   }
 
   private Tree section(String name, Tree earlier, Tree later) {

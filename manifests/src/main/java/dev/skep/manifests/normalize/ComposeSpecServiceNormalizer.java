@@ -45,6 +45,7 @@ final class ComposeSpecServiceNormalizer {
     service = move(service, "pids_limit", "deploy", "resources", "limits", "pids");
     service = move(service, "mem_reservation", "deploy", "resources", "reservations", "memory");
     service = files.labels(service);
+    service = new RouteNormalizer(problems).normalize(service);
     warnAboutQuotes(service, "environment");
     warnAboutQuotes(service, "labels");
     warnAboutQuotes(service.at("deploy"), "labels");

@@ -4,6 +4,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.tree.RouteKeys;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Optional;
@@ -58,6 +59,11 @@ public final class RequiredInputs {
     Set<String> usedByBuild = new HashSet<>();
     for (Tree service : services.fields().values()) {
       addSources(service.at(section), used);
+      if (kind.equals("secret")) {
+        for (Tree route : RouteKeys.routes(service)) {
+          RouteKeys.SECRETS.forEach(key -> used.add(route.at(key).text()));
+        }
+      }
       addSources(service.at("build").at(section), usedByBuild);
       if (service.at("credential_spec").at("config").isPresent()) {
         used.add(service.at("credential_spec").at("config").text());

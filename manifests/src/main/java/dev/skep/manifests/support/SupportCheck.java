@@ -65,6 +65,7 @@ public final class SupportCheck {
     if (dialect.appliesAllKeys()) {
       StackRules.check(stack, file, problems);
     }
+    RouteCheck routes = new RouteCheck(stack, problems);
     Map<String, ServiceSpec> converted = new HashMap<>();
     stack.services().forEach(spec -> converted.put(spec.name(), spec));
     file.mappingOrEmpty("services")
@@ -74,7 +75,7 @@ public final class SupportCheck {
           if (dialect.appliesAllKeys()) {
             IgnoredKeys.warnAboutRestart(service, problems);
             SyntaxChecks.check(service, problems);
-            checkRules(stack.name(), converted, name, entry);
+            checkRules(stack.name(), converted, routes, name, entry);
           } else {
             service
                 .entry("x-skep")
@@ -104,7 +105,11 @@ public final class SupportCheck {
    * Checks a service against the cluster's rules and reports each violation at its source position.
    */
   private void checkRules(
-      String stack, Map<String, ServiceSpec> converted, String name, Entry service) {
+      String stack,
+      Map<String, ServiceSpec> converted,
+      RouteCheck routes,
+      String name,
+      Entry service) {
     ServiceSpec spec = converted.get(stack + "_" + name);
     if (spec == null || service.value().at("provider").isPresent()) {
       return;
@@ -112,6 +117,7 @@ public final class SupportCheck {
     PortOwner owner = new PortOwner(name, SourceLocator.ofService(file, service));
     owner.locator().report(ServiceRules.check(spec), problems);
     new ServiceWarnings(stack, converted, owner.locator(), problems).check(spec);
+    routes.check(name, spec, owner.locator());
     ports.add(owner, spec);
     ports.findConflicts(owner).forEach(this::reportConflict);
   }

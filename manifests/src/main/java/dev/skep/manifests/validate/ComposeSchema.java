@@ -32,7 +32,7 @@ final class ComposeSchema {
           .with(listOf(POOL), "config")
           .composeSpec(OPTIONS, "options");
 
-  private static final ValueSchema NETWORK =
+  static final ValueSchema NETWORK =
       objectSchema()
           .since(5, text(), "name")
           .with(text(), "driver")

@@ -206,9 +206,33 @@ final class ServiceSchema {
               .since(9, PAIRS, "extra_hosts")
               .openSince(11));
 
+  private static final ValueSchema ROUTE_TLS =
+      new EnumSchema(
+          List.of("auto", "acme", "internal", "none"),
+          "omit the key for HTTPS, or use 'tls: none' for plain HTTP");
+
+  private static final ValueSchema ROUTE =
+      oneOf(
+          text(),
+          objectSchema()
+              .with(text(), "host", "path")
+              .with(integer(), "port")
+              .with(
+                  new EnumSchema(
+                      List.of("http", "grpc"), "the proxy connects to tasks without TLS"),
+                  "protocol")
+              .with(flag(), "strip_prefix")
+              .with(text(), "redirect", "basic_auth")
+              .with(listOf(text()), "allow")
+              .with(text(Format.DURATION), "timeout", "websocket_timeout")
+              .with(ROUTE_TLS, "tls")
+              .with(text(), "tls_certificate", "tls_key")
+              .requiring("host"));
+
   /** The skep-specific settings of a service, under {@code x-skep}. */
-  private static final ValueSchema SKEP =
+  static final ValueSchema.ObjectSchema SKEP =
       objectSchema()
+          .with(listOf(ROUTE), "routes")
           .with(text(), "disconnect")
           .with(text(Format.DURATION), "disconnect_after")
           .with(flag(), "singleton")

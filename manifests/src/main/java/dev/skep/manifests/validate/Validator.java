@@ -86,7 +86,16 @@ public final class Validator {
 
   /** Describes a type mismatch: the expected type, the actual value, and how to fix it. */
   private static String mismatch(Tree tree, ValueSchema schema) {
+    if (schema instanceof EnumSchema choice
+        && !choice.hint().isEmpty()
+        && tree instanceof Scalar value) {
+      return "%s, not '%s'; %s"
+          .formatted(schema.description(), abbreviate(value.sourceText()), choice.hint());
+    }
     String message = schema.description() + ", not " + describeActual(tree);
+    if (schema instanceof ListSchema && tree instanceof Scalar value && value.isText()) {
+      return message + "; put the value in square brackets";
+    }
     if (!(schema instanceof ScalarSchema single)) {
       return message;
     }
@@ -202,7 +211,7 @@ public final class Validator {
     if (known != null && version >= known.since()) {
       check(entry.value(), known.value(), "'" + name + "'");
     } else if (name.startsWith("x-") && version >= keyed.extensionsSince()) {
-      return;
+      checkExtension(name, entry, keyed, subject);
     } else if (known != null) {
       problems.error(
           entry.key(), "key '" + name + "' is supported" + versionRequirement(known.since()));
@@ -210,7 +219,7 @@ public final class Validator {
       problems.warning(entry.key(), "key '" + abbreviate(name) + "' in " + subject + " is ignored");
     } else if (version >= ValueSchema.COMPOSE_SPEC && name.startsWith("x-")) {
       // The Compose Specification allows extension fields at any level.
-      return;
+      checkExtension(name, entry, keyed, subject);
     } else if (!name.startsWith("x-") || keyed.extensionsSince() == ValueSchema.NEVER) {
       problems.error(
           entry.key(),
@@ -225,6 +234,13 @@ public final class Validator {
     }
   }
 
+  private void checkExtension(String name, Entry entry, ObjectSchema keyed, String subject) {
+    if (version >= ValueSchema.COMPOSE_SPEC) {
+      ExtensionKeys.warning(name, entry.value(), keyed, subject)
+          .ifPresent(warning -> problems.warning(entry.key(), warning));
+    }
+  }
+
   private String unknownKeyHint(String name, ObjectSchema keyed) {
     Optional<String> leadingSpace = Suggestion.forLeadingSpace(name);
     if (leadingSpace.isPresent()) {
@@ -235,6 +251,9 @@ public final class Validator {
     }
     if (name.equals("encrypted") && keyed.keys().containsKey("ipam")) {
       return "; move it under 'driver_opts'";
+    }
+    if (name.contains(".") && keyed.keys().containsKey("redirect")) {
+      return "; for a route in short syntax, remove the space after the colon";
     }
     Key extension = keyed.keys().get("x-skep");
     if (extension != null

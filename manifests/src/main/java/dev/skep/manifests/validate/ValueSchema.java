@@ -48,7 +48,10 @@ sealed interface ValueSchema {
       case AnySchema _ -> "any value";
       case NullSchema _ -> "";
       case ScalarSchema single -> single.typeDescription();
-      case EnumSchema choice -> String.join(" or ", choice.choices());
+      case EnumSchema choice ->
+          choice.choices().size() > 3
+              ? "one of " + String.join(", ", choice.choices())
+              : String.join(" or ", choice.choices());
       case ListSchema _ -> "a list";
       case ObjectSchema _, MapSchema _ -> "a mapping";
       case OneOf oneOf ->
@@ -113,10 +116,15 @@ sealed interface ValueSchema {
    * Accepts one of a fixed set of strings.
    *
    * @param choices the accepted strings
+   * @param hint how to fix an invalid value, or empty
    */
-  record EnumSchema(List<String> choices) implements ValueSchema {
+  record EnumSchema(List<String> choices, String hint) implements ValueSchema {
     public EnumSchema {
       choices = List.copyOf(choices);
+    }
+
+    EnumSchema(List<String> choices) {
+      this(choices, "");
     }
   }
 

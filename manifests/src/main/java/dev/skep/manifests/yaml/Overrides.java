@@ -40,6 +40,20 @@ public record Overrides(List<List<String>> reset, List<List<String>> replaced) {
     return withoutAll(file, reset);
   }
 
+  /** Returns the overrides inside one service, with paths that are relative to the service. */
+  public Overrides ofService(String name) {
+    List<String> prefix = List.of("services", name);
+    return new Overrides(below(prefix, reset), below(prefix, replaced));
+  }
+
+  private static List<List<String>> below(List<String> prefix, List<List<String>> paths) {
+    int depth = prefix.size();
+    return paths.stream()
+        .filter(path -> path.size() > depth && path.subList(0, depth).equals(prefix))
+        .map(path -> path.subList(depth, path.size()))
+        .toList();
+  }
+
   private static Mapping withoutAll(Mapping file, List<List<String>> paths) {
     Mapping result = file;
     for (List<String> path : paths) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.TaskSpec;
@@ -447,5 +448,14 @@ class ServiceChangeTest {
     assertThatThrownBy(() -> create(pair[0], pair[1]))
         .isInstanceOf(InvalidFlagException.class)
         .hasMessageStartingWith("--" + pair[0] + ": ");
+  }
+
+  @Test
+  void updateKeepsRoutes() throws InvalidFlagException {
+    List<Route> routes = List.of(Route.of("a.test", 80));
+    ServiceSpec current = ServiceChange.create("web", List.of(), Map.of()).withRoutes(routes);
+
+    assertThat(ServiceChange.update(current, Map.of("replicas", List.of("2"))).routes())
+        .isEqualTo(routes);
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Access;
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.wire.compose.GitSourceSpecs;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.input.Inputs;
@@ -122,5 +123,15 @@ class GitSourceDocumentTest {
     assertThat(errors(URL + ", credentials: {token: 'hunter2!'}"))
         .contains("name of a secret")
         .doesNotContain("hunter2");
+  }
+
+  @Test
+  void limitsDeployerToDomains() {
+    GitSourceSpec spec = spec(URL + ", stacks: [shop], domains: ['*.example.com']");
+
+    assertThat(spec.access().domains()).containsExactly("*.example.com");
+    assertThat(GitSourceSpecs.toTree(spec).at("domains").strings())
+        .containsExactly("*.example.com");
+    assertThat(errors(URL + ", domains: [a.test]")).contains("only to the deployer role");
   }
 }

@@ -1,6 +1,8 @@
 package dev.skep.net.overlay;
 
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.MacAddress;
@@ -10,16 +12,21 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Builds the rules for frames on skep's bridges. A container may only send IPv4 and ARP with its
- * own addresses. On the ingress network, tasks can exchange packets only with load balancers.
+ * own addresses. On the ingress network, tasks can exchange packets only with load balancers and
+ * the proxy, and only the proxy can connect to a routed port.
  */
 final class BridgeRules {
   static final String TABLE = "bridge skep";
   private static final int PRIORITY = -200;
   private static final String CONTAINERS = ChainBuilder.quote("veth*");
+
+  /** Matches the TCP packets that cannot open a connection. */
+  private static final String NOT_FIRST_PACKET = "tcp flags & (syn | ack) != syn";
 
   private BridgeRules() {}
 
@@ -45,6 +52,7 @@ final class BridgeRules {
       }
       if (segment.overlay().isIngress()) {
         protectIngress(segment, node.link(segment.bridge()), reserved, prerouting);
+        admitProxy(segment, attached, prerouting, forward);
         isolateIngress(segment, attached, check, forward);
       }
     }
@@ -85,6 +93,48 @@ final class BridgeRules {
             bridge.map(Link::macAddress).stream().toList(),
             segment.subnet().range(),
             segment.subnet().gateway());
+  }
+
+  /**
+   * Allows the proxy's TCP connections to routed ports. Only the first packet is checked against
+   * the ports, so a route can change without cutting connections. A bridge tracks no connections.
+   */
+  private static void admitProxy(
+      Segment segment,
+      List<ContainerPort> attached,
+      ChainBuilder prerouting,
+      ChainBuilder forward) {
+    List<Service> services = segment.overlay().services();
+    List<Ipv4> proxies =
+        services.stream()
+            .filter(Service::isProxy)
+            .flatMap(service -> service.tasks().stream())
+            .map(Backend::address)
+            .toList();
+    List<String> routed =
+        services.stream()
+            .flatMap(service ->
+                service.routedPorts().stream()
+                    .flatMap(port ->
+                        service.tasks().stream().map(task -> task.address() + " . " + port)))
+            .toList();
+    // These rules also cover a container whose own addresses are not known yet.
+    String others =
+        attached.stream()
+            .filter(port -> port.addresses().stream().anyMatch(proxies::contains))
+            .map(port -> " iifname != " + name(port))
+            .sorted()
+            .collect(Collectors.joining("", "iifname " + CONTAINERS, ""));
+    prerouting
+        .add("%s ip saddr %s drop", others, proxies)
+        .add("%s arp saddr ip %s drop", others, proxies)
+        .add("%s ether saddr %s drop", others, proxies.stream().map(MacAddress::of).toList());
+    forward
+        .add("ip saddr %s %s accept", proxies, NOT_FIRST_PACKET)
+        .add("ip daddr %s %s accept", proxies, NOT_FIRST_PACKET)
+        .add("ip saddr %s ip daddr . tcp dport %s accept", proxies, routed)
+        .add("arp saddr ip %s accept", proxies)
+        .add("arp daddr ip %s accept", proxies);
   }
 
   private static void isolateIngress(

@@ -164,6 +164,11 @@ record FilterRules(
   }
 
   private List<String> engineBridges() {
+    return engineBridges(links);
+  }
+
+  /** Returns the quoted names of the bridges of the Docker Engine's own networks. */
+  static List<String> engineBridges(List<Link> links) {
     return links.stream()
         .map(Link::name)
         .filter(ENGINE_BRIDGE.asMatchPredicate())

@@ -58,7 +58,7 @@ record FirewallPlan(
         .forEach(segment ->
             LoadBalancerPlan.addSysctls(
                 operations, node, Map.of(routeLocalnetSysctl(segment.vni()), "1")));
-    NatRules rules = new NatRules(segments, LocalPort.of(segments), nameServers);
+    NatRules rules = new NatRules(segments, LocalPort.of(segments), nameServers, node.links());
     List<KernelOperation> update = update(NatRules.TABLE, !segments.isEmpty(), rules::toTable);
     operations.addAll(update);
     if (!update.isEmpty()) {

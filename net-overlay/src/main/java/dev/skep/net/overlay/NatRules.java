@@ -6,6 +6,7 @@ import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.NodeNetworks.StandaloneContainer;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.dns.DnsEndpoint;
+import dev.skep.net.netlink.Link;
 import dev.skep.net.nftables.KernelTable;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.Table.Chain;
@@ -24,8 +25,10 @@ import java.util.stream.Stream;
  *
  * @param nameServers the host's DNS servers, to which the engine sends the queries of standalone
  *     containers
+ * @param links the host's devices
  */
-record NatRules(List<Segment> segments, List<LocalPort> localPorts, List<Ipv4> nameServers) {
+record NatRules(
+    List<Segment> segments, List<LocalPort> localPorts, List<Ipv4> nameServers, List<Link> links) {
   static final String TABLE = LoadBalancerRules.TABLE;
   private static final String PUBLISHED = "published";
 
@@ -90,6 +93,10 @@ record NatRules(List<Segment> segments, List<LocalPort> localPorts, List<Ipv4> n
           .add("iifname %s ip daddr %s %s", ChainBuilder.SKEP_DEVICES, gateways, redirect)
           .add("ip saddr %s ip daddr %s %s", standaloneBlocks(), nameServers, redirect)
           .add("ip saddr %s ip daddr %s %s", standaloneAddresses(), nameServers, redirect);
+    }
+    if (!localPorts.isEmpty()) {
+      // The engine drops the replies from one of its networks to another, such as docker0.
+      chain.add("iifname %s " + TO_LOAD_BALANCER, FilterRules.engineBridges(links));
     }
     for (LocalPort port : localPorts) {
       // Replies to the cluster's own containers would bypass the host, so they use the routing

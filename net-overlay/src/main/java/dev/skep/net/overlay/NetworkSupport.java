@@ -155,7 +155,7 @@ public final class NetworkSupport {
               .run(
                   TableEdit.replaceCommands(segments.getFirst().rules())
                       + TableEdit.replaceCommands(
-                          new NatRules(segments, List.of(), List.of()).toTable()));
+                          new NatRules(segments, List.of(), List.of(), List.of()).toTable()));
       return Optional.empty();
     } catch (NftablesException | KernelException e) {
       return Optional.of(

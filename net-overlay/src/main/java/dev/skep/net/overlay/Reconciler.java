@@ -278,6 +278,7 @@ final class Reconciler {
         encryption.supportError(),
         encryption.publicKey(),
         conditions,
+        List.of(),
         List.of());
   }
 

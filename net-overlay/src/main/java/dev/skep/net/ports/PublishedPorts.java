@@ -12,12 +12,14 @@ import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.sockets.GracePeriod;
 import dev.skep.net.sockets.ListeningSockets;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
@@ -46,6 +48,7 @@ public final class PublishedPorts implements DataPlane {
   private final Map<Node.Port, Relay> relays = new HashMap<>();
   private final Set<Node.Port> reservedPorts = new HashSet<>();
   private volatile List<Node.Port> conflictingPorts = List.of();
+  private volatile Map<Integer, InetSocketAddress> proxyTargets = Map.of();
   private boolean closed;
 
   /**
@@ -84,6 +87,7 @@ public final class PublishedPorts implements DataPlane {
       // The closed data plane rejects the call. Ports bound now would never be released.
       return kernel.reconcile(desired);
     }
+    proxyTargets = ProxyProtocol.targets(desired);
     Set<Node.Port> ports = ports(desired);
     relays
         .entrySet()
@@ -111,6 +115,7 @@ public final class PublishedPorts implements DataPlane {
    */
   @Override
   public synchronized void restore(NodeNetworks networks) {
+    proxyTargets = ProxyProtocol.targets(networks);
     for (Node.Port port : ports(networks)) {
       if (!closed && !relays.containsKey(port)) {
         tryBind(port);
@@ -146,7 +151,12 @@ public final class PublishedPorts implements DataPlane {
       relays.put(
           port,
           port.protocol() == Protocol.TCP
-              ? TcpRelay.open(node, sockets, port.number(), connectionPermits)
+              ? TcpRelay.open(
+                  node,
+                  sockets,
+                  port.number(),
+                  connectionPermits,
+                  () -> Optional.ofNullable(proxyTargets.get(port.number())))
               : UdpRelay.open(node, sockets, port.number(), connectionPermits));
       return true;
     } catch (IOException e) {

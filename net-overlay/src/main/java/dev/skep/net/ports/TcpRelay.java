@@ -10,9 +10,11 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.channels.ServerSocketChannel;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,12 +37,18 @@ final class TcpRelay implements Relay {
   private final ServerSocketChannel listener;
   private final Thread listenerThread;
   private final Semaphore connectionPermits;
+  private final Supplier<Optional<InetSocketAddress>> proxy;
 
   /** The open connections, with the {@link System#nanoTime} at which they were accepted. */
   private final Map<Socket, Long> connections = new ConcurrentHashMap<>();
 
   private TcpRelay(
-      NetworkNamespace node, int port, ServerSocketChannel listener, Semaphore connectionPermits) {
+      NetworkNamespace node,
+      int port,
+      ServerSocketChannel listener,
+      Semaphore connectionPermits,
+      Supplier<Optional<InetSocketAddress>> proxy) {
+    this.proxy = proxy;
     this.port = port;
     this.node = node;
     this.connectionPermits = connectionPermits;
@@ -53,14 +61,20 @@ final class TcpRelay implements Relay {
    *
    * @param connectionPermits limits the number of connections; new connections are closed when no
    *     permit is available
+   * @param proxy returns the address that receives this port's connections with a {@link
+   *     ProxyProtocol} header, or empty to use the routing mesh
    * @throws IOException if another process is using the port
    */
   static TcpRelay open(
-      NetworkNamespace node, ListeningSockets sockets, int port, Semaphore connectionPermits)
+      NetworkNamespace node,
+      ListeningSockets sockets,
+      int port,
+      Semaphore connectionPermits,
+      Supplier<Optional<InetSocketAddress>> proxy)
       throws IOException {
     ServerSocketChannel listener =
         node.call(() -> sockets.openTcp(new InetSocketAddress(port), Relay.isShared(port)));
-    TcpRelay relay = new TcpRelay(node, port, listener, connectionPermits);
+    TcpRelay relay = new TcpRelay(node, port, listener, connectionPermits, proxy);
     relay.listenerThread.start();
     return relay;
   }
@@ -92,8 +106,8 @@ final class TcpRelay implements Relay {
       relay(
           client,
           node.equals(NetworkNamespace.CURRENT)
-              ? connectToBackend()
-              : node.call(this::connectToBackend));
+              ? connectToBackend(client)
+              : node.call(() -> connectToBackend(client)));
     } catch (IOException e) {
       reset(client);
     } catch (InterruptedException e) {
@@ -118,11 +132,15 @@ final class TcpRelay implements Relay {
     }
   }
 
-  private Socket connectToBackend() throws IOException {
+  private Socket connectToBackend(Socket client) throws IOException {
+    Optional<InetSocketAddress> direct = proxy.get();
     Socket backend = new Socket();
     try {
       backend.setTcpNoDelay(true);
-      backend.connect(Relay.ipv4Target(port), CONNECT_TIMEOUT_MILLIS);
+      backend.connect(direct.orElseGet(() -> Relay.ipv4Target(port)), CONNECT_TIMEOUT_MILLIS);
+      if (direct.isPresent()) {
+        backend.getOutputStream().write(ProxyProtocol.header(client));
+      }
       return backend;
     } catch (IOException e) {
       backend.close();

@@ -5,7 +5,9 @@ import static dev.skep.net.overlay.TwoNodes.reaches;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.dns.DnsEndpoint;
 import dev.skep.net.netlink.MacAddress;
 import dev.skep.net.netlink.NetworkNamespace;
@@ -19,6 +21,7 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,6 +59,57 @@ class IsolationIT {
     assertThat(Lan.request(nodes.outsider.namespace, nodes.one.address, 8081))
         .isEqualTo("ingress1");
     assertThat(Lan.request(in("ingress1"), nodes.one.address, 8082)).isEqualTo("ingress2");
+  }
+
+  @Test
+  void onlyTheProxyReachesRoutedPorts() throws Exception {
+    Ipv4 proxy = nodes.task("ingress1").address();
+    Ipv4 remote = nodes.task("ingress2").address();
+    Ipv4 local = nodes.address("ingress", 50);
+    NetworkNamespace neighbor = nodes.one.start("local", nodes.vni("ingress"), local).namespace();
+    nodes.apply(overlay -> withProxy(overlay, List.of(Lan.PORT), remote, local));
+
+    awaitReachable(in("ingress1"), remote, Lan.PORT);
+    assertThat(Lan.request(in("ingress1"), local, Lan.PORT)).isEqualTo("local");
+    assertThat(reaches(neighbor, remote, Lan.PORT)).isFalse();
+    assertThat(reaches(neighbor, proxy, Lan.PORT)).isFalse();
+    assertThat(reaches(in("ingress2"), proxy, Lan.PORT)).isFalse();
+
+    nodes.apply(overlay -> withProxy(overlay, List.of(Lan.PORT + 1), remote, local));
+
+    assertThat(reaches(in("ingress1"), remote, Lan.PORT)).isFalse();
+    assertThat(reaches(in("ingress1"), local, Lan.PORT)).isFalse();
+  }
+
+  @Test
+  void containerWithoutAnAddressCannotActAsTheProxy() throws Exception {
+    Ipv4 proxy = nodes.task("ingress1").address();
+    Ipv4 target = nodes.task("ingress2").address();
+    NetworkNamespace other =
+        nodes.one.start("local", nodes.vni("ingress"), nodes.address("ingress", 50)).namespace();
+    Lan.shell(
+        other,
+        "ip address flush dev eth0; ip address add %s/32 dev lo; ip route add %s dev eth0; ip neigh add %2$s lladdr %s dev eth0"
+            .formatted(proxy, target, MacAddress.of(target)));
+    nodes.apply(overlay -> withProxy(overlay, List.of(9), target));
+    TwoNodes.startCounting(in("ingress2"), "tcp dport 9");
+
+    assertThat(reaches(other, target, 9)).isFalse();
+    assertThat(TwoNodes.count(in("ingress2"))).isZero();
+  }
+
+  /** Makes the first task on the ingress network the proxy, and routes to the given tasks. */
+  private static Overlay withProxy(Overlay overlay, List<Integer> ports, Ipv4... tasks) {
+    return overlay.isIngress()
+        ? overlay.withServices(
+            List.of(
+                overlay.services().getFirst().withName(ProxyService.NAME),
+                overlay
+                    .services()
+                    .getLast()
+                    .withTasks(Stream.of(tasks).map(Overlays::serving).toList())
+                    .withRoutedPorts(ports)))
+        : overlay;
   }
 
   @Test

@@ -159,6 +159,16 @@ final class Lan implements AutoCloseable {
               new InterfaceAddress(link(namespace, bridge).index(), gateway, 24)));
     }
 
+    /** Creates the engine's default bridge, and returns the namespace of a container on it. */
+    NetworkNamespace startOnDefaultBridge(Ipv4 container) {
+      Ipv4 gateway = Cidr.containing(container, 24).first().plus(1);
+      run(namespace, Links.createBridge("docker0", 1500, MacAddress.of(gateway)));
+      Link bridge = link(namespace, "docker0");
+      run(namespace, InterfaceAddresses.add(new InterfaceAddress(bridge.index(), gateway, 24)));
+      run(namespace, Links.setUp(bridge));
+      return createAttachedNamespace("plain", namespace, "docker0", container, gateway);
+    }
+
     /**
      * Starts a task that responds with its name over TCP and UDP. On a TCP connection, it then
      * echoes all input.

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
+import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
@@ -104,5 +106,20 @@ class PublishedFlowsIT {
     try (DatagramSocket client = nodes.outsider.namespace.call(() -> new DatagramSocket())) {
       await().atMost(TwoNodes.TIMEOUT).pollDelay(Duration.ZERO).until(() -> isAnswered(client));
     }
+  }
+
+  @Test
+  void containerOnAnEngineNetworkReachesALocalPortThroughTheRoutingMesh() throws Exception {
+    NetworkNamespace container = nodes.one.startOnDefaultBridge(Ipv4.parse("10.98.0.2"));
+    // The engine isolates its networks from each other with a rule like this.
+    Lan.shell(
+        nodes.one.namespace,
+        "nft 'table ip engine { chain forward { type filter hook forward priority 0;"
+            + " iifname %s oifname docker0 drop; }; }'"
+                .formatted(DeviceNames.bridge(nodes.vni("ingress"))));
+    nodes.apply(
+        ports(port -> new IngressPort(port.protocol(), port.published(), port.target(), true)));
+
+    assertThat(Lan.request(container, nodes.one.address, 8081)).isEqualTo("ingress1");
   }
 }

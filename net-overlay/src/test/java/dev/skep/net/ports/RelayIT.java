@@ -21,6 +21,7 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -94,7 +95,8 @@ class RelayIT {
   void relaysIpv6ConnectionAndSupportsHalfClose() throws IOException {
     redirectToTask();
     try (ServerSocket task = node.call(() -> new ServerSocket(TASK_PORT));
-        Relay relay = TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2));
+        Relay relay =
+            TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2), Optional::empty);
         Socket client = connect("::1")) {
       client.getOutputStream().write("question".getBytes(StandardCharsets.UTF_8));
       client.shutdownOutput();
@@ -110,9 +112,29 @@ class RelayIT {
   }
 
   @Test
+  void passesTheClientAddressToTheProxy() throws IOException {
+    Optional<InetSocketAddress> target =
+        Optional.of(new InetSocketAddress(address("127.0.0.1"), TASK_PORT));
+    try (ServerSocket proxy = node.call(() -> new ServerSocket(TASK_PORT));
+        Relay _ = TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2), () -> target);
+        Socket client = connect("::1")) {
+      client.getOutputStream().write("request".getBytes(StandardCharsets.UTF_8));
+      client.shutdownOutput();
+      try (Socket accepted = proxy.accept()) {
+        assertThat(accepted.getInputStream().readAllBytes())
+            .asString()
+            .isEqualTo(
+                "PROXY TCP6 0:0:0:0:0:0:0:1 0:0:0:0:0:0:0:1 %s 80\r\nrequest",
+                client.getLocalPort());
+      }
+    }
+  }
+
+  @Test
   void resetsConnectionWhenNoTaskIsListening() throws IOException {
     redirectToTask();
-    try (Relay relay = TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2))) {
+    try (Relay relay =
+        TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2), Optional::empty)) {
       assertThat(relay).isNotNull();
       // The reset may arrive before the connect call returns.
       assertThatThrownBy(
@@ -128,7 +150,8 @@ class RelayIT {
 
   @Test
   void doesNotRelayToItselfWithoutNftablesRules() throws IOException {
-    try (Relay relay = TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2));
+    try (Relay relay =
+            TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2), Optional::empty);
         Socket client = connect("127.0.0.1")) {
       assertThat(relay).isNotNull();
       assertThat(client.getInputStream().read()).isEqualTo(-1);

@@ -6,11 +6,16 @@ import dev.skep.agent.EngineProbe;
 import dev.skep.agent.StatusOutbox;
 import dev.skep.agent.Timers;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.proxy.ProxyDataPlane;
+import dev.skep.agent.proxy.ProxyManager;
+import dev.skep.agent.proxy.RoutedPortMonitor;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.usage.CgroupUsageSource;
 import dev.skep.agent.usage.UsageMeter;
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.Task;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
@@ -21,6 +26,7 @@ import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.api.wire.rest.NetworkProbeView;
+import dev.skep.net.DataPlane;
 import dev.skep.net.probe.PeerProbingDataPlane;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.metrics.AgentMetrics;
@@ -28,6 +34,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -62,6 +69,8 @@ final class LocalAgent implements NodeAgent {
 
   private final PeerProbingDataPlane dataPlane;
 
+  private final Optional<ProxyManager> proxy;
+  private final RoutedPortMonitor routedPorts;
   private final DataPath dataPath;
   private final StatusOutbox outbox;
   private final AgentMetrics metrics;
@@ -97,8 +106,20 @@ final class LocalAgent implements NodeAgent {
       Runnable reportsAvailable) {
     this.metrics = metrics;
     this.network = network;
+    this.proxy = runtime.proxyHost().map(host -> new ProxyManager(host, reportsAvailable));
+    InstantSource clock = InstantSource.system();
+    Agent.ExecutionContext context =
+        new Agent.ExecutionContext(clock, Timers.backedBy(timers, clock), executor);
+    this.routedPorts =
+        new RoutedPortMonitor(Path.of("/proc"), this::taskStatuses, context, reportsAvailable);
+    DataPlane kernel = metrics.instrument(network.dataPlane());
+    // The proxy receives the probe results too, so that it avoids broken paths.
     this.dataPlane =
-        new PeerProbingDataPlane(metrics.instrument(network.dataPlane()), network.tunnelPaths());
+        new PeerProbingDataPlane(
+            proxy
+                .<DataPlane>map(manager -> new ProxyDataPlane(kernel, manager, routedPorts))
+                .orElse(kernel),
+            network.tunnelPaths());
     this.networkStatus =
         new NetworkStatusReporter(
             this::currentNetworkStatus, dataPlane::conditions, System::nanoTime);
@@ -106,16 +127,16 @@ final class LocalAgent implements NodeAgent {
     this.runtime = runtime;
     this.ownsRuntime = ownsRuntime;
     this.outbox = new StatusOutbox(reportsAvailable);
-    InstantSource clock = InstantSource.system();
     this.agent =
         new Agent(
             settings,
             runtime,
             AssignmentCache.inFile(assignments),
             outbox,
-            new Agent.ExecutionContext(clock, Timers.backedBy(timers, clock), executor),
+            context,
             leases,
-            dataPlane);
+            dataPlane,
+            proxy);
     network.nameservers().accept(agent::hasNameservers);
     network.watch().accept(agent::onNetworkStatusChanged);
     agent.start();
@@ -125,6 +146,7 @@ final class LocalAgent implements NodeAgent {
     this.usage = new UsageMeter(new CgroupUsageSource(), agent::statuses, clock);
     metrics.attach(agent, usage, network.connections());
     metrics.attachProbes(dataPlane::status);
+    metrics.attachProxy(() -> proxy.flatMap(ProxyManager::traffic));
     long period = UsageMeter.SAMPLE_INTERVAL.toMillis();
     timers.scheduleAtFixedRate(
         () -> executor.execute(usage::tick), 0, period, TimeUnit.MILLISECONDS);
@@ -140,6 +162,10 @@ final class LocalAgent implements NodeAgent {
   @Override
   public CompletionStage<NetworkProbeView> probePeers() {
     return dataPlane.check();
+  }
+
+  private Map<Id, Task.Status> taskStatuses() {
+    return agent.statuses();
   }
 
   private void probeEngine() {
@@ -179,12 +205,18 @@ final class LocalAgent implements NodeAgent {
         .flatMap(engine -> network.status().get().map(kernel -> combine(kernel, engine)));
   }
 
-  private static NodeNetworkStatus combine(
+  private NodeNetworkStatus combine(
       NodeNetworkStatus kernel, ContainerRuntime.NetworkStatus engine) {
     return kernel
         .withAttachments(engine.attachments())
+        .withClosedPorts(routedPorts.closedPorts())
         .withConditions(
-            Stream.concat(kernel.conditions().stream(), engine.conditions().stream()).toList());
+            Stream.of(
+                    proxy.map(ProxyManager::conditions).orElse(List.of()),
+                    kernel.conditions(),
+                    engine.conditions())
+                .flatMap(List::stream)
+                .toList());
   }
 
   @Override
@@ -208,8 +240,9 @@ final class LocalAgent implements NodeAgent {
 
   @Override
   public Heartbeat heartbeat() {
+    long applied = network.enabled() ? agent.networkRevision() : ignoredNetworkRevision;
     return new Heartbeat(
-        network.enabled() ? agent.networkRevision() : ignoredNetworkRevision,
+        proxy.map(manager -> manager.limitRevision(applied)).orElse(applied),
         network.portsInUse().get(),
         engineProbe.error(),
         0);
@@ -261,6 +294,7 @@ final class LocalAgent implements NodeAgent {
       case LeaseGrant granted -> agent.onLeasesGranted(granted);
       case RequestedPulls requests -> agent.onRequestedPulls(requests);
       case UnusedImages images -> agent.onUnusedImages(images);
+      case SessionMessage.ProxyUpdate update -> proxy.ifPresent(manager -> manager.update(update));
       default -> throw new IllegalArgumentException("unexpected response type");
     }
   }
@@ -303,6 +337,7 @@ final class LocalAgent implements NodeAgent {
   public void close() {
     metrics.close();
     agent.close();
+    proxy.ifPresent(ProxyManager::close);
     timers.shutdownNow();
     executor.shutdownNow();
     dataPlane.close();

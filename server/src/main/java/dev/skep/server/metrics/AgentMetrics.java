@@ -1,6 +1,7 @@
 package dev.skep.server.metrics;
 
 import dev.skep.agent.Agent;
+import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.model.Task;
 import dev.skep.api.value.TaskState;
@@ -19,6 +20,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.function.Supplier;
 
@@ -100,6 +102,15 @@ public final class AgentMetrics implements AutoCloseable {
    */
   public void attachProbes(Supplier<NetworkProbeView> status) {
     group.addCallback(() -> List.of(unreachablePeers(status.get())));
+  }
+
+  /**
+   * Attaches the node's proxy.
+   *
+   * @param traffic supplies the counters, or empty if there is no proxy; called on every scrape
+   */
+  public void attachProxy(Supplier<Optional<ProxyTraffic>> traffic) {
+    group.addCallback(() -> traffic.get().map(RouteMetrics::of).orElse(List.of()));
   }
 
   private static GaugeSnapshot unreachablePeers(NetworkProbeView status) {

@@ -66,6 +66,7 @@ record ApplyOperation(
       throw Rejection.invalid("'files' must contain at least one manifest");
     }
     ReadResult.Accepted accepted = prepare(change, read(change, files));
+    RouteSecretCheck.check(accepted, Set.of());
     boolean isSet = !change.set().isEmpty();
     ApplyOptions options =
         new ApplyOptions(

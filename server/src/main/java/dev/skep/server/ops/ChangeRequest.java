@@ -70,6 +70,7 @@ record ChangeRequest(
           Kind.POLICY,
           Kind.NOTIFICATION,
           Kind.GITSOURCE,
+          Kind.INGRESS,
           Kind.SERVICE);
 
   /** Returns a copy of this request for a stack or an apply set. One of the names is empty. */

@@ -36,7 +36,6 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -222,9 +221,12 @@ public final class GitSourceOperations {
       ReadResult manifests = read(cluster, spec, gitRef.isEmpty() ? spec.ref() : gitRef);
       ChangeRequest change = ChangeRequest.of(cluster, source, "");
       ReadResult.Accepted accepted = ApplyOperation.prepare(change, manifests);
-      if (!gitRef.isEmpty() && !authorizer.principal().access().isAdmin()) {
-        accepted = maskEditedSecrets(accepted, manifests, read(cluster, spec, spec.ref()));
-      }
+      Set<String> edited =
+          gitRef.isEmpty() || authorizer.principal().access().isAdmin()
+              ? Set.of()
+              : editedSecrets(manifests, read(cluster, spec, spec.ref()));
+      RouteSecretCheck.check(accepted, edited);
+      accepted = maskSecrets(accepted, edited);
       Set<ObjectName> transferred =
           new SourceDirectory(cluster, git)
               .transferred(
@@ -246,23 +248,27 @@ public final class GitSourceOperations {
         checkout -> new SourceManifests(spec, checkout).read(false));
   }
 
-  /**
-   * Replaces the content of each secret whose file differs from the source's own ref. Otherwise,
-   * the author of a pull request could learn from the diff whether a guess is correct.
-   *
-   * @param decrypted the manifests of {@code proposed} after decryption
-   */
-  private static ReadResult.Accepted maskEditedSecrets(
-      ReadResult.Accepted decrypted, ReadResult proposed, ReadResult current) {
+  /** Returns the names of the secrets whose file differs from the source's own ref. */
+  private static Set<String> editedSecrets(ReadResult proposed, ReadResult current) {
     Map<String, Bytes> before = secretsOf(current);
-    Map<String, Bytes> after = secretsOf(proposed);
+    return secretsOf(proposed).entrySet().stream()
+        .filter(secret -> !secret.getValue().equals(before.get(secret.getKey())))
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Replaces the content of the edited secrets. Otherwise, the author of a pull request could learn
+   * from the diff whether a guess is correct.
+   */
+  private static ReadResult.Accepted maskSecrets(
+      ReadResult.Accepted decrypted, Set<String> edited) {
     Bytes mask = Bytes.utf8(randomSecret());
     UnaryOperator<List<DesiredPayload>> masked =
         secrets ->
             secrets.stream()
                 .map(secret ->
-                    secret.external()
-                            || Objects.equals(before.get(secret.name()), after.get(secret.name()))
+                    secret.external() || !edited.contains(secret.name())
                         ? secret
                         : new DesiredPayload(secret.name(), secret.labels(), false, mask))
                 .toList();

@@ -32,6 +32,7 @@ public record Operations(
     TokenOperations tokens,
     GitSourceOperations git,
     KeyOperations keys,
+    RouteOperations routes,
     NetworkCheckOperations networkCheck) {
 
   /** Provides the operations of a node to its clients. */
@@ -77,6 +78,7 @@ public record Operations(
           new TokenOperations(authorizer),
           new GitSourceOperations(authorizer, git, images),
           new KeyOperations(authorizer),
+          new RouteOperations(authorizer),
           new NetworkCheckOperations(authorizer, networkChecker));
     };
   }

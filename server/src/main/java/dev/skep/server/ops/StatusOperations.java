@@ -47,8 +47,10 @@ public final class StatusOperations {
   }
 
   private StatusView render(ClusterState state, boolean hasQuorum, NodeChecks checks) {
+    ClusterHealth health = conditions(state);
     return StatusViews.of(
-        conditions(state),
+        health,
+        new RouteOperations(authorizer).conditions(health),
         hasQuorum,
         authorizer.node(Permission.NODE_READ).info().alarms(),
         checks);

@@ -79,6 +79,7 @@ public final class TokenOperations {
     authorizer.notes().add("role " + access.role().wireName());
     access.stacks().forEach(stack -> authorizer.notes().add("stack " + stack));
     access.grants().forEach(grant -> authorizer.notes().add("grant " + grant.wireName()));
+    access.domains().forEach(domain -> authorizer.notes().add("domain " + domain));
   }
 
   /** Revokes the token with the given name, including its client certificate. */
@@ -94,7 +95,8 @@ public final class TokenOperations {
       return new Access(
           Access.Role.parse(body.role()),
           body.stacks(),
-          body.grants().stream().map(Access.Grant::parse).collect(Collectors.toSet()));
+          body.grants().stream().map(Access.Grant::parse).collect(Collectors.toSet()),
+          body.domains());
     } catch (IllegalArgumentException e) {
       throw Rejection.invalid(String.valueOf(e.getMessage()));
     }
@@ -118,6 +120,7 @@ public final class TokenOperations {
         access.role().wireName(),
         access.stacks(),
         access.grants().stream().map(Access.Grant::wireName).toList(),
+        access.domains(),
         !token.certificateHash().isEmpty(),
         token.createdBy(),
         token.meta().createdAt(),

@@ -8,6 +8,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.api.wire.rest.RouteView;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.metrics.GaugeBuilder;
 import dev.skep.server.ops.view.NodeViews;
@@ -15,10 +16,14 @@ import dev.skep.server.ops.view.ObjectViews;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.StackViews;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Derives metrics for dashboards and alerts from the cluster state. It has no side effects. */
 final class ClusterMetrics {
@@ -112,6 +117,26 @@ final class ClusterMetrics {
       drift.addSeries(source.drift().size(), name);
     }
     return Stream.of(conditions, commits, drift).map(GaugeBuilder::snapshot);
+  }
+
+  /** Returns the status of routes and the expiry of their certificates. */
+  static List<GaugeSnapshot> routes(List<RouteView> routes) {
+    GaugeBuilder conditions = healthGauge("route", "route", "service", "state", "reason");
+    GaugeBuilder expiry =
+        new GaugeBuilder(
+            "skep_route_certificate_expiry_timestamp_seconds",
+            "Time at which the certificate of a routed host expires, in seconds since the epoch.",
+            "host");
+    Set<String> hosts = new HashSet<>();
+    for (RouteView route : routes) {
+      conditions.addSeries(1, route.name(), route.service(), route.state(), route.reason());
+      String host = route.name().split("/", 2)[0];
+      @Nullable Instant expiresAt = route.expiresAt();
+      if (expiresAt != null && hosts.add(host)) {
+        expiry.addSeries(expiresAt.getEpochSecond(), host);
+      }
+    }
+    return List.of(conditions.snapshot(), expiry.snapshot());
   }
 
   private static GaugeSnapshot nodes(ClusterState state) {

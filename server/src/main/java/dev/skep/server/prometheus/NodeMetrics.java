@@ -1,11 +1,14 @@
 package dev.skep.server.prometheus;
 
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
+import dev.skep.api.state.ClusterState;
+import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.metrics.GaugeBuilder;
 import dev.skep.server.metrics.MetricGroup;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.view.NodeViews;
+import dev.skep.server.ops.view.RouteViews;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
@@ -126,10 +129,14 @@ public final class NodeMetrics {
 
   private Stream<GaugeSnapshot> clusterMetrics() {
     return ops.swarm().status().leader()
-        ? ops.reads().stateIfAvailable().stream()
-            .flatMap(state ->
-                ClusterMetrics.of(ops.status().conditions(state), ops.swarm().status().alarms())
-                    .stream())
+        ? ops.reads().stateIfAvailable().stream().flatMap(this::clusterMetrics)
         : Stream.empty();
+  }
+
+  private Stream<GaugeSnapshot> clusterMetrics(ClusterState state) {
+    ClusterHealth health = ops.status().conditions(state);
+    return Stream.concat(
+        ClusterMetrics.of(health, ops.swarm().status().alarms()).stream(),
+        ClusterMetrics.routes(RouteViews.all(ops.routes().conditions(health), _ -> true)).stream());
   }
 }

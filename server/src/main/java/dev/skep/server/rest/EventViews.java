@@ -86,6 +86,8 @@ final class EventViews {
       case "policy" -> of(ObjectLookup.policy(state, ref).id());
       case "notification" -> of(ObjectLookup.notification(state, ref).id());
       case "gitsource" -> of(ObjectLookup.named(state, Kind.GITSOURCE, GitSource.class, ref).id());
+      case "ingress" -> entry -> entry.event().kind() == Kind.INGRESS;
+      case "certificate" -> within(WatchTargets.resolve(state, "certificate/" + ref));
       case "set" -> of(idByName(state, Kind.SET, ref));
       case "cluster" -> of(idByName(state, Kind.CLUSTER, ref));
       default ->
@@ -93,7 +95,7 @@ final class EventViews {
               "invalid kind '"
                   + kind
                   + "': must be service, stack, node, task, network, secret, config, policy,"
-                  + " notification, gitsource, set or cluster");
+                  + " notification, gitsource, ingress, certificate, set or cluster");
     };
   }
 

@@ -70,6 +70,7 @@ public final class NativeApi implements AutoCloseable {
     routes.addAll(NodeRoutes.all());
     routes.addAll(ApplySetRoutes.all());
     routes.addAll(GitSourceRoutes.all());
+    routes.addAll(ProxyRoutes.all());
     routes.addAll(ObjectRoutes.all());
     routes.addAll(VolumeRoutes.all());
     routes.addAll(ContainerRoutes.all());

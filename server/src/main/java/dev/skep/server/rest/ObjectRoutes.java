@@ -23,7 +23,10 @@ import dev.skep.server.rest.ApiRoute.Read;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** API routes for networks, secrets, configs, policies, notifications and the cluster settings. */
+/**
+ * API routes for networks, secrets, configs, policies, notifications, the Ingress and the cluster
+ * settings.
+ */
 final class ObjectRoutes {
   /** Maximum request body size, which fits a base64-encoded config of the maximum size. */
   private static final long MAX_PAYLOAD_BYTES = 2 * 1024 * 1024;
@@ -73,6 +76,7 @@ final class ObjectRoutes {
             (state, context) ->
                 ObjectViews.of(
                     ObjectLookup.notification(state, context.ref()), context.redaction())),
+        new Read("/ingress", (state, context) -> ObjectViews.ingress(state)),
         new Read("/registries", (state, context) -> ObjectViews.logins(state)),
         new Command(
             POST,

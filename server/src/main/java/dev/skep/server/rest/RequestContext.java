@@ -7,6 +7,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.RouteHealth;
 import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.ops.ClusterReader;
@@ -44,6 +45,11 @@ record RequestContext(
   /** Returns the current health conditions of a state. */
   ClusterHealth health(ClusterState state) {
     return ops.status().conditions(state);
+  }
+
+  /** Returns the current conditions of a state's routes. */
+  RouteHealth routeHealth(ClusterState state) {
+    return ops.routes().conditions(health(state));
   }
 
   /** Returns the object name or ID from the request path. */

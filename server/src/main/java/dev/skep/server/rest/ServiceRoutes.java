@@ -12,6 +12,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.view.RouteViews;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.view.TaskViews;
@@ -46,6 +47,7 @@ final class ServiceRoutes {
                 ServiceViews.detail(
                     context.health(state),
                     service(state, context),
+                    RouteViews.of(context.routeHealth(state), service(state, context)),
                     context.redaction(),
                     context.changeOutcome())),
         new Read(

@@ -4,6 +4,7 @@ import { ClusterView } from './cluster.js';
 import { EventsView } from './events.js';
 import { GitSourcesView, GitSourceView } from './git-source.js';
 import { NodeView } from './node.js';
+import { RoutesView } from './routes.js';
 import { Sidebar } from './sidebar.js';
 import { ServiceView } from './service.js';
 import { StackView } from './stack.js';
@@ -18,6 +19,7 @@ const VIEWS = {
   '': ClusterView,
   stacks: StacksView,
   services: ServicesView,
+  routes: RoutesView,
   nodes: NodesView,
   volumes: VolumesView,
   networks: NetworksView,
@@ -37,6 +39,7 @@ const NAV_ITEMS = [
   ['', 'Overview'],
   ['stacks', 'Stacks'],
   ['services', 'Services'],
+  ['routes', 'Routes'],
   ['nodes', 'Nodes'],
   ['volumes', 'Volumes'],
   ['networks', 'Networks'],

@@ -9,6 +9,7 @@ import { Configuration } from './configuration.js';
 import { Failure } from './failure.js';
 import { html, useState } from './preact.js';
 import { Rollout } from './rollout.js';
+import { RouteLinks } from './routes.js';
 import { stripDigest } from './format.js';
 
 /** How long a failure is considered the likely reason why a service is still progressing. */
@@ -46,6 +47,7 @@ export function ServiceView({ feed, cluster, name }) {
       ['Ports', service.ports.length > 0 && html`<${Ports} ports=${service.ports} />`],
       ['Revision', html`${service.revision} (updated <${Age} time=${service.updatedAt} /> ago)`],
     ]} />
+    <${RouteLinks} cluster=${cluster} kind="service" name=${service.id} version=${service.version} />
     ${failed && html`<${Failure} key=${failed.id} title="Last failure" task=${failed} expanded=${isRelevant(failed, service.health)} />`}
     <${Rollout} service=${service} tasks=${tasks} />
     <${Configuration} service=${service} />

@@ -6,6 +6,7 @@ import { manages } from './identity.js';
 import { countTasks, hue, severity, statusClass, tasksOf } from './model.js';
 import { Age, Health, HealthNotice, NotFound, Ports, useRequest } from './components.js';
 import { html } from './preact.js';
+import { RouteLinks } from './routes.js';
 import { shortName } from './format.js';
 
 export function StackView({ feed, cluster, name }) {
@@ -21,6 +22,7 @@ export function StackView({ feed, cluster, name }) {
       ${editable && html`<p class="buttons"><a class="button" href=${`#/apply/${encodeURIComponent(name)}`}>Edit</a></p>`}
     </div>
     <${HealthNotice} health=${stack.health} />
+    <${RouteLinks} cluster=${cluster} kind="stack" name=${name} version=${stack.revision} />
     <${Topology} key=${stack.revision} cluster=${cluster} services=${services} />
     <${Revisions} name=${name} revision=${stack.revision} editable=${editable} />
     ${editable && html`<${Manifest} name=${name} revision=${stack.revision} />`}

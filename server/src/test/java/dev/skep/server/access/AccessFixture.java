@@ -225,7 +225,13 @@ final class AccessFixture implements AutoCloseable {
     List<String> grants = as.grants().stream().map(Access.Grant::wireName).toList();
     var request =
         new TokenView.CreateRequest(
-            "client-" + UUID.randomUUID(), as.role().wireName(), as.stacks(), grants, 0, false);
+            "client-" + UUID.randomUUID(),
+            as.role().wireName(),
+            as.stacks(),
+            grants,
+            as.domains(),
+            0,
+            false);
     Operations admin = ops.forPrincipal(new Principal("test", Access.ADMIN, ""));
     String token = admin.tokens().create(request).toCompletableFuture().join().token();
     return new Client(vertx.createHttpClient(), Optional.of(token));

@@ -263,6 +263,7 @@ class DeployerLimitsTest {
         "kind: Node\nmetadata: {name: node-2}\nspec: {role: manager}",
         "kind: Cluster\nmetadata: {name: default}\nspec: {taskHistoryLimit: 1}",
         "kind: Network\nmetadata: {name: shop_net}",
+        "kind: Ingress\nmetadata: {name: default}",
         "kind: Policy\nmetadata: {name: shop_p}\nspec: {message: m, schema: {type: object}}",
         "kind: Notification\nmetadata: {name: shop_n}\nspec: {url: 'https://example.com'}"
       })

@@ -3,6 +3,10 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.api.wire.rest.RouteView;
+import dev.skep.testbed.Engines;
+import dev.skep.testbed.HostedAcmeServer;
+import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +15,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -87,6 +92,7 @@ class DistributionIT {
     for (Path log : List.of(managerClassLog, workerClassLog)) {
       assertThat(loaded(log, "org.eclipse.jgit.")).as("Git classes without a source").isEmpty();
       assertThat(loaded(log, "org.apache.sshd.")).as("SSH classes without a source").isEmpty();
+      assertThat(loaded(log, "org.shredzone.")).as("ACME classes without a route").isEmpty();
     }
     assertThat(loaded(managerClassLog, "com.fasterxml.jackson.core."))
         .as("classes of a second JSON library")
@@ -111,6 +117,45 @@ class DistributionIT {
                 .run(Duration.ofSeconds(TIMEOUT_SECONDS)),
         isolated(unpacked.resolve("bin/skepd").toString()),
         3);
+  }
+
+  /** Checks that the release's runtime image and libraries include all that ACME needs. */
+  @Test
+  void ordersCertificateFromAcmeServer() throws Exception {
+    try (SkepdProcess daemon = launch(unpacked, files.resolve("acme.classes"));
+        TestBed bed = TestBed.builder(files.resolve("bed")).hosts(1).engines(Engines.NONE).start();
+        HostedAcmeServer acme =
+            HostedAcmeServer.start(
+                bed.host(1), Duration.ofDays(90), Map.of("PEBBLE_VA_ALWAYS_VALID", "1"))) {
+      await().atMost(TIMEOUT_SECONDS, TimeUnit.SECONDS).until(daemon::isReady);
+      daemon.init();
+      Path ingress =
+          Files.writeString(
+              files.resolve("ingress.yml"),
+              """
+              apiVersion: skep.dev/v1
+              kind: Ingress
+              metadata: {name: default}
+              spec:
+                acme:
+                  selfCheck: false
+                  directory: %s
+                  ca: |
+              %s
+              """
+                  .formatted(acme.directory(), acme.serverCertificate().indent(6)));
+      run(skep(unpacked, "apply", "-f", ingress.toString(), "--socket=" + daemon.socket));
+
+      daemon.apply("shop", "services: {web: {image: web, x-skep: {routes: [shop.example.com]}}}");
+
+      RouteView route =
+          await()
+              .atMost(2, TimeUnit.MINUTES)
+              .until(
+                  () -> daemon.api.list("/routes", RouteView.class).getFirst(),
+                  view -> !view.state().equals("pending"));
+      assertThat(route.issuer()).as("%s%n%s", route, daemon.log()).contains("Pebble");
+    }
   }
 
   @Test

@@ -106,7 +106,7 @@ class TokenAccessIT {
     return new DaemonClient(leader.settings().socket())
         .post(
             "/tokens",
-            new TokenView.CreateRequest(name, role, List.of(), List.of(), 0, true),
+            new TokenView.CreateRequest(name, role, List.of(), List.of(), List.of(), 0, true),
             TokenView.Credentials.class);
   }
 
@@ -198,11 +198,12 @@ class TokenAccessIT {
   @Test
   void listShowsRightsButNoCredentialAndNeitherDoesTheDisk() throws IOException {
     String token =
-        leader.run("token create ci --role deployer --stack shop-* --grant host-ports --ttl 3d");
+        leader.run(
+            "token create ci --role deployer --stack shop-* --grant host-ports --domain *.test --ttl 3d");
     String secret = AccessToken.parse(token).secret();
 
     assertThat(follower.run("token ls"))
-        .containsPattern("ci +deployer +shop-\\* +host-ports .* ago +root +in 3 days");
+        .containsPattern("ci +deployer +shop-\\* +host-ports +\\*.test .* ago +root +in 3 days");
     assertThat(follower.run("token ls -o json")).doesNotContain(secret, "hash");
     try (Stream<Path> paths = Files.walk(leader.settings().dataDir())) {
       for (Path file : paths.filter(Files::isRegularFile).toList()) {

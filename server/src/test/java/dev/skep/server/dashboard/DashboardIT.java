@@ -42,6 +42,7 @@ class DashboardIT {
         web:
           image: shop/web:4.2
           ports: ["8080:80"]
+          x-skep: {routes: [shop.test, {host: old.test, tls: none}]}
           networks: [front, back]
           deploy:
             replicas: 6
@@ -359,6 +360,12 @@ class DashboardIT {
     awaitRows("shop_report,shop_cart,shop_web");
     browser.click("Tasks");
     awaitRows("shop_web,shop_cart,shop_report");
+    show("routes/shop.test");
+    awaitRows("https://shop.test");
+    for (String view : List.of("stack/shop", "service/shop_web")) {
+      show(view);
+      browser.await("a route", "document.querySelector('.routes a[rel~=noopener]')");
+    }
     show("networks/shop_");
     awaitRows("shop_back,shop_front");
     show("secrets/new_");
@@ -604,6 +611,7 @@ class DashboardIT {
       strings = {
         "",
         "nodes",
+        "routes",
         "service/shop_web",
         "stack/shop",
         "node/node-1",

@@ -191,6 +191,11 @@ public final class RealCluster implements AutoCloseable {
   /** Kills all daemons, and then starts them again. */
   void restartDaemons() {
     bed.hosts().forEach(host -> daemon(host).kill());
+    startDaemons();
+  }
+
+  /** Starts the daemons of all hosts together, because none is ready without a quorum. */
+  void startDaemons() {
     bed.hosts().forEach(host -> launchDaemon(host));
     bed.hosts().forEach(this::awaitDaemon);
   }

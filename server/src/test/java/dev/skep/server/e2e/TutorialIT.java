@@ -2,8 +2,10 @@ package dev.skep.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Ingress;
 import dev.skep.server.SkepLauncher;
 import dev.skep.testbed.Engines;
+import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.ExecResult;
@@ -43,6 +45,8 @@ class TutorialIT {
   /** There is no internet access, so the test bed's BusyBox image replaces these public images. */
   private static final List<String> PUBLIC_IMAGES = List.of("busybox:1.37", "nginx:1.27");
 
+  private static final Path PACKAGES = Path.of("..", "target", "packages");
+
   @ParameterizedTest
   @ValueSource(strings = {"docs/getting-started.md", "README.md"})
   void commandsProduceTheDocumentedOutput(String page, @TempDir Path directory) throws IOException {
@@ -65,6 +69,10 @@ class TutorialIT {
       cluster.startDaemon(host);
       PUBLIC_IMAGES.forEach(
           name -> host.docker("tag", cluster.image("skep/web:1"), name).orThrow());
+      if (steps.stream().anyMatch(step -> step.group("commands").contains("routes:"))) {
+        String proxy = ExampleImages.ROUTES.publish(bed, PACKAGES).get("PROXY_IMAGE");
+        host.docker("tag", Objects.requireNonNull(proxy), Ingress.Spec.DEFAULTS.image()).orThrow();
+      }
       String setup =
           "cd %s; export PATH=%s:$PATH; exec 2>&1\n"
               .formatted(

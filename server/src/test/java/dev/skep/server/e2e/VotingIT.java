@@ -9,6 +9,8 @@ import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.WebPageClient;
 import dev.skep.testbed.process.ExecResult;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
@@ -56,10 +58,14 @@ public @Tag("soak") class VotingIT {
 
   @Test
   @Order(1)
-  void showsVoteFromOneHostInResultsOnAnother() {
+  void showsVoteFromOneHostInResultsOnAnother() throws IOException {
     Map<String, String> images = ExampleImages.VOTING.publish(cluster().bed(), PACKAGES);
     Host host = cluster().host(1);
     skep(host, "node", "update", "--label-add", "storage=yes", storage().name()).orThrow();
+    Path ingress =
+        Files.writeString(
+            files.resolve("ingress.yml"), ExampleImages.publishProxy(cluster().bed(), PACKAGES));
+    skep(host, "apply", "-f", ingress.toString()).orThrow();
     String stack = EXAMPLES.resolve("voting/stack.yml").toString();
     skep(host, images, "apply", "-f", stack).orThrow();
 

@@ -15,10 +15,12 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.RouteView;
 import dev.skep.controllers.health.ClusterHealth;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ClusterMetricsTest {
@@ -78,6 +80,24 @@ class ClusterMetricsTest {
             "{reason=\"Drifted\",source=\"prod\",state=\"Degraded\"} 1.0",
             "{commit=\"" + commit + "\",outcome=\"Converged\",source=\"prod\"} 1.0",
             "{source=\"prod\"} 1.0");
+  }
+
+  @Test
+  void exportsHealthOfEachRouteAndExpiryOfEachHost() {
+    Instant expiry = Instant.ofEpochSecond(9);
+    List<RouteView> routes =
+        Stream.of("a.test", "a.test/api")
+            .map(name ->
+                new RouteView(name, "", "web", "", 80, "", "acme", "", expiry, "ready", "", ""))
+            .toList();
+
+    assertThat(ClusterMetrics.routes(routes))
+        .flatExtracting(gauge -> gauge.getDataPoints())
+        .extracting(point -> point.getLabels() + " " + point.getValue())
+        .containsExactly(
+            "{reason=\"\",route=\"a.test\",service=\"web\",state=\"ready\"} 1.0",
+            "{reason=\"\",route=\"a.test/api\",service=\"web\",state=\"ready\"} 1.0",
+            "{host=\"a.test\"} 9.0");
   }
 
   @Test

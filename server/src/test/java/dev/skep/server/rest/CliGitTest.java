@@ -8,6 +8,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.e2e.GitServer;
+import dev.skep.server.leader.certificate.TestCertificate;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.git.GitSyncWorker;
 import dev.skep.server.leader.git.PushWebhook;
@@ -315,6 +316,31 @@ class CliGitTest {
       assertThat(viewerDiff("change").changes())
           .anyMatch(change -> change.action().equals("updated"));
     }
+  }
+
+  @Test
+  void mismatchedKeyIsRejectedButNotRevealedByAViewersDiff() {
+    TestCertificate shop = TestCertificate.of("shop.test");
+    String route =
+        """
+            x-skep: {routes: [{host: shop.test, tls_certificate: chain, tls_key: key}]}
+        secrets: {chain: {file: chain}, key: {file: key}}
+        """;
+    repository
+        .write("shop/stack.yml", STACK.formatted("web:1") + route)
+        .write("shop/chain", shop.pem())
+        .write("shop/key", shop.keyPem())
+        .push("Add a certificate");
+    follow("prod");
+    repository.write("shop/key", TestCertificate.of("shop.test").keyPem()).push("Replace the key");
+
+    assertThat(cli.skep("git", "sync", "prod").err())
+        .contains("shop/stack.yml:7:", "the private key does not belong");
+
+    repository.git("switch", "-c", "change");
+    repository.write("shop/key", "guess").push("Guess");
+    assertThat(viewerDiff("change").changes())
+        .anyMatch(change -> change.action().equals("updated"));
   }
 
   private ChangeReport viewerDiff(String ref) {

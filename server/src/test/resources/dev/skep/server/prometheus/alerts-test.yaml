@@ -153,6 +153,24 @@ tests:
               summary: The update of service shop_web is paused because of task failures.
               action: "Run 'skep service inspect --pretty shop_web' for details. Fix the cause, or roll back the service."
 
+  - name: a certificate cannot be renewed, and another service is scaled to zero
+    interval: 1m
+    input_series:
+      - series: skep_route_health{route="shop.test", service="shop_web", state="degraded", reason="RenewalFailed"}
+        values: 1x15
+      - series: skep_route_health{route="blog.test", service="blog_web", state="failed", reason="ScaledToZero"}
+        values: 1x15
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: RouteUnhealthy
+      - eval_time: 11m
+        alertname: RouteUnhealthy
+        exp_alerts:
+          - exp_labels: {severity: warning, route: shop.test, service: shop_web}
+            exp_annotations:
+              summary: Route shop.test of service shop_web is not ready.
+              action: "Run 'skep route ls --service shop_web' to find the cause."
+
   - name: tasks fail every minute
     interval: 1m
     input_series:

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -46,6 +47,11 @@ final class WriteCases {
       case Mutation.Put(Task task) -> writeCase("Task", creationCondition(task, state), mutation);
       case Mutation.Put(Secret ignored) -> writeCase("Secret", VERSION_COLLECTED, mutation);
       case Mutation.Put(Config ignored) -> writeCase("Config", VERSION_COLLECTED, mutation);
+      case Mutation.Put(Service service) when ProxyService.isProxy(service.meta().name()) ->
+          writeCase("Service", "the proxy", mutation);
+      case Mutation.Put(ServiceRevision revision)
+          when ProxyService.isProxy(revision.spec().name()) ->
+          writeCase("ServiceRevision", "the proxy", mutation);
       case Mutation.Put(Service ignored) -> writeCase("Service", UPDATE_FAILED, mutation);
       case Mutation.Put(ServiceRevision ignored) ->
           writeCase("ServiceRevision", UPDATE_FAILED, mutation);

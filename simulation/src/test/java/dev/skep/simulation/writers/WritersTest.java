@@ -29,6 +29,8 @@ import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -128,6 +130,13 @@ class WritersTest {
           "DecryptionKey.recipient",
           "DecryptionKey.identity",
           "DecryptionKey.stacks",
+          "Ingress.spec",
+          "RouteCertificate.issued",
+          "RouteCertificate.order",
+          "RouteCertificate.failure",
+          "AcmeAccount.publicKey",
+          "AcmeAccount.privateKey",
+          "AcmeAccount.thumbprint",
           "Volume.node",
           "Volume.hostname",
           "Volume.provisional",
@@ -266,6 +275,7 @@ class WritersTest {
     failUpdateWithoutRollbackTarget(cluster);
     adoptAndTakeOverVolume(cluster);
     concludeSync(cluster);
+    addAndRemoveRoute(cluster);
     cluster.request((state, request) -> StackAdmission.remove(state, request, SHOP));
     cluster.commit(
         List.of(
@@ -412,6 +422,16 @@ class WritersTest {
             .withDescription(
                 N2.description().withVolumes(VolumeInventory.of(List.of("data"), List.of())));
     cluster.commit(List.of(new Mutation.Put(volume.boundTo(N2)), new Mutation.Put(again)));
+    cluster.settle();
+  }
+
+  private static void addAndRemoveRoute(RecordingCluster cluster) {
+    ServiceSpec spec = Samples.spec("site", 1).withRoutes(List.of(Route.of("site.test", 80)));
+    cluster.request((state, request) -> ServiceAdmission.create(state, request, spec));
+    cluster.settle();
+    Metadata meta = Metadata.of(Samples.id("certificate"), "site.test", Map.of());
+    cluster.commit(List.of(new Mutation.Put(new RouteCertificate(meta, null, null, null))));
+    cluster.request((state, request) -> ServiceAdmission.remove(state, request, "site"));
     cluster.settle();
   }
 

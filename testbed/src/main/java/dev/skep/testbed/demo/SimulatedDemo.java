@@ -64,6 +64,7 @@ public record SimulatedDemo(DemoProcesses processes, List<String> skepd, Path sk
     cli.show("service", "scale", "--detach", VOTE_SERVICE + "=6");
     await("six replicas to run", () -> cli.runningTasks(VOTE_SERVICE).size() == 6);
     cli.show("service", "ps", VOTE_SERVICE);
+    cli.show("route", "ls");
 
     printHeading(
         "Killing the leader, "

@@ -8,6 +8,7 @@ import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
 import dev.skep.testbed.TestBed;
+import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.ProcessSpec;
 import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The three-host demo. Each host is simulated with Linux namespaces and runs its own Docker Engine.
@@ -52,6 +54,8 @@ record ThreeHostDemo(Path directory, DemoProcesses processes, Path distribution,
     printHeading(
         "Deploying a Compose file as a stack in one transaction, and waiting until it is running.");
     first.show("node", "update", "--label-add", "storage=yes", bed.host(2).name());
+    Path ingress = write(bed, "ingress.yml", ExampleImages.publishProxy(bed, PACKAGE_CACHE));
+    first.read("apply", "-f", ingress.toString());
     first.show("apply", "--env-file", images.toString(), "-f", stack.toString(), "--wait");
     first.show("stack", "ps", "voting");
 
@@ -61,6 +65,14 @@ record ThreeHostDemo(Path directory, DemoProcesses processes, Path distribution,
     System.out.println("The host addresses are local to this machine, so run curl here.");
     await("a vote to be accepted", () -> VotingClient.vote(bed.host(1), "a"));
     await("the vote to be counted", () -> VotingClient.showResultIf(bed.host(3), "Cats 1, dogs 0"));
+
+    printHeading(
+        "The stack has a route, so every host serves the voting page over HTTPS. The name is"
+            + " private, so the cluster's CA has signed its certificate.");
+    Prerequisites.ensureForTutorial();
+    Path ca = write(bed, "ca.pem", first.read("swarm", "ca") + "\n");
+    await("the route", () -> VotingClient.showRoutedPage(bed.host(2), ca));
+    first.show("route", "ls");
 
     printHeading("Scaling the voting service from two replicas to six.");
     first.show("service", "scale", VOTE_SERVICE + "=6");
@@ -95,19 +107,22 @@ record ThreeHostDemo(Path directory, DemoProcesses processes, Path distribution,
     printNextSteps(bed.host(1), images);
   }
 
-  /**
-   * Publishes the images and writes their names to an env file for the stack. The file is in the
-   * test bed's directory, so it is removed with the test bed.
-   */
+  /** Publishes the images and writes their names to an env file for the stack. */
   private static Path publishImages(TestBed bed) {
     Map<String, String> variables = ExampleImages.VOTING.publish(bed, PACKAGE_CACHE);
-    Path file = bed.host(1).directory().resolve("images.env");
+    return write(
+        bed,
+        "images.env",
+        variables.entrySet().stream()
+            .map(entry -> entry.getKey() + "=" + entry.getValue() + "\n")
+            .collect(Collectors.joining()));
+  }
+
+  /** Writes a file to the test bed's directory, so that it is removed with the test bed. */
+  private static Path write(TestBed bed, String name, String text) {
+    Path file = bed.host(1).directory().resolve(name);
     try {
-      return Files.write(
-          file,
-          variables.entrySet().stream()
-              .map(entry -> entry.getKey() + "=" + entry.getValue())
-              .toList());
+      return Files.writeString(file, text);
     } catch (IOException e) {
       throw new TestBedException("cannot write " + file + ": " + e, e);
     }

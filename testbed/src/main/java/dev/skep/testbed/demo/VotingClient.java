@@ -2,6 +2,10 @@ package dev.skep.testbed.demo;
 
 import dev.skep.testbed.Host;
 import dev.skep.testbed.WebPageClient;
+import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.ExecResult;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -32,6 +36,22 @@ final class VotingClient {
       show(page.url(), expected);
     }
     return matches;
+  }
+
+  /** Prints the voting page as served by its route. Returns false if the request failed. */
+  static boolean showRoutedPage(Host host, Path ca) {
+    String[] arguments = {
+      "--cacert",
+      ca.toString(),
+      "--resolve",
+      "vote.localhost:443:" + host.address(),
+      "https://vote.localhost/"
+    };
+    ExecResult result = Command.of(List.of("curl", "-sf", "--noproxy", "*"), arguments).run();
+    if (result.succeeded()) {
+      show(String.join(" ", arguments), extractText(result.stdout()));
+    }
+    return result.succeeded();
   }
 
   private static void show(String arguments, String response) {

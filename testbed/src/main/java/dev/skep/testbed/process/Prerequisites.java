@@ -204,9 +204,33 @@ public final class Prerequisites {
     ensure("the backup format test", () -> findMissing(List.of(new Tool("age", "age"))));
   }
 
-  /** Installs {@code curl}, which the tutorial uses. */
+  /** Installs {@code curl}, which the tutorial and the demo use. */
   public static void ensureForTutorial() {
     ensure("the tutorial test", () -> findMissing(List.of(new Tool("curl", "curl"))));
+  }
+
+  /** Installs Pebble, which is an ACME server for tests, and the tools for setting it up. */
+  public static void ensureForAcmeServer() {
+    ensure(
+        "the ACME server",
+        () ->
+            findMissing(
+                List.of(
+                    new Tool("pebble", "pebble"),
+                    new Tool("openssl", "openssl"),
+                    new Tool("curl", "curl"))));
+  }
+
+  /** Installs HAProxy, and the tools for creating certificates and sending HTTPS requests. */
+  public static void ensureForProxy() {
+    ensure(
+        "the proxy test",
+        () ->
+            findMissing(
+                List.of(
+                    new Tool("haproxy", "haproxy"),
+                    new Tool("openssl", "openssl"),
+                    new Tool("curl", "curl"))));
   }
 
   /** Installs zsh and fish, and {@code tmux} to run them in a terminal. */

@@ -5,6 +5,7 @@ import dev.skep.api.Withers;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param tasks the task indexes
  * @param revisions the service revision IDs, by service ID
  * @param dependents the IDs of the revisions that depend on a service, by that service's name
+ * @param routes the IDs of the services that have routes and are not being removed, by host
  * @param ports the index of published ports
  * @param networks the index of subnets and VNIs
  * @param allocations the address usage of each network
@@ -36,6 +38,7 @@ public record Indexes(
     TaskIndex tasks,
     IdMultimap<Id> revisions,
     IdMultimap<String> dependents,
+    IdMultimap<String> routes,
     PortIndex ports,
     NetworkIndex networks,
     NetworkAllocations allocations)
@@ -45,6 +48,7 @@ public record Indexes(
       new Indexes(
           HashMap.empty(),
           TaskIndex.EMPTY,
+          IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
           PortIndex.EMPTY,
@@ -71,7 +75,10 @@ public record Indexes(
           VOLUME,
           TOKEN,
           GITSOURCE,
-          DECRYPTION_KEY ->
+          DECRYPTION_KEY,
+          INGRESS,
+          CERTIFICATE,
+          ACME_ACCOUNT ->
           new NameKey(resource.kind(), resource.meta().name());
       case SERVICE ->
           ((Service) resource).isRemoving()
@@ -89,9 +96,12 @@ public record Indexes(
         ServiceSpec spec = specOfRevision.apply(task.revision());
         yield base.with(tasks.added(task, spec), allocations.withTask(task, spec));
       }
-      case Service service ->
-          base.withPorts(ports.added(service, specOfRevision.apply(service.revision())))
-              .withAllocations(allocations.withService(service));
+      case Service service -> {
+        ServiceSpec spec = specOfRevision.apply(service.revision());
+        yield base.withPorts(ports.added(service, spec))
+            .withRoutes(routes.withAll(hosts(service, spec), service.id()))
+            .withAllocations(allocations.withService(service));
+      }
       case Network network ->
           base.withNetworks(networks.added(network))
               .withAllocations(allocations.withNetwork(network));
@@ -111,9 +121,12 @@ public record Indexes(
         ServiceSpec spec = specOfRevision.apply(task.revision());
         yield base.with(tasks.removed(task, spec), allocations.withoutTask(task, spec));
       }
-      case Service service ->
-          base.withPorts(ports.removed(service, specOfRevision.apply(service.revision())))
-              .withAllocations(allocations.withoutService(service));
+      case Service service -> {
+        ServiceSpec spec = specOfRevision.apply(service.revision());
+        yield base.withPorts(ports.removed(service, spec))
+            .withRoutes(routes.withoutAll(hosts(service, spec), service.id()))
+            .withAllocations(allocations.withoutService(service));
+      }
       case Network network ->
           base.withNetworks(networks.removed(network))
               .withAllocations(allocations.withoutNetwork(network));
@@ -154,7 +167,12 @@ public record Indexes(
   }
 
   private Indexes with(TaskIndex changed, NetworkAllocations newAllocations) {
-    return new Indexes(names, changed, revisions, dependents, ports, networks, newAllocations);
+    return new Indexes(
+        names, changed, revisions, dependents, routes, ports, networks, newAllocations);
+  }
+
+  private static Stream<String> hosts(Service service, ServiceSpec spec) {
+    return service.isRemoving() ? Stream.empty() : spec.routes().stream().map(Route::host);
   }
 
   private static Stream<String> dependencies(ServiceRevision revision) {

@@ -61,6 +61,7 @@ public final class ComposePaths {
           Map.entry(CONTAINER + "log", "logging"),
           Map.entry(CONTAINER + "log.name", "logging.driver"),
           Map.entry("dependencies", "depends_on"),
+          Map.entry("routes", "x-skep.routes"),
           Map.entry(CONTAINER + "engine", ""),
           Map.entry(ENGINE + "deviceRequests", "deploy.resources.reservations.devices"),
           Map.entry(ENGINE + "deviceRules", "device_cgroup_rules"),

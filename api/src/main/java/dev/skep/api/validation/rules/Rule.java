@@ -66,6 +66,32 @@ public enum Rule {
       "a service on network host cannot publish port %1$s as %2$s; publish it as %1$s, or use an"
           + " overlay network"),
 
+  ROUTE_HOST(
+      "invalid route host '%s': use a DNS name without a scheme, such as shop.example.com, and"
+          + " write an international name in its xn-- form"),
+  WILDCARD_ROUTE("wildcard hosts such as '%s' are not supported; add a route for each name"),
+  ROUTE_PATH(
+      "invalid route path '%s': use a prefix such as /api/v1, with up to 200 letters, digits and"
+          + " . _ ~ @ -"),
+  ROUTE_PORT("a route needs the 'port' on which the service listens, between 1 and 65535"),
+  ROUTE_TIMEOUT("a route's '%s' must be between 1s and 24h"),
+  NO_PREFIX("'strip_prefix' requires a 'path' other than /"),
+  REDIRECT_URL(
+      "invalid redirect '%s': use a URL without a query, such as https://shop.example.com or"
+          + " https://example.com/shop"),
+  REDIRECT_WITH_PORT("a route cannot have both 'redirect' and 'port'; remove one of them"),
+  REDIRECT_LOOP("the redirect to %s matches the same route again; use another host or path"),
+  ADDRESS_RANGE("invalid address '%s': use an IP address or a CIDR range, such as 10.1.0.0/16"),
+  ADDRESS_RANGE_COUNT("the list can have at most %s addresses; combine them into CIDR ranges"),
+  CERTIFICATE_WITHOUT_KEY("'tls_certificate' and 'tls_key' must be set together"),
+  CERTIFICATE_WITH_TLS("a route with 'tls_certificate' cannot also set 'tls'; remove one of them"),
+  DUPLICATE_ROUTE("the service already has a route for %s"),
+  ROUTE_TLS_CONFLICT(
+      "all routes for %s must have the same 'tls', 'tls_certificate' and 'tls_key', because a host"
+          + " has one certificate"),
+  ROUTE_ON_JOB("'routes' apply only to long-running services, not to jobs"),
+  ROUTE_WITHOUT_NETWORK(
+      "the proxy cannot reach a service on network %s; remove the routes or use an overlay network"),
   REPLICAS("Number of replicas must be non-negative", "'replicas' must not be negative"),
   MAX_TASKS("%s %s exceed the limit of " + ServiceRules.MAX_REPLICAS),
   CONCURRENT_TASKS(

@@ -76,6 +76,7 @@ public final class ServiceRules {
         "task.networks",
         Rule.INGRESS_ATTACHMENT);
     PredefinedNetworkRules.check(spec, violations);
+    RouteRules.check(spec, violations);
     checkTaskCount();
   }
 

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
@@ -170,6 +171,8 @@ public record NodeNetworks(long revision, int port, List<Member> members, List<O
    * @param address the virtual IP address, or null if the service uses DNS round-robin
    * @param ports the routing mesh ports; non-empty only on the ingress network
    * @param tasks the tasks that have an address, in slot order
+   * @param routedPorts the task ports to which the proxy may connect, in ascending order; non-empty
+   *     only on the ingress network
    */
   @Withers
   public record Service(
@@ -178,12 +181,32 @@ public record NodeNetworks(long revision, int port, List<Member> members, List<O
       List<String> aliases,
       @Nullable Ipv4 address,
       List<IngressPort> ports,
-      List<Backend> tasks)
+      List<Backend> tasks,
+      List<Integer> routedPorts)
       implements NetworkStateLine, NodeNetworksServiceBuilder.With {
     public Service {
       aliases = List.copyOf(aliases);
       ports = List.copyOf(ports);
       tasks = List.copyOf(tasks);
+      routedPorts = List.copyOf(routedPorts);
+    }
+
+    /** Creates a service that has no routes. */
+    public Service(
+        Id id,
+        String name,
+        List<String> aliases,
+        @Nullable Ipv4 address,
+        List<IngressPort> ports,
+        List<Backend> tasks) {
+      this(id, name, aliases, address, ports, tasks, List.of());
+    }
+
+    /** Returns whether this is the proxy, even if it is being removed and has released its name. */
+    public boolean isProxy() {
+      return name.isEmpty()
+          ? tasks.stream().anyMatch(task -> task.name().startsWith(ProxyService.NAME + "."))
+          : ProxyService.isProxy(name);
     }
   }
 

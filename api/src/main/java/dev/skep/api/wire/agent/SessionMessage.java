@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.LeaseRequest.class, name = "lease-request"),
   @Type(value = SessionMessage.LeaseGrant.class, name = "lease-grant"),
   @Type(value = SessionMessage.Networks.class, name = "networks"),
+  @Type(value = SessionMessage.ProxyUpdate.class, name = "proxy-update"),
   @Type(value = SessionMessage.ImageUsageRequest.class, name = "image-usage-request"),
   @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
   @Type(value = SessionMessage.RequestedPulls.class, name = "requested-pulls"),
@@ -335,6 +336,20 @@ public sealed interface SessionMessage {
     /** Creates a message that reuses nothing from an earlier session. */
     public Networks(long number, long revision, int port, List<NetworkEdit> edits) {
       this(number, revision, port, edits, List.of());
+    }
+  }
+
+  /**
+   * Sent by the leader to a node that has a proxy task, before the task's assignment and whenever
+   * the configuration changes. It replaces the previous configuration, and must never be logged.
+   *
+   * @param certificates the PEM files that this configuration refers to, except those that the
+   *     previous configuration of this session also referred to
+   */
+  record ProxyUpdate(ProxyConfig config, List<Payload> certificates) implements SessionMessage {
+
+    public ProxyUpdate {
+      certificates = List.copyOf(certificates);
     }
   }
 

@@ -89,7 +89,8 @@ public final class ComposeService {
     // Always create these sections so that policy rules can refer to keys inside them.
     service.getOrCreateMapping("deploy.resources.limits");
     service.getOrCreateMapping("deploy.resources.reservations");
-    service.addRecord("", "", (Map<?, ?>) ApiCodec.toTree(spec));
+    service.addRecord("", "", (Map<?, ?>) ApiCodec.toTree(spec.withRoutes(List.of())));
+    service.put("x-skep.routes", spec.routes().stream().map(ComposeRoutes::of).toList());
     return RecordMapper.toTree(service.section);
   }
 

@@ -34,6 +34,7 @@ public final class GitSourceSpecs {
         .putIfNotEmpty("stacks", Tree.ofStrings(access.stacks()))
         .putIfNotEmpty(
             "grants", Tree.ofStrings(access.grants().stream().map(Access.Grant::wireName).toList()))
+        .putIfNotEmpty("domains", Tree.ofStrings(access.domains()))
         .putIfNotEmpty("credentials", RecordMapper.writeSparse(spec.credentials()))
         .putIfNotEmpty("allowedSigners", Tree.ofStrings(spec.allowedSigners()))
         .putIfNotEmpty("webhookSecret", Tree.of(spec.webhookSecret()))

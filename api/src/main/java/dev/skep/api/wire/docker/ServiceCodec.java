@@ -78,7 +78,8 @@ public final class ServiceCodec {
             new FieldReader("", tree, listener),
             DEFAULTS
                 .withTask(DEFAULTS.task().withContainer(container).withIsolation(task.isolation()))
-                .withDependencies(current.dependencies()));
+                .withDependencies(current.dependencies())
+                .withRoutes(current.routes()));
     ContainerSpec updated = read.task().container().withLocalBuild(task.container().localBuild());
     return read.withTask(read.task().withContainer(updated))
         .withPorts(withCurrentOptions(read.endpoint().ports(), current.endpoint().ports()));
@@ -129,7 +130,9 @@ public final class ServiceCodec {
             "DependsOn",
             value.dependencies(),
             all -> Tree.of(all.stream().map(RecordMapper::write).toList()),
-            list -> RecordMapper.readAll(list, Dependency.class)));
+            list -> RecordMapper.readAll(list, Dependency.class)),
+        value.routes(),
+        List.of());
   }
 
   private static Mode mode(FieldCodec codec, Mode value) {

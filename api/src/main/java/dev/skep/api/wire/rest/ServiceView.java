@@ -81,10 +81,13 @@ public record ServiceView(
    *     is the rollback target
    * @param addresses the service's virtual IP addresses, one per network; empty until they are
    *     allocated
+   * @param routes the service's HTTP routes and their status
    */
-  public record Detail(ServiceView service, Tree swarm, List<VirtualAddress> addresses) {
+  public record Detail(
+      ServiceView service, Tree swarm, List<VirtualAddress> addresses, List<RouteView> routes) {
     public Detail {
       addresses = Immutable.list(addresses);
+      routes = Immutable.list(routes);
     }
   }
 

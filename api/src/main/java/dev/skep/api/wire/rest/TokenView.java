@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param role {@code viewer}, {@code deployer} or {@code admin}
  * @param stacks the patterns of the stacks that a deployer manages
  * @param grants the exceptions to a deployer's limits
+ * @param domains the patterns of the hosts to which a deployer's routes are limited
  * @param certificate whether the token has a client certificate
  * @param createdBy the name of the principal that created the token
  * @param createdAt the commit time of the token's creation
@@ -24,6 +25,7 @@ public record TokenView(
     String role,
     List<String> stacks,
     List<String> grants,
+    List<String> domains,
     boolean certificate,
     String createdBy,
     Instant createdAt,
@@ -32,6 +34,7 @@ public record TokenView(
   public TokenView {
     stacks = Immutable.list(stacks);
     grants = Immutable.list(grants);
+    domains = Immutable.list(domains);
   }
 
   /**
@@ -45,6 +48,7 @@ public record TokenView(
       String role,
       List<String> stacks,
       List<String> grants,
+      List<String> domains,
       long ttlSeconds,
       boolean certificate) {
 
@@ -53,6 +57,7 @@ public record TokenView(
       role = Immutable.string(role);
       stacks = Immutable.list(stacks);
       grants = Immutable.list(grants);
+      domains = Immutable.list(domains);
     }
   }
 

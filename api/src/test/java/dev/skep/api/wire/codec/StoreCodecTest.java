@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.AcmeAccount;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
@@ -18,10 +19,13 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceSpec;
@@ -41,10 +45,13 @@ import dev.skep.api.state.UnknownFeatureException;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.PasswordFile;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.RegistryLogin;
+import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -212,6 +219,85 @@ class StoreCodecTest {
     byte[] bytes = read(GOLDEN);
     assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(entryWithAllMutations());
     assertThat(StoreCodec.encode(entryWithAllMutations())).isEqualTo(bytes);
+  }
+
+  /** Returns a Raft log entry with routes and their resources. It must match its golden file. */
+  private static LogEntry entryWithRoutes() {
+    Metadata meta = Metadata.of(Samples.id("default"), "default", Map.of());
+    SealedValue key = Samples.encrypted("key");
+    Instant time = Instant.ofEpochSecond(9);
+    ServiceSpec spec = Samples.spec("web", 1).withRoutes(routes());
+    Ingress.Spec ingress =
+        new Ingress.Spec(
+            "haproxy:3",
+            List.of("node.role==worker"),
+            8080,
+            8443,
+            List.of("10.0.0.0/8"),
+            true,
+            new Ingress.Acme("https://acme.test/dir", "a@b.test", "pem", false));
+    RouteCertificate certificate =
+        new RouteCertificate(
+            meta,
+            new RouteCertificate.Issued("source", "chain", key, "issuer", time, time, time),
+            new RouteCertificate.Order("source", "https://acme.test/1", Bytes.utf8("public"), key),
+            new RouteCertificate.Failure("source", "Reason", "message", 2, time));
+    List<Mutation> all = new ArrayList<>(Samples.create(spec));
+    all.add(new Mutation.Put(new Ingress(meta, ingress)));
+    all.add(new Mutation.Put(certificate));
+    all.add(new Mutation.Put(new AcmeAccount(meta, Bytes.utf8("public"), key, "thumbprint")));
+    return new LogEntry(new Transaction(Samples.id("tx"), List.of(), all, 2), time);
+  }
+
+  private static List<Route> routes() {
+    FileReference secret = Route.secret("s").withObject(Samples.id("s")).withDigest("digest");
+    return List.of(
+        Route.of("a.test", 80),
+        Route.of("b.test", 0).withRedirect("https://a.test").withTls(Route.Tls.NONE),
+        Route.of("c.test", 81)
+            .withPath("/api")
+            .withProtocol(Route.BackendProtocol.GRPC)
+            .withStripPrefix(true)
+            .withBasicAuth(secret)
+            .withAllow(List.of("::1"))
+            .withTimeout(Duration.ofSeconds(5))
+            .withWebsocketTimeout(Duration.ofHours(2))
+            .withTlsCertificate(secret)
+            .withTlsKey(secret));
+  }
+
+  @Test
+  void encodingOfRoutesMatchesGoldenFile() throws IOException {
+    String golden = "/golden/routes-1.cbor";
+    if (Boolean.getBoolean("skep.golden.write")) {
+      Files.write(Path.of("src/test/resources" + golden), StoreCodec.encode(entryWithRoutes()));
+    }
+    byte[] bytes = read(golden);
+    assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(entryWithRoutes());
+    assertThat(StoreCodec.encode(entryWithRoutes())).isEqualTo(bytes);
+  }
+
+  @Test
+  void roundTripsProxyUpdate() {
+    List<ProxyConfig.ProxyRoute> routes = new ArrayList<>();
+    for (Route route : routes()) {
+      PasswordFile users =
+          route.basicAuth() == null ? PasswordFile.EMPTY : new PasswordFile(Map.of("a", "hash"));
+      routes.add(new ProxyConfig.ProxyRoute(Samples.id("web"), "web", route, users));
+    }
+    List<ProxyConfig.VirtualHost> hosts =
+        List.of(
+            new ProxyConfig.VirtualHost("a.test", Route.Issuer.ACME, "digest", routes),
+            new ProxyConfig.VirtualHost("b.test", Route.Issuer.NONE, "", routes));
+    for (SessionMessage update :
+        List.of(
+            new SessionMessage.ProxyUpdate(
+                new ProxyConfig(443, List.of(), false, "", List.of()), List.of()),
+            new SessionMessage.ProxyUpdate(
+                new ProxyConfig(8443, List.of("::1"), true, "thumbprint", hosts),
+                List.of(new SessionMessage.Payload("digest", Bytes.utf8("pem")))))) {
+      assertThat(SessionCodec.decode(SessionCodec.encode(update))).isEqualTo(update);
+    }
   }
 
   private static byte[] read(String file) throws IOException {

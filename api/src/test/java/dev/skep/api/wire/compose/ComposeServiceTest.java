@@ -9,6 +9,7 @@ import dev.skep.api.model.ContainerSpec.Ulimit;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.EngineOptions.Device;
 import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -179,5 +180,18 @@ class ComposeServiceTest {
     assertJson(
         ComposeService.of(spec.withTask(spec.task().withIsolation(isolation))).at("x-skep"),
         "{\"disconnect_after\": \"10s\", \"singleton_lease\": \"1m30s\"}");
+  }
+
+  @Test
+  void writesRoutesWithTheirDefaults() {
+    Route route = Route.of("a.test", 81).withBasicAuth(Route.secret("users").withDigest("d"));
+    Tree service = ComposeService.of(Samples.spec("web", 1).withRoutes(List.of(route)));
+
+    assertThat(JsonWriter.compact(service.at("x-skep").at("routes")))
+        .isEqualTo(
+            """
+            [{"host":"a.test","path":"/","port":81,"protocol":"http","strip_prefix":false,\
+            "timeout":"1m","websocket_timeout":"1h","tls":"auto","basic_auth":"users"}]\
+            """);
   }
 }

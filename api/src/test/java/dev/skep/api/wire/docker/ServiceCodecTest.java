@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.EngineOptions;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Specimens;
@@ -58,6 +59,8 @@ class ServiceCodecTest {
                             placement.spread(),
                             placement.maxReplicasPerNode(),
                             List.of("linux/arm64"))))
+            // Swarm's JSON has no routes. An update keeps the current ones.
+            .withRoutes(List.of())
             .withSwarmSyntax(List.of());
     assertThat(ServiceCodec.read(roundTripJson(spec), InvalidFieldListener.THROW)).isEqualTo(spec);
   }
@@ -243,5 +246,13 @@ class ServiceCodecTest {
     assertThat(changed.endpoint().ports())
         .extracting(ServiceSpec.PublishedPort::preserveClientIp)
         .containsExactly(true, false);
+  }
+
+  @Test
+  void updateKeepsRoutes() {
+    ServiceSpec current = Samples.spec("web", 1).withRoutes(List.of(Route.of("a.test", 80)));
+
+    assertThat(ServiceCodec.read(ServiceCodec.write(current), current, InvalidFieldListener.THROW))
+        .isEqualTo(current);
   }
 }

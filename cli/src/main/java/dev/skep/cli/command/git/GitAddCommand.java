@@ -94,6 +94,13 @@ final class GitAddCommand extends ClientCommand {
   private List<String> grants = new ArrayList<>();
 
   @Option(
+      names = "--domain",
+      paramLabel = "PATTERN",
+      description =
+          "Limit a deployer's routes to these hosts, such as '*.example.com' (repeatable)")
+  private List<String> domains = new ArrayList<>();
+
+  @Option(
       names = "--username",
       paramLabel = "NAME",
       description = "HTTP user name to send with the token (default: git)")
@@ -194,6 +201,7 @@ final class GitAddCommand extends ClientCommand {
         .putIfNotEmpty("profiles", Tree.ofStrings(profiles))
         .putIfNotEmpty("stacks", Tree.ofStrings(stacks))
         .putIfNotEmpty("grants", Tree.ofStrings(grants))
+        .putIfNotEmpty("domains", Tree.ofStrings(domains))
         .putIfNotEmpty("credentials", credentials)
         .putIfNotEmpty("allowedSigners", Tree.ofStrings(signers))
         .build()

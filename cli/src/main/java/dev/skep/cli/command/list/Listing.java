@@ -7,12 +7,14 @@ import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.DecryptionKeyView;
 import dev.skep.api.wire.rest.GitSourceView;
+import dev.skep.api.wire.rest.IngressView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.NotificationView;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.RegistryView;
+import dev.skep.api.wire.rest.RouteView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.api.wire.rest.TaskView;
@@ -21,9 +23,11 @@ import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.text.GitSourceFormatter;
 import dev.skep.cli.text.HistoryTable;
+import dev.skep.cli.text.IngressFormatter;
 import dev.skep.cli.text.ListFields;
 import dev.skep.cli.text.NodeTable;
 import dev.skep.cli.text.ObjectTables;
+import dev.skep.cli.text.RouteFormatter;
 import dev.skep.cli.text.ServiceTable;
 import dev.skep.cli.text.StackTable;
 import dev.skep.cli.text.TaskTable;
@@ -152,6 +156,17 @@ public record Listing<T extends Record>(
           GitSourceView::name,
           GitSourceView::name);
 
+  public static final Listing<RouteView> ROUTES =
+      ofTable("route", RouteView.class, RouteFormatter::table, RouteView::name, RouteView::name);
+
+  public static final Listing<IngressView> INGRESS =
+      ofTable(
+          "ingress",
+          IngressView.class,
+          (ingresses, wide, now) -> IngressFormatter.table(ingresses),
+          IngressView::name,
+          IngressView::name);
+
   public static final Listing<DecryptionKeyView> DECRYPTION_KEYS =
       ofTable(
           "decryption-key",
@@ -250,11 +265,12 @@ public record Listing<T extends Record>(
           POLICIES,
           NOTIFICATIONS,
           GIT_SOURCES,
+          INGRESS,
           STACKS);
 
   /** All object kinds that commands accept as an argument. */
   private static final List<Listing<?>> ALL =
-      Stream.concat(MANIFEST_KINDS.stream(), Stream.of(SETS, SERVICES, TASKS)).toList();
+      Stream.concat(MANIFEST_KINDS.stream(), Stream.of(SETS, SERVICES, TASKS, ROUTES)).toList();
 
   /** Returns the singular names of all object kinds that commands accept as an argument. */
   public static List<String> kindNames() {
@@ -267,7 +283,7 @@ public record Listing<T extends Record>(
    * @throws dev.skep.cli.client.DaemonException if the request fails
    */
   public List<String> names(DaemonClient daemon) {
-    return equals(CLUSTERS) ? List.of() : daemon.list(path(), type).stream().map(name).toList();
+    return isSingleton() ? List.of() : daemon.list(path(), type).stream().map(name).toList();
   }
 
   /** Returns the listing for a singular or plural kind name. */
@@ -277,11 +293,14 @@ public record Listing<T extends Record>(
         .findFirst();
   }
 
-  /**
-   * Returns the API path of one object. The name is ignored for the cluster, which is a singleton.
-   */
+  /** Returns whether a cluster has only one object of this kind, so that it needs no name. */
+  public boolean isSingleton() {
+    return equals(CLUSTERS) || equals(INGRESS);
+  }
+
+  /** Returns the API path of one object. The name is ignored for a singleton. */
   public String path(String name) {
-    return kind.equals("cluster") ? "/cluster" : path() + "/" + DaemonClient.encode(name);
+    return isSingleton() ? "/" + kind : path() + "/" + DaemonClient.encode(name);
   }
 
   /** Returns the API path that lists the objects of this kind. */

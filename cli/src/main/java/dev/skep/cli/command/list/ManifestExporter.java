@@ -62,13 +62,17 @@ public final class ManifestExporter {
   /** Adds all objects of a kind, except those that belong to a stack. */
   public void addAll(Listing<?> listing) {
     List<Tree> objects =
-        listing.equals(Listing.CLUSTERS)
+        listing.isSingleton()
             ? List.of(fetch.apply(listing.path("")))
             : fetch.apply(listing.path()).items().stream()
                 .filter(object -> object.at("stack").text().isEmpty())
                 .toList();
     Set<String> duplicateHostnames = duplicateHostnames(objects);
     for (Tree object : objects) {
+      if (listing.equals(Listing.INGRESS) && object.at("id").text().isEmpty()) {
+        // The cluster has no Ingress. Exporting the defaults would pin the proxy's image.
+        continue;
+      }
       boolean listHasDetails = !listing.equals(Listing.CONFIGS) && !listing.equals(Listing.STACKS);
       Tree detail = listHasDetails ? object : fetch.apply(listing.path(object.at("name").text()));
       documents.add(document(listing, object, detail, duplicateHostnames));
@@ -113,7 +117,7 @@ public final class ManifestExporter {
       case "config" -> content(detail.at("content").text());
       case "policy" -> policySpec(object);
       case "notification" -> notificationSpec(object);
-      case "gitsource" -> object.at("spec").fields();
+      case "gitsource", "ingress" -> object.at("spec").fields();
       default -> throw new IllegalArgumentException("cannot export a manifest for kind " + kind);
     };
   }

@@ -6,11 +6,14 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.RouteView;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ImageOptions;
+import dev.skep.cli.text.RouteFormatter;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -88,9 +91,21 @@ public final class ApplyCommand extends ClientCommand {
             upload.send(daemon(), dryRun, isApplySet ? prune : !noPrune, force),
             ChangeReport.class);
     print(ChangeFormatter.format(changes, dryRun));
-    return wait && !dryRun
-        ? waitOptions.awaitStacks(invocation(), daemon(), upload.stacks(), changes)
-        : ok();
+    int exitCode =
+        wait && !dryRun
+            ? waitOptions.awaitStacks(invocation(), daemon(), upload.stacks(), changes)
+            : ok();
+    List<RouteView> routes = routes(upload, changes, wait);
+    print(RouteFormatter.summary(routes));
+    if (wait) {
+      AppliedRoutes.requireNoneFailed(routes);
+    }
+    return exitCode;
+  }
+
+  private List<RouteView> routes(ManifestUpload upload, ChangeReport changes, boolean awaitPending)
+      throws InterruptedException {
+    return AppliedRoutes.fetch(invocation(), daemon(), upload, changes, awaitPending);
   }
 
   /** Prints one JSON object, unless the daemon's response was lost and the outcome is unknown. */
@@ -113,7 +128,8 @@ public final class ApplyCommand extends ClientCommand {
     }
     ChangeReport changes = RecordMapper.read(report, ChangeReport.class);
     if (!wait || dryRun) {
-      printOutcome(report, dryRun || DiffFormatter.isEmpty(changes) ? "unchanged" : "applied", "");
+      String outcome = dryRun || DiffFormatter.isEmpty(changes) ? "unchanged" : "applied";
+      printOutcome(withRoutes(report, routes(upload, changes, false)), outcome, "");
       return ok();
     }
     try {
@@ -125,8 +141,23 @@ public final class ApplyCommand extends ClientCommand {
           String.valueOf(e.getMessage()));
       throw e;
     }
-    printOutcome(report, "converged", "");
+    List<RouteView> routes = routes(upload, changes, true);
+    try {
+      AppliedRoutes.requireNoneFailed(routes);
+    } catch (CliException e) {
+      printOutcome(withRoutes(report, routes), "failed", String.valueOf(e.getMessage()));
+      throw e;
+    }
+    printOutcome(withRoutes(report, routes), "converged", "");
     return ok();
+  }
+
+  private static Tree withRoutes(Tree report, List<RouteView> routes) {
+    Map<String, Tree> fields = new LinkedHashMap<>(report.fields());
+    if (!routes.isEmpty()) {
+      fields.put("routes", RecordMapper.toTree(routes));
+    }
+    return Tree.of(fields);
   }
 
   private void printOutcome(Tree report, String outcome, String message) {

@@ -94,6 +94,14 @@ public final class ManifestUpload {
     return state.stacks().stream().map(DesiredStack::name).toList();
   }
 
+  /** Returns the names of the stacks in which a service has a route. */
+  List<String> stacksWithRoutes() {
+    return state.stacks().stream()
+        .filter(stack -> stack.services().stream().anyMatch(spec -> !spec.routes().isEmpty()))
+        .map(DesiredStack::name)
+        .toList();
+  }
+
   /**
    * Applies the manifests or performs a dry run. Warnings and errors are printed to standard error.
    *

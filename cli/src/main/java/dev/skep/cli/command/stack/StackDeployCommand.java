@@ -4,17 +4,20 @@ import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
+import dev.skep.api.wire.rest.RouteView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.ImageOptions;
+import dev.skep.cli.command.manifest.AppliedRoutes;
 import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.manifest.ContextCheck;
 import dev.skep.cli.command.manifest.ManifestFiles;
 import dev.skep.cli.command.manifest.ManifestUpload;
 import dev.skep.cli.command.manifest.ParseOptions;
 import dev.skep.cli.command.manifest.WaitOptions;
+import dev.skep.cli.text.RouteFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -89,9 +92,18 @@ final class StackDeployCommand extends ClientCommand {
     ChangeReport changes =
         RecordMapper.read(upload.send(daemon, false, prune, force.isSet()), ChangeReport.class);
     changes.changes().forEach(change -> describe(change).ifPresent(this::println));
-    return detach
-        ? ok()
-        : waitOptions.withQuiet(quiet).awaitStacks(invocation(), daemon, List.of(stack), changes);
+    int exitCode =
+        detach
+            ? ok()
+            : waitOptions
+                .withQuiet(quiet)
+                .awaitStacks(invocation(), daemon, List.of(stack), changes);
+    List<RouteView> routes = AppliedRoutes.fetch(invocation(), daemon, upload, changes, !detach);
+    print(RouteFormatter.summary(routes));
+    if (!detach) {
+      AppliedRoutes.requireNoneFailed(routes);
+    }
+    return exitCode;
   }
 
   /**

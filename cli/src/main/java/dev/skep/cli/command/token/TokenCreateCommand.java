@@ -50,6 +50,13 @@ final class TokenCreateCommand extends ClientCommand {
   private List<String> grants = new ArrayList<>();
 
   @Option(
+      names = "--domain",
+      paramLabel = "PATTERN",
+      description =
+          "Limit a deployer's routes to these hosts, such as '*.example.com' (repeatable)")
+  private List<String> domains = new ArrayList<>();
+
+  @Option(
       names = "--ttl",
       paramLabel = "DURATION",
       converter = TtlConverter.class,
@@ -103,7 +110,8 @@ final class TokenCreateCommand extends ClientCommand {
 
   private TokenView.Credentials create(boolean certificate) {
     TokenView.CreateRequest request =
-        new TokenView.CreateRequest(name, role, stacks, grants, ttl.toSeconds(), certificate);
+        new TokenView.CreateRequest(
+            name, role, stacks, grants, domains, ttl.toSeconds(), certificate);
     return daemon().post("/tokens", request, TokenView.Credentials.class);
   }
 

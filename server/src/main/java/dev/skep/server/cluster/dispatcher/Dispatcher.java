@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.dispatcher;
 
-import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
@@ -14,7 +13,6 @@ import dev.skep.api.store.Store;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.util.TokenBucket;
 import dev.skep.api.value.Kind;
-import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
@@ -27,6 +25,7 @@ import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.network.ClusterNetworks;
 import dev.skep.server.cluster.store.ChangeFeed;
+import dev.skep.server.cluster.store.Decryptor;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -39,7 +38,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
@@ -77,7 +75,8 @@ public final class Dispatcher implements AutoCloseable {
 
   private final Id self;
   private final Store store;
-  private final Function<PayloadVersion, Bytes> decryptPayload;
+  private final Decryptor decryptor;
+  private final ProxySnapshotCache proxy;
   private final ScheduledExecutorService executor;
   private final InstantSource clock;
   private final ObservedNodes observed;
@@ -103,7 +102,7 @@ public final class Dispatcher implements AutoCloseable {
   /**
    * @param self this manager's node ID
    * @param store this manager's store
-   * @param decryptPayload decrypts the content of secrets and configs
+   * @param decryptor decrypts secrets, configs and the keys of certificates
    * @param observer receives the observed state of the sessions, in order, on a single thread
    * @param ping returns whether the host with the given address replies to a ping; may block
    * @param clock the clock for leases; must be the one that the controller driver uses
@@ -112,14 +111,15 @@ public final class Dispatcher implements AutoCloseable {
   public Dispatcher(
       Id self,
       Store store,
-      Function<PayloadVersion, Bytes> decryptPayload,
+      Decryptor decryptor,
       Consumer<Observations> observer,
       Predicate<String> ping,
       InstantSource clock,
       RandomGenerator random) {
     this.self = self;
     this.store = store;
-    this.decryptPayload = decryptPayload;
+    this.decryptor = decryptor;
+    this.proxy = new ProxySnapshotCache(decryptor);
     this.executor =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("skep-dispatcher").daemon().factory());
@@ -194,11 +194,18 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private void resyncAll() {
+    proxy.markChanged(store.state().revision());
     sessions.markAll(store.state().revision());
     sendTask.request();
   }
 
   private void onCommit(CommitResult commit) {
+    if (commit.changes().stream().anyMatch(ProxySnapshot::isAffectedBy)) {
+      proxy.markChanged(commit.state().revision());
+      ProxySnapshotCache.proxyNodes(commit.state())
+          .filter(node -> sessions.mark(node, NodeSession::markProxy))
+          .forEach(_ -> sendTask.request());
+    }
     commit.changes().forEach(change -> onChange(change, commit.state()));
     if (commit.changes().stream().anyMatch(ClusterNetworks::isAffectedBy)) {
       sessions.markNetworks(commit.state().revision());
@@ -243,7 +250,7 @@ public final class Dispatcher implements AutoCloseable {
         .flatMap(service -> AssignmentView.pull(service).stream())
         .flatMap(pull -> pull.nodes().stream())
         .distinct()
-        .filter(sessions::markPulls)
+        .filter(node -> sessions.mark(node, NodeSession::markPulls))
         .forEach(_ -> sendTask.request());
   }
 
@@ -395,7 +402,8 @@ public final class Dispatcher implements AutoCloseable {
             connection.channel(),
             hello.networkSegments(),
             this::effectiveAssignment,
-            decryptPayload));
+            decryptor::decrypt,
+            proxy));
     connection.channel().send(InitialMessages.welcome(state, clock.instant()));
     sessions.mark(connection);
     sendTask.request();

@@ -2,6 +2,7 @@ package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -54,7 +55,9 @@ final class NodeSession {
   private final Set<Id> changedTasks = new LinkedHashSet<>();
   private boolean fullSyncPending = true;
   private boolean pullsPending = true;
+  private boolean proxyPending;
   private final NetworkFeed networks;
+  private final ProxyFeed proxy;
   private final BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper;
   private final Function<PayloadVersion, Bytes> decryptPayload;
 
@@ -68,11 +71,13 @@ final class NodeSession {
       SessionChannel channel,
       List<String> networkSegments,
       BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper,
-      Function<PayloadVersion, Bytes> decryptPayload) {
+      Function<PayloadVersion, Bytes> decryptPayload,
+      ProxySnapshotCache proxySnapshots) {
     this.channel = channel;
     this.assignmentMapper = assignmentMapper;
     this.decryptPayload = decryptPayload;
     this.networks = new NetworkFeed(channel, networkSegments);
+    this.proxy = new ProxyFeed(channel, proxySnapshots);
   }
 
   Id node() {
@@ -103,6 +108,17 @@ final class NodeSession {
     pullsPending = true;
   }
 
+  /** Records that the proxy's configuration may have changed. */
+  synchronized void markProxy() {
+    proxyPending = true;
+  }
+
+  private synchronized boolean takeProxy() {
+    boolean due = proxyPending;
+    proxyPending = false;
+    return due;
+  }
+
   private synchronized boolean takePulls() {
     boolean due = pullsPending;
     pullsPending = false;
@@ -111,7 +127,7 @@ final class NodeSession {
 
   /** Returns whether there are task changes that have not been sent yet. */
   synchronized boolean hasPendingChanges() {
-    return fullSyncPending || pullsPending || !changedTasks.isEmpty();
+    return fullSyncPending || pullsPending || proxyPending || !changedTasks.isEmpty();
   }
 
   private synchronized boolean takeFullSync() {
@@ -143,6 +159,9 @@ final class NodeSession {
     if (takeFullSync()) {
       ClusterState current = state.get();
       sendTasks(current, true, AssignmentView.all(current, node()), List.of());
+    }
+    if (takeProxy()) {
+      proxy.send(state.get(), false);
     }
     if (takePulls()) {
       sendPulls(state.get());
@@ -181,6 +200,9 @@ final class NodeSession {
       ClusterState state, boolean complete, List<AssignedTask> tasks, List<Id> removed) {
     List<AssignedTask> put =
         tasks.stream().map(task -> assignmentMapper.apply(state, task)).toList();
+    if (put.stream().anyMatch(task -> ProxyService.isProxy(task.serviceName()))) {
+      proxy.send(state, true);
+    }
     List<List<Payload>> payloadChunks = payloadChunks(state, put);
     send(complete, put, removed, payloadChunks.isEmpty() ? List.of() : payloadChunks.getFirst());
     // The node waits for missing secrets and configs, so they can be sent in later messages.

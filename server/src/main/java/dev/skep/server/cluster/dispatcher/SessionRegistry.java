@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -87,24 +88,16 @@ final class SessionRegistry {
    * Records that a task was created, updated or deleted. Returns whether its node has a session.
    */
   boolean mark(@Nullable Id node, Id task) {
-    @Nullable SessionConnection connection = node == null ? null : sessions.get(node);
-    if (connection == null) {
-      return false;
-    }
-    connection.session().ifPresent(session -> session.mark(task));
-    marked.add(connection);
-    return true;
+    return node != null && mark(node, session -> session.mark(task));
   }
 
-  /**
-   * Records that a node's requested image pulls changed. Returns whether the node has a session.
-   */
-  boolean markPulls(Id node) {
+  /** Records a pending update in a node's session. Returns whether the node has a session. */
+  boolean mark(Id node, Consumer<NodeSession> marker) {
     @Nullable SessionConnection connection = sessions.get(node);
     if (connection == null) {
       return false;
     }
-    connection.session().ifPresent(NodeSession::markPulls);
+    connection.session().ifPresent(marker);
     marked.add(connection);
     return true;
   }

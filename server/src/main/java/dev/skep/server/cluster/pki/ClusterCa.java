@@ -198,6 +198,41 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
   }
 
   /**
+   * Issues the server certificate of a routed host. Its subject is neither a {@link NodeIdentity}
+   * nor a user's identity, so it grants no access to the cluster.
+   *
+   * @param random the generator for the serial number
+   */
+  public X509Certificate issueRouteCertificate(
+      PublicKey key, String host, Instant now, Duration validity, RandomGenerator random) {
+    try {
+      X509v3CertificateBuilder builder =
+          new JcaX509v3CertificateBuilder(
+                  root.getSubjectX500Principal(),
+                  randomSerial(random),
+                  Date.from(now.minus(BACKDATE)),
+                  Date.from(now.plus(validity)),
+                  new X500Principal("OU=skep-route"),
+                  key)
+              .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+              .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
+              .addExtension(
+                  Extension.extendedKeyUsage,
+                  false,
+                  new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth))
+              .addExtension(
+                  Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(keyId(root)))
+              .addExtension(
+                  Extension.subjectAlternativeName,
+                  false,
+                  new GeneralNames(new GeneralName(GeneralName.dNSName, host)));
+      return sign(builder, this.key);
+    } catch (IOException e) {
+      throw new IllegalStateException("cannot encode the certificate extensions", e);
+    }
+  }
+
+  /**
    * Only managers can act as servers. A node chooses the addresses in its certificate, so a worker
    * could otherwise impersonate a manager to the Docker CLI, which does not check the role.
    */

@@ -5,8 +5,10 @@ import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.X509EncodedKeySpec;
 
 /** Creates and decodes P-256 elliptic curve keys, which the root CA and all nodes use. */
 public final class EcKeys {
@@ -20,6 +22,19 @@ public final class EcKeys {
       return generator.generateKeyPair();
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("the P-256 curve is not available in this Java runtime", e);
+    }
+  }
+
+  /**
+   * Decodes a public key in X.509 encoding.
+   *
+   * @throws IllegalArgumentException if the data is not a valid elliptic curve public key
+   */
+  public static PublicKey publicKey(byte[] encoded) {
+    try {
+      return KeyFactory.getInstance("EC").generatePublic(new X509EncodedKeySpec(encoded));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalArgumentException("invalid elliptic curve public key", e);
     }
   }
 

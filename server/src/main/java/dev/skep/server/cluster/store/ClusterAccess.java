@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
  * The operations that a manager performs on the cluster. All methods are thread-safe and
  * non-blocking.
  */
-public final class ClusterAccess {
+public final class ClusterAccess implements Decryptor {
   private final Store store;
   private final EnvelopeCipher cipher;
   private final InstantSource clock;
@@ -123,6 +123,7 @@ public final class ClusterAccess {
   }
 
   /** Decrypts a string from the cluster state. */
+  @Override
   public String decryptString(SealedValue value) {
     return cipher.decryptString(value);
   }
@@ -133,6 +134,7 @@ public final class ClusterAccess {
    * @throws IllegalStateException if the blob no longer exists or was encrypted with a key that
    *     this manager does not have; the message includes the digest but never the content
    */
+  @Override
   public Bytes decrypt(PayloadVersion version) {
     Blob blob =
         store

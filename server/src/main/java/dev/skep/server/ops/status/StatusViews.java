@@ -5,6 +5,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ServiceRoute;
 import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.HealthView;
@@ -13,6 +14,9 @@ import dev.skep.api.wire.rest.StatusView.Counts;
 import dev.skep.api.wire.rest.StatusView.Problem;
 import dev.skep.api.wire.rest.StatusView.Quorum;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.RouteCondition;
+import dev.skep.controllers.health.RouteHealth;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +28,7 @@ import java.util.stream.Stream;
 public final class StatusViews {
   /** The kinds of problems, ordered so that causes come before their effects. */
   private static final List<String> KINDS =
-      List.of("cluster", "node", "certificate", "disk", "service", "gitsource");
+      List.of("cluster", "node", "certificate", "disk", "service", "route", "gitsource");
 
   private static final Comparator<Problem> WORST_FIRST =
       Comparator.comparing(Problem::health, HealthView.WORST_FIRST)
@@ -37,11 +41,16 @@ public final class StatusViews {
    * Returns the status.
    *
    * @param health the conditions; their state is empty if this manager could not load it
+   * @param routes the conditions of the routes in the same state
    * @param hasQuorum whether the leader has confirmed the state
    * @param alarms the manager alarms known to this manager
    */
   public static StatusView of(
-      ClusterHealth health, boolean hasQuorum, List<ManagerAlarm> alarms, NodeChecks checks) {
+      ClusterHealth health,
+      RouteHealth routes,
+      boolean hasQuorum,
+      List<ManagerAlarm> alarms,
+      NodeChecks checks) {
     ClusterState state = health.state();
     List<Problem> nodes = state.nodes().map(node -> entry(node, health.of(node, alarms))).toList();
     List<Problem> services =
@@ -60,7 +69,8 @@ public final class StatusViews {
                 checks.problems(),
                 RotationProblems.of(state),
                 state.gitSources().map(source -> entry(source, health.of(source))).toList(),
-                services)
+                services,
+                routeProblems(routes))
             .flatMap(List::stream)
             .filter(problem -> !problem.health().is(HealthView.HEALTHY))
             .sorted(WORST_FIRST)
@@ -77,6 +87,20 @@ public final class StatusViews {
         checks.fullestDisk().orElse(null),
         checks.firstToExpire().orElse(null),
         Math.max(0, nodes.size() - checks.reports().size()));
+  }
+
+  private static List<Problem> routeProblems(RouteHealth health) {
+    List<Problem> problems = new ArrayList<>();
+    for (ServiceRoute entry : health.state().routes()) {
+      RouteCondition condition = health.of(entry);
+      if (condition.needsAttention()) {
+        String name = entry.route().name();
+        HealthView degraded =
+            HealthView.degraded(condition.reason(), condition.message(), condition.since());
+        problems.add(new Problem("route", name, name, degraded));
+      }
+    }
+    return problems;
   }
 
   private static Problem entry(Resource object, HealthView health) {

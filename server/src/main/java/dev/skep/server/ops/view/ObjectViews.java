@@ -6,6 +6,8 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
+import dev.skep.api.model.Ingress;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Payload;
@@ -15,9 +17,11 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.compose.IngressSpecs;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.IngressView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NotificationView;
 import dev.skep.api.wire.rest.PayloadView;
@@ -29,6 +33,7 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -145,6 +150,16 @@ public final class ObjectViews {
   public static PayloadView.Config of(Config config, ClusterAccess cluster) {
     byte[] content = cluster.decrypt(config.versions().getLast()).toArray();
     return new PayloadView.Config(of(config), Base64.getEncoder().encodeToString(content));
+  }
+
+  /** Returns the view of the Ingress, or of the default settings if the cluster has none. */
+  public static IngressView ingress(ClusterState state) {
+    Optional<Metadata> meta = state.resources(Kind.INGRESS).map(Resource::meta).findFirst();
+    return new IngressView(
+        meta.map(found -> found.id().toString()).orElse(""),
+        Ingress.NAME,
+        meta.map(Metadata::labels).orElse(Map.of()),
+        IngressSpecs.toTree(state.ingress()));
   }
 
   /** Returns the view of a notification, including its delivery status. */

@@ -20,6 +20,7 @@ import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.docker.ServiceResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.rest.PortView;
+import dev.skep.api.wire.rest.RouteView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.placement.NodeEligibility;
@@ -64,6 +65,7 @@ public final class ServiceViews {
   public static ServiceView.Detail detail(
       ClusterHealth health,
       Service service,
+      List<RouteView> routes,
       Redaction redaction,
       Function<Service, Optional<ChangeOutcome>> outcome) {
     ClusterState state = health.state();
@@ -77,7 +79,8 @@ public final class ServiceViews {
             redaction,
             ServiceCodec::withDefaults,
             ServiceCodec::withDefaults),
-        addresses(state, service));
+        addresses(state, service),
+        routes);
   }
 
   /**

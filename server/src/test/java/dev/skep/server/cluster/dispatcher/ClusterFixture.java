@@ -5,8 +5,11 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
@@ -16,6 +19,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.network.AllocationController;
 import java.time.Duration;
@@ -121,6 +125,19 @@ final class ClusterFixture {
     commit(new Mutation.AssignTask(task.id(), node, "assigned"));
     allocate();
     return task.id();
+  }
+
+  /** Creates the proxy service, and assigns its task to a node. */
+  void assignProxy(Id node) {
+    commit(Samples.create(ProxyService.spec(Ingress.Spec.DEFAULTS)));
+    Service proxy = store.state().serviceByName(ProxyService.NAME).orElseThrow();
+    Id task = Samples.id("proxy task");
+    commit(
+        new Mutation.Put(
+            Task.pending(
+                task, proxy.id(), proxy.revision(), SlotKey.forNode(node), TaskState.RUNNING)));
+    allocate();
+    commit(new Mutation.AssignTask(task, node, "assigned"));
   }
 
   private void allocate() {

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
@@ -17,8 +20,10 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.PasswordFile;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.RegistryLogin;
+import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedTask.NetworkAddress;
@@ -27,6 +32,7 @@ import dev.skep.api.wire.agent.NetworkStateLine;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Member;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.ConnectEngine;
@@ -43,6 +49,7 @@ import dev.skep.api.wire.agent.SessionMessage.Managers;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
 import dev.skep.api.wire.agent.SessionMessage.PortTunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
 import dev.skep.api.wire.agent.SessionMessage.PullReport;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.api.wire.agent.SessionMessage.Redirect;
@@ -60,6 +67,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -81,7 +89,7 @@ class DispatcherTest {
       new Dispatcher(
           M1,
           store,
-          this::open,
+          new FakeDecryptor(this::open),
           update -> observed = update,
           _ -> true,
           InstantSource.system(),
@@ -197,7 +205,13 @@ class DispatcherTest {
             .toList();
     for (FakeChannel channel : channels) {
       SessionConnection connection = dispatcher.onConnected(channel);
-      connection.open(new NodeSession(channel, List.of(), (state, task) -> task, this::open));
+      connection.open(
+          new NodeSession(
+              channel,
+              List.of(),
+              (state, task) -> task,
+              this::open,
+              new ProxySnapshotCache(new FakeDecryptor(this::open))));
       sessions.open(connection);
       sessions.mark(connection);
     }
@@ -722,5 +736,47 @@ class DispatcherTest {
 
   private static TaskReport running(Id task) {
     return new TaskReport(task, Task.Status.of(TaskState.RUNNING, "started"));
+  }
+
+  @Test
+  void onlyNodesWithAProxyTaskGetRoutesAndEachKeyOnce() {
+    Route route = Route.of("shop.example.com", 80);
+    fixture.commit(Samples.create(Samples.spec("shop", 0).withRoutes(List.of(route))));
+    fixture.commit(certificate(route.host(), "first"));
+    FakeChannel other = connect(M1);
+    FakeChannel channel = connect(M2);
+    channel.awaitMessage(Assignments.class, 0);
+
+    fixture.assignProxy(M2);
+    ProxyUpdate initial = channel.awaitMessage(ProxyUpdate.class, 0);
+    Assignments proxy = channel.awaitMessage(Assignments.class, 1);
+    Route protectedRoute = route.withPath("/admin").withBasicAuth(Route.secret("missing"));
+    fixture.commit(Samples.create(Samples.spec("admin", 0).withRoutes(List.of(protectedRoute))));
+    ProxyUpdate added = channel.awaitMessage(ProxyUpdate.class, 1);
+    fixture.commit(certificate(route.host(), "second"));
+    ProxyUpdate renewed = channel.awaitMessage(ProxyUpdate.class, 2);
+
+    assertThat(channel.sent).containsSubsequence(initial, proxy);
+    assertThat(initial.certificates())
+        .containsExactly(
+            new SessionMessage.Payload(
+                initial.config().hosts().getFirst().certificate(), Bytes.utf8("first\nfirst key")));
+    assertThat(added.config().hosts().getFirst().routes())
+        .extracting(ProxyConfig.ProxyRoute::users)
+        .containsExactly(PasswordFile.EMPTY, PasswordFile.EMPTY);
+    assertThat(added.certificates()).isEmpty();
+    assertThat(renewed.certificates()).hasSize(1);
+    assertThat(other.sent(ProxyUpdate.class)).isEmpty();
+  }
+
+  private static Mutation certificate(String host, String chain) {
+    SealedValue key = FakeDecryptor.seal(chain + " key");
+    return new Mutation.Put(
+        new RouteCertificate(
+            Metadata.of(Samples.id(host), host, Map.of()),
+            new RouteCertificate.Issued(
+                "acme", chain, key, "CA", Instant.EPOCH, Instant.EPOCH, null),
+            null,
+            null));
   }
 }

@@ -75,7 +75,7 @@ class SessionTlsTest {
       new Dispatcher(
           M1,
           store,
-          version -> Bytes.utf8("hello"),
+          new FakeDecryptor(_ -> Bytes.utf8("hello")),
           update -> observed = update,
           _ -> false,
           InstantSource.system(),

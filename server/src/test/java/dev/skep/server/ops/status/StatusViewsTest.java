@@ -14,10 +14,12 @@ import dev.skep.api.wire.rest.NodeStatusView.Disk;
 import dev.skep.api.wire.rest.StatusView;
 import dev.skep.cli.text.StatusFormatter;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.RouteHealth;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -41,7 +43,13 @@ class StatusViewsTest {
   }
 
   private StatusView status(boolean hasQuorum, NodeChecks checks) {
-    return StatusViews.of(new ClusterHealth(store.state(), NOW), hasQuorum, List.of(), checks);
+    return status(store.state(), hasQuorum, checks);
+  }
+
+  private static StatusView status(ClusterState state, boolean hasQuorum, NodeChecks checks) {
+    ClusterHealth health = new ClusterHealth(state, NOW);
+    RouteHealth routes = new RouteHealth(health, _ -> Optional.empty());
+    return StatusViews.of(health, routes, hasQuorum, List.of(), checks);
   }
 
   private static List<String> reasons(StatusView status) {
@@ -69,9 +77,7 @@ class StatusViewsTest {
             "cluster: Degraded (NoQuorum)",
             "at least 2 of the managers a, b, c",
             "last known state");
-    StatusView unloaded =
-        StatusViews.of(
-            new ClusterHealth(ClusterState.EMPTY, NOW), false, List.of(), NodeChecks.NONE);
+    StatusView unloaded = status(ClusterState.EMPTY, false, NodeChecks.NONE);
     assertThat(StatusFormatter.format(unloaded, NOW))
         .contains("NoQuorum")
         .doesNotContain("Services");

@@ -388,7 +388,8 @@ public final class SessionClient implements AutoCloseable {
           agent.onAcknowledged(number);
           unacknowledgedReport = number >= unacknowledgedReport ? 0 : unacknowledgedReport;
         }
-        case LeaseGrant _, UnusedImages _, RequestedPulls _ -> agent.onResponse(message);
+        case LeaseGrant _, UnusedImages _, RequestedPulls _, SessionMessage.ProxyUpdate _ ->
+            agent.onResponse(message);
         case TunnelCommand order -> tunnels.connectBack(order);
         case TunnelRejected rejection -> tunnels.onRejected(rejection);
         case Managers(List<SessionMessage.ManagerAddress> addresses) -> managers.update(addresses);

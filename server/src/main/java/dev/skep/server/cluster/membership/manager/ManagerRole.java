@@ -19,6 +19,7 @@ import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.server.leader.certificate.CertificateWorker;
 import dev.skep.server.leader.git.GitSyncWorker;
 import dev.skep.server.leader.git.PushWebhook;
 import dev.skep.server.leader.volume.VolumeMover;
@@ -165,7 +166,7 @@ public final class ManagerRole implements AutoCloseable {
             new Dispatcher(
                 identity.node(),
                 instrumentedStore,
-                access::decrypt,
+                access,
                 driver::observe,
                 Ping::isReachable,
                 clock,
@@ -173,6 +174,8 @@ public final class ManagerRole implements AutoCloseable {
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
     VolumeMover mover = register(new VolumeMover(access, environment.volumes()));
     GitSyncWorker git = register(new GitSyncWorker(access, environment.gitSync(), clock));
+    CertificateWorker certificates =
+        register(new CertificateWorker(access, clock, environment.random()));
     ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
     KeyFileUpdater keyFiles =
         register(new KeyFileUpdater(store::state, startup::isReady, files, key, executor));
@@ -184,16 +187,19 @@ public final class ManagerRole implements AutoCloseable {
               reconciler.committed(committed);
               mover.committed(committed);
               git.committed(committed);
+              certificates.committed(committed);
               keyFiles.committed(committed);
             },
             () -> {
               peers.savePeers();
               mover.reconcile();
               git.reconcile();
+              certificates.reconcile();
               keyFiles.request();
             }));
     register(store.leadership().listen(_ -> mover.reconcile()));
     register(store.leadership().listen(_ -> git.reconcile()));
+    register(store.leadership().listen(_ -> certificates.reconcile()));
     Notifier notifier =
         register(
             new Notifier(

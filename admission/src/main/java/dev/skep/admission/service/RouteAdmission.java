@@ -1,0 +1,159 @@
+package dev.skep.admission.service;
+
+import static dev.skep.admission.decision.RejectedException.attributeTo;
+
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.model.Ingress;
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.ServiceRoute;
+import dev.skep.api.value.Kind;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.stream.Collectors;
+
+/** Checks routes against the other services, and protects the proxy service and its ports. */
+public final class RouteAdmission {
+
+  private final ClusterState state;
+  private final TransactionBuilder tx;
+
+  private RouteAdmission(ClusterState state, TransactionBuilder tx) {
+    this.state = state;
+    this.tx = tx;
+  }
+
+  /**
+   * Rejects a transaction after which two routes would conflict, or another service would publish a
+   * port that the proxy needs. Also rejects changes to the proxy service, except a forced update.
+   */
+  public static void check(ClusterState state, TransactionBuilder tx) {
+    new RouteAdmission(state, tx).check();
+  }
+
+  /** Rejects a request to remove the proxy service. */
+  static void checkRemoval(Service service) {
+    if (ProxyService.isProxy(service.meta().name())) {
+      throw Rejection.failedPrecondition(
+          "service %s serves the cluster's routes; skep removes it with the last route"
+              .formatted(ProxyService.NAME),
+          "To list the routes, run 'skep route ls'.");
+    }
+  }
+
+  private void check() {
+    List<ServiceRevision> written = tx.written(ServiceRevision.class).toList();
+    written.stream()
+        .map(ServiceRevision::spec)
+        .filter(spec -> ProxyService.isProxy(spec.name()))
+        .forEach(this::checkProxyUpdate);
+    Ingress.Spec ingress = ingressAfter();
+    List<PublishedPort> ports = ProxyService.spec(ingress).endpoint().ports();
+    boolean changesPorts = !ports.equals(ProxyService.spec(state.ingress()).endpoint().ports());
+    if (changesPorts) {
+      PortRules.checkReservedPorts(
+          state.settings(), PortRules.managerPorts(state), ProxyService.spec(ingress));
+    }
+    boolean relevant =
+        changesPorts
+            || written.stream()
+                .map(ServiceRevision::spec)
+                .anyMatch(spec -> !spec.routes().isEmpty() || findPort(spec, ports).isPresent());
+    if (!relevant) {
+      return;
+    }
+    SortedMap<Id, ServiceSpec> after = tx.servicesAfter(state);
+    List<ServiceRoute> routes =
+        after.entrySet().stream()
+            .flatMap(service -> ServiceRoute.of(service.getKey(), service.getValue()))
+            .toList();
+    if (!routes.isEmpty()) {
+      checkRoutes(written, routes);
+      after.values().forEach(spec -> checkPorts(spec, ports));
+    }
+  }
+
+  private Ingress.Spec ingressAfter() {
+    Ingress.Spec spec = state.ingress();
+    for (Mutation mutation : tx.mutations()) {
+      switch (mutation) {
+        case Mutation.Put(Ingress ingress) -> spec = ingress.spec();
+        case Mutation.Delete(Kind kind, Id _) when kind == Kind.INGRESS ->
+            spec = Ingress.Spec.DEFAULTS;
+        default -> {}
+      }
+    }
+    return spec;
+  }
+
+  private void checkProxyUpdate(ServiceSpec spec) {
+    ServiceSpec current =
+        state
+            .idByName(Kind.SERVICE, spec.name())
+            .flatMap(state::spec)
+            .orElseThrow(() ->
+                Rejection.invalid(
+                    "the service name %s is reserved for the proxy; use another name"
+                        .formatted(spec.name())));
+    if (!spec.equals(current.withTask(current.task().withForceUpdate(spec.task().forceUpdate())))) {
+      throw Rejection.failedPrecondition(
+          "service %s is managed by skep; change it with a manifest of kind Ingress"
+              .formatted(spec.name()),
+          "To restart it, run 'skep service update --force %s'.".formatted(spec.name()));
+    }
+  }
+
+  private static void checkRoutes(List<ServiceRevision> written, List<ServiceRoute> routes) {
+    if (routes.size() > Route.MAX_PER_CLUSTER) {
+      throw Rejection.failedPrecondition(
+          "the cluster would have %s routes, but the limit is %s; remove unused routes"
+              .formatted(routes.size(), Route.MAX_PER_CLUSTER));
+    }
+    Map<String, List<ServiceRoute>> byHost =
+        routes.stream().collect(Collectors.groupingBy(entry -> entry.route().host()));
+    for (ServiceRevision revision : written) {
+      Optional<String> conflict =
+          ServiceRoute.of(revision.service(), revision.spec())
+              .flatMap(entry ->
+                  entry
+                      .findConflict(byHost.getOrDefault(entry.route().host(), List.of()).stream())
+                      .stream())
+              .findFirst();
+      attributeTo(Kind.SERVICE, revision.spec().name(), () -> Rejection.check(conflict));
+    }
+  }
+
+  private void checkPorts(ServiceSpec spec, List<PublishedPort> proxyPorts) {
+    Optional<String> conflict =
+        findPort(spec, proxyPorts)
+            .map(port ->
+                ("service %s publishes port %s, which the proxy needs for the cluster's routes;"
+                        + " replace that port with a route, or move the proxy with 'httpPort' and"
+                        + " 'httpsPort' in a manifest of kind Ingress")
+                    .formatted(spec.name(), port));
+    if (tx.written(Kind.SERVICE, spec.name()).isPresent()) {
+      attributeTo(Kind.SERVICE, spec.name(), () -> Rejection.check(conflict));
+    } else {
+      Rejection.check(conflict);
+    }
+  }
+
+  /** Returns one of the proxy's ports if another service publishes it. */
+  private static Optional<Integer> findPort(ServiceSpec spec, List<PublishedPort> proxyPorts) {
+    return proxyPorts.stream()
+        .filter(_ -> !ProxyService.isProxy(spec.name()))
+        .filter(port -> spec.endpoint().publishesExplicitly(port.protocol(), port.published()))
+        .map(PublishedPort::published)
+        .findFirst();
+  }
+}

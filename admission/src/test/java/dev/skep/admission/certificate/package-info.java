@@ -1,0 +1,5 @@
+/** Tests the admission of certificates. */
+@NullMarked
+package dev.skep.admission.certificate;
+
+import org.jspecify.annotations.NullMarked;

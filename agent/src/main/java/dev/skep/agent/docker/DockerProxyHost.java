@@ -1,0 +1,75 @@
+package dev.skep.agent.docker;
+
+import dev.skep.agent.files.TaskFiles;
+import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.ProxyHost;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.model.ProxyService;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Gives the proxy a directory on the tasks' tmpfs, and runs commands in its containers. */
+record DockerProxyHost(ContainerRuntime runtime, DockerEngine engine, TaskFiles files)
+    implements ProxyHost {
+
+  /** Timeout for a command, which may have to load thousands of certificates. */
+  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(60);
+
+  private static final int MAX_OUTPUT_BYTES = 64 << 10;
+
+  @Override
+  public Path directory() {
+    return files.proxyDirectory();
+  }
+
+  @Override
+  public void prepareTmpfs() throws IOException {
+    files.prepareRoot();
+  }
+
+  @Override
+  public List<ContainerSummary> containers() throws RuntimeFailure {
+    return runtime.list().stream()
+        .filter(container -> container.handle().name().startsWith(ProxyService.NAME + "."))
+        .filter(container -> container.phase() != ContainerSummary.Phase.EXITED)
+        .toList();
+  }
+
+  @Override
+  public Optional<String> execute(ContainerHandle container, List<String> command)
+      throws RuntimeFailure, InterruptedException {
+    String exec =
+        engine
+            .create(docker ->
+                docker
+                    .execCreateCmd(container.name())
+                    .withCmd(command.toArray(String[]::new))
+                    .withAttachStdout(true)
+                    .withAttachStderr(true))
+            .getId();
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    boolean ended =
+        engine.stream(
+            docker -> docker.execStartCmd(exec),
+            COMMAND_TIMEOUT,
+            () -> {},
+            frame -> {
+              if (output.size() < MAX_OUTPUT_BYTES) {
+                output.writeBytes(frame.getPayload());
+              }
+            });
+    Long exitCode = engine.query(docker -> docker.inspectExecCmd(exec)).getExitCodeLong();
+    if (!ended || exitCode == null) {
+      throw new RuntimeFailure.Unavailable(
+          "'%s' did not finish in container %s".formatted(command.getFirst(), container.name()));
+    }
+    return exitCode == 0 ? Optional.empty() : Optional.of(output.toString(StandardCharsets.UTF_8));
+  }
+}

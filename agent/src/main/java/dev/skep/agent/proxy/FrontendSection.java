@@ -1,0 +1,191 @@
+package dev.skep.agent.proxy;
+
+import dev.skep.api.model.Ingress;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Route;
+import dev.skep.api.value.Cidr;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.ProxyConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Renders the listeners and the rules that apply to every request. The number of rules does not
+ * depend on the number of routes.
+ *
+ * @param clientTimeout how long a client may be inactive during a request
+ * @param certificates the path of the certificate list
+ * @param hosts the path of the map from host to {@link Route.Issuer}
+ * @param routes the path of the map from host and path prefix to backend
+ */
+record FrontendSection(
+    ProxyConfig config,
+    Overlay ingress,
+    String bindAddress,
+    Duration clientTimeout,
+    String certificates,
+    String hosts,
+    String routes) {
+
+  /** Maximum number of {@code X-Forwarded-For} entries that are searched for the client. */
+  private static final int MAX_TRUSTED_HOPS = 4;
+
+  private static final Pattern THUMBPRINT = Pattern.compile("[A-Za-z0-9_-]{1,128}");
+
+  /** The log omits the query and all headers, which can contain credentials. */
+  private static final String ACCESS_LOG =
+      """
+        log stdout format raw daemon
+        log-format '%[var(txn.client)] [%tr] %{+Q,+E}[var(txn.host)] %HM \
+      %{+Q,+E}HPO %ST %B %Ta %s %ts'
+      """;
+
+  /**
+   * Routes are matched on a normalized copy of the path, because servers treat many spellings as
+   * the same path. Paths on which servers disagree are rejected. The request itself is unchanged.
+   */
+  private static final String PATH_RULES =
+      """
+        acl special var(txn.special) -m found
+        acl has_path var(txn.path) -m beg /
+        acl dot_segment var(txn.path) -m reg '/[.][.]?(/|$)'
+        acl ambiguous path -m reg -i '#|%00|;[^/]*(%2f|%5c|\\x5c)'
+        http-request set-var(txn.special) bool(1) if { path -m reg '[%;#\\x5c]|/[/.]' }
+        http-request set-var(txn.path) path if !special
+        http-request set-var(txn.path) 'path,regsub(";[^/]*","",g),url_dec,\
+      regsub("[/\\x5c]+","/",g),regsub("(;[^/]*)","",g),regsub("//+","/",g)' if special
+        http-request return status 400 content-type text/plain string "400 invalid path\\n" \
+      if !has_path || special dot_segment || special ambiguous
+      """;
+
+  String render() {
+    return "\nfrontend routes\n"
+        + listeners()
+        + "  timeout client %sms\n".formatted(clientTimeout.toMillis())
+        + (config.accessLog() ? ACCESS_LOG : "")
+        + "  http-request set-var(txn.client) src\n"
+        + (config.trustedProxies().isEmpty() ? directHeaders() : trustedHeaders())
+        + hostRules()
+        + PATH_RULES
+        + acmeChallenge()
+        + redirectAndRoute();
+  }
+
+  /** Only the node's relay, which connects from the gateway, may send a PROXY protocol header. */
+  private String listeners() {
+    String tls = "ssl crt-list " + certificates + " strict-sni alpn h2,http/1.1";
+    int httpRelay = ProxyService.relayPort(ProxyService.HTTP_PORT);
+    int httpsRelay = ProxyService.relayPort(ProxyService.HTTPS_PORT);
+    String notGateway =
+        ingress.subnets().stream()
+            .map(subnet -> " !{ src " + subnet.gateway() + " }")
+            .collect(Collectors.joining());
+    return bind(ProxyService.HTTP_PORT, "")
+        + bind(httpRelay, " accept-proxy")
+        + bind(ProxyService.HTTPS_PORT, " " + tls)
+        + bind(httpsRelay, " accept-proxy " + tls)
+        + "  tcp-request connection reject if { dst_port %s %s }%s\n"
+            .formatted(httpRelay, httpsRelay, notGateway);
+  }
+
+  private String bind(int port, String options) {
+    return "  bind " + bindAddress + ":" + port + options + "\n";
+  }
+
+  private String directHeaders() {
+    return """
+      http-request del-header '^(x[-_]forwarded[-_]|x[-_]real[-_]ip$|forwarded$)' -m reg
+      http-request add-header X-Forwarded-For %%[src]
+      http-request add-header X-Real-IP %%[src]
+      http-request add-header X-Forwarded-Proto %%[ssl_fc,iif(https,http)]
+      http-request add-header X-Forwarded-Host %%[req.fhdr(host)]
+      http-request add-header X-Forwarded-Port %%[ssl_fc,iif(%s,%s)]
+    """
+        .formatted(config.httpsPort(), httpPort());
+  }
+
+  /** The client is the right-most {@code X-Forwarded-For} entry that is not a trusted proxy. */
+  private String trustedHeaders() {
+    List<Cidr> mesh = ingress.subnets().stream().map(Network.Subnet::range).toList();
+    AddressAcl peer = new AddressAcl("trusted_peer", config.trustedProxies(), mesh);
+    StringBuilder rules = new StringBuilder(peer.declare("src"));
+    rules.append("  acl trusted var(txn.trusted) -m found\n");
+    rules.append("  http-request set-var(txn.trusted) bool(1) if " + peer.condition() + "\n");
+    StringBuilder condition = new StringBuilder("trusted");
+    for (int hop = 1; hop <= MAX_TRUSTED_HOPS; hop++) {
+      String entry = "req.hdr_ip(x-forwarded-for,-" + hop + ")";
+      rules.append("  http-request set-var(txn.client) %s if %s\n".formatted(entry, condition));
+      if (hop < MAX_TRUSTED_HOPS) {
+        rules.append(new AddressAcl("trusted_hop" + hop, peer.ranges(), mesh).declare(entry));
+        condition.append(" trusted_hop").append(hop);
+      }
+    }
+    return rules
+        + """
+          acl https req.hdr(x-forwarded-proto) -m str -i https
+          http-request del-header '^(x-forwarded-|forwarded$)' -m reg if !trusted
+          http-request del-header '^x(_forwarded[-_]|-forwarded_|[-_]real[-_]ip$)' -m reg
+          http-request set-header X-Forwarded-For %%[var(txn.client)]
+          http-request add-header X-Real-IP %%[var(txn.client)]
+          http-request add-header X-Forwarded-Proto %%[ssl_fc,iif(https,http)] \
+        unless { req.fhdr(x-forwarded-proto) -m found }
+          http-request add-header X-Forwarded-Host %%[req.fhdr(host)] \
+        unless { req.fhdr(x-forwarded-host) -m found }
+          http-request add-header X-Forwarded-Port %s \
+        if https !{ req.fhdr(x-forwarded-port) -m found }
+          http-request add-header X-Forwarded-Port %s \
+        unless { req.fhdr(x-forwarded-port) -m found }
+        """
+            .formatted(config.httpsPort(), httpPort());
+  }
+
+  private int httpPort() {
+    return ingress.services().stream()
+        .filter(NodeNetworks.Service::isProxy)
+        .flatMap(service -> service.ports().stream())
+        .filter(port -> port.target() == ProxyService.HTTP_PORT)
+        .map(NodeNetworks.IngressPort::published)
+        .findFirst()
+        .orElse(Ingress.Spec.DEFAULTS.httpPort());
+  }
+
+  /** The host must match exactly, so that a Host header cannot supply a part of the path. */
+  private String hostRules() {
+    return """
+      http-request set-var(txn.host) 'req.fhdr(host),lower,regsub("[.]?(:[0-9]+)?$","")'
+      http-request set-var(txn.issuer) var(txn.host),map_str(%s)
+      http-request return status 404 content-type text/plain string "404 route not found\\n" \
+    unless { var(txn.issuer) -m found }
+    """
+        .formatted(hosts);
+  }
+
+  /** Responds to HTTP-01 challenges without any state (RFC 8555, section 8.3). */
+  private String acmeChallenge() {
+    if (!THUMBPRINT.matcher(config.acmeThumbprint()).matches()) {
+      return "";
+    }
+    return """
+      http-request return status 200 content-type text/plain lf-string %%[path,field(4,/)].%s \
+    if special { var(txn.issuer) -m str ACME } \
+    { path -m reg '^/[.]well-known/acme-challenge/[A-Za-z0-9_-]{1,256}$' }
+    """
+        .formatted(config.acmeThumbprint());
+  }
+
+  private String redirectAndRoute() {
+    boolean defaultPort = config.httpsPort() == Ingress.Spec.DEFAULTS.httpsPort();
+    return """
+      http-request redirect location https://%%[var(txn.host)]%s%%[pathq] code 308 \
+    if !{ ssl_fc } !{ var(txn.issuer) -m str NONE } \
+    !{ req.hdr(x-forwarded-proto) -m str -i https }
+      use_backend %%[var(txn.host),concat(,txn.path,/),map_beg(%s)]
+      default_backend not_found
+    """
+        .formatted(defaultPort ? "" : ":" + config.httpsPort(), routes);
+  }
+}

@@ -1,0 +1,287 @@
+package dev.skep.agent.proxy;
+
+import dev.skep.agent.proxy.ProxyReconciler.PassResult;
+import dev.skep.agent.runtime.ProxyHost;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the HAProxy of this node. It collects the desired state without blocking its callers, and
+ * applies it on a thread that exists only while the node has a proxy task. Thread-safe.
+ */
+public final class ProxyManager implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ProxyManager.class);
+
+  /** The interval at which counters are read and drift is repaired. */
+  private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
+
+  /** The interval while a container starts or stops, or after a failure. */
+  private static final Duration UNSETTLED_INTERVAL = Duration.ofMillis(500);
+
+  /** The interval while a revision waits for requests to finish. */
+  private static final Duration DRAIN_INTERVAL = Duration.ofMillis(25);
+
+  private final ProxyLayout layout;
+  private final ProxyDirectory directory;
+  private final TrafficMeter meter = new TrafficMeter();
+  private final ProxyReconciler reconciler;
+  private final Runnable onStatusChanged;
+  private final Semaphore wakeups = new Semaphore(0);
+  private volatile Runnable onReady = () -> {};
+  private volatile Set<Id> ready = Set.of();
+  private volatile Optional<String> problem = Optional.empty();
+
+  // Used only by the thread.
+  private DesiredProxy renderedFor = DesiredProxy.UNKNOWN;
+  private Optional<RenderedConfig> rendered = Optional.empty();
+
+  // Guarded by this object's monitor.
+  private final DrainGate gate = new DrainGate();
+  private DesiredProxy desired = DesiredProxy.UNKNOWN;
+  private @Nullable Thread thread;
+  private boolean closed;
+
+  /**
+   * Creates an inactive manager.
+   *
+   * @param onStatusChanged called when {@link #limitRevision} or {@link #conditions} has changed
+   */
+  public ProxyManager(ProxyHost host, Runnable onStatusChanged) {
+    this(host, ProxyLayout.CONTAINER, onStatusChanged);
+  }
+
+  ProxyManager(ProxyHost host, ProxyLayout layout, Runnable onStatusChanged) {
+    this.layout = layout;
+    this.directory = new ProxyDirectory(host);
+    this.reconciler = new ProxyReconciler(host, layout, directory, meter);
+    this.onStatusChanged = onStatusChanged;
+  }
+
+  /**
+   * Adopts the proxy of a previous agent process, if there is one.
+   *
+   * @param listener called when {@link #describeMissing} may have changed
+   */
+  public synchronized void start(Runnable listener) {
+    onReady = listener;
+    if (directory.exists()) {
+      startThread();
+    }
+  }
+
+  /** Replaces the routes and certificates. */
+  public synchronized void update(ProxyUpdate update) {
+    desired = desired.withUpdate(update);
+    meter.setRoutes(update.config());
+    wake();
+  }
+
+  /** Sets all tasks that are assigned to the node. */
+  public synchronized void setTasks(Collection<AssignedTask> assigned) {
+    Set<Id> active =
+        assigned.stream()
+            .filter(
+                task -> ProxyService.isProxy(task.serviceName()) && !task.desired().isTerminal())
+            .map(AssignedTask::id)
+            .collect(Collectors.toUnmodifiableSet());
+    if (!desired.tasks().equals(Optional.of(active))) {
+      desired = desired.withTasks(active);
+      if (!active.isEmpty()) {
+        startThread();
+      }
+      wake();
+    }
+  }
+
+  /** Sets the networks that the kernel has applied, which contain the addresses of the tasks. */
+  public synchronized void setNetworks(NodeNetworks networks) {
+    DesiredProxy previous = desired;
+    desired = previous.withNetworks(networks);
+    boolean changed = thread != null && !desired.ingress().equals(previous.ingress());
+    long revision = networks.revision();
+    boolean heldBack = gate.add(revision, changed);
+    if (heldBack) {
+      CompletableFuture.delayedExecutor(DrainGate.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+          .execute(() -> confirm(revision));
+    }
+    if (changed || heldBack) {
+      wake();
+    }
+  }
+
+  /** Returns the network revision to confirm, given the one that the kernel has applied. */
+  public synchronized long limitRevision(long applied) {
+    return gate.limit(applied);
+  }
+
+  /** Describes what a task's container is waiting for, or returns an empty string. */
+  public String describeMissing(AssignedTask task) {
+    return !ProxyService.isProxy(task.serviceName()) || ready.contains(task.id())
+        ? ""
+        : "the proxy configuration" + problem.map(text -> ": " + text).orElse("");
+  }
+
+  /** Adds the proxy's directories to a proxy task, and returns other tasks unchanged. */
+  public AssignedTask withMounts(AssignedTask task) {
+    if (!ProxyService.isProxy(task.serviceName())) {
+      return task;
+    }
+    List<ContainerSpec.Mount> mounts =
+        List.of(
+            bind(directory.configDirectory(), ProxyService.CONFIG_DIRECTORY, true),
+            bind(directory.runDirectory(task.id()), ProxyService.RUN_DIRECTORY, false));
+    return task.withContainer(task.spec().container().withMounts(mounts));
+  }
+
+  private static ContainerSpec.Mount bind(Path source, String target, boolean readOnly) {
+    return ContainerSpec.Mount.of(
+        ContainerSpec.Mount.Type.BIND, source.toAbsolutePath().toString(), target, readOnly);
+  }
+
+  /** Returns the problem that keeps the proxy from applying its configuration, if there is one. */
+  public List<Condition> conditions() {
+    return problem.stream().map(text -> new Condition(Condition.Type.PROXY_FAILED, text)).toList();
+  }
+
+  /** Returns the accumulated counters, or empty if the node has no proxy. They lag by up to 5 s. */
+  public synchronized Optional<ProxyTraffic> traffic() {
+    return thread == null ? Optional.empty() : Optional.of(meter.traffic());
+  }
+
+  /** Returns whether the node has no proxy, and all its files have been deleted. */
+  public synchronized boolean isIdle() {
+    return thread == null;
+  }
+
+  private synchronized void startThread() {
+    if (thread == null && !closed) {
+      thread = Thread.ofVirtual().name("skep-proxy").start(this::run);
+    }
+  }
+
+  private void wake() {
+    if (wakeups.availablePermits() == 0) {
+      wakeups.release();
+    }
+  }
+
+  private void run() {
+    try {
+      do {
+        wakeups.drainPermits();
+        Duration delay = runPass(snapshot());
+        if (stopIfUnused()) {
+          return;
+        }
+        boolean _ = wakeups.tryAcquire(delay.toMillis(), TimeUnit.MILLISECONDS);
+      } while (!Thread.currentThread().isInterrupted());
+    } catch (InterruptedException e) {
+      // Only close() interrupts this thread.
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized DesiredProxy snapshot() {
+    return desired;
+  }
+
+  /** Returns the delay before the next pass. */
+  private Duration runPass(DesiredProxy target) throws InterruptedException {
+    try {
+      Set<Id> active = target.tasks().orElse(Set.of());
+      PassResult result = new PassResult(Set.of(), true, !active.isEmpty(), Optional.empty());
+      if (target.ingress().isPresent()) {
+        ServerSync servers = ServerSync.of(target.ingress().get());
+        result = reconciler.reconcile(active, render(target), servers);
+      }
+      if (result.drained()) {
+        confirm(target.revision());
+      }
+      publish(result.ready(), result.problem());
+      if (limitRevision(target.revision()) < target.revision()) {
+        return DRAIN_INTERVAL;
+      }
+      if (target.tasks().isPresent()) {
+        reconciler.deleteUnused(active);
+      }
+      return result.settled() ? IDLE_INTERVAL : UNSETTLED_INTERVAL;
+    } catch (IOException e) {
+      publish(ready, Optional.of("cannot write the proxy's files: " + e));
+    } catch (RuntimeFailure e) {
+      LOG.debug("cannot list the proxy's containers; will retry", e);
+    } catch (RuntimeException e) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+      LOG.error("internal agent error while updating the proxy; will retry", e);
+      return IDLE_INTERVAL;
+    }
+    return UNSETTLED_INTERVAL;
+  }
+
+  private Optional<RenderedConfig> render(DesiredProxy target) {
+    if (!target.equals(renderedFor)) {
+      rendered = target.render(layout);
+      renderedFor = target;
+    }
+    return rendered;
+  }
+
+  private void publish(Set<Id> readyTasks, Optional<String> newProblem) {
+    boolean changed = !readyTasks.equals(ready) || !newProblem.equals(problem);
+    ready = readyTasks;
+    problem = newProblem;
+    if (changed) {
+      onReady.run();
+      onStatusChanged.run();
+    }
+  }
+
+  private void confirm(long revision) {
+    boolean advanced;
+    synchronized (this) {
+      advanced = gate.confirm(revision);
+    }
+    if (advanced) {
+      onStatusChanged.run();
+    }
+  }
+
+  private synchronized boolean stopIfUnused() {
+    if (!desired.tasks().equals(Optional.of(Set.<Id>of())) || directory.exists()) {
+      return false;
+    }
+    thread = null;
+    problem = Optional.empty();
+    return true;
+  }
+
+  /** Stops updating the proxy, which keeps running. */
+  @Override
+  public synchronized void close() {
+    closed = true;
+    if (thread != null) {
+      thread.interrupt();
+    }
+  }
+}

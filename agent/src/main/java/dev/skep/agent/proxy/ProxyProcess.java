@@ -1,0 +1,165 @@
+package dev.skep.agent.proxy;
+
+import dev.skep.agent.proxy.MasterSocket.WorkerProcess;
+import dev.skep.api.Id;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Controls the HAProxy of one task through its master socket. Not thread-safe. */
+final class ProxyProcess {
+  private static final Logger LOG = LoggerFactory.getLogger(ProxyProcess.class);
+
+  /** Timeout for loading a configuration, which takes seconds with thousands of certificates. */
+  private static final Duration RELOAD_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Duration RELOAD_POLL_INTERVAL = Duration.ofMillis(10);
+
+  private final Id task;
+  private final MasterSocket socket;
+  private final String overridesMap;
+  private final TrafficMeter meter;
+  private String failedVersion = "";
+  private long failedAtNanos;
+
+  ProxyProcess(Id task, MasterSocket socket, ProxyLayout layout, TrafficMeter meter) {
+    this.task = task;
+    this.socket = socket;
+    this.overridesMap = layout.path(ServerSync.OVERRIDES_FILE);
+    this.meter = meter;
+  }
+
+  /** Returns whether HAProxy has started. It may have exited since. */
+  boolean hasStarted() {
+    return socket.exists();
+  }
+
+  /**
+   * Updates the servers of all workers and records their counters.
+   *
+   * @param awaited the draining tasks whose requests must finish
+   * @return whether none of those tasks has a request in progress
+   */
+  boolean sync(ServerSync servers, Set<Id> awaited) throws IOException {
+    List<WorkerProcess> workers = socket.workers();
+    meter.retainWorkers(task, workers);
+    boolean drained = true;
+    for (WorkerProcess worker : workers) {
+      try {
+        drained &= !sync(worker, servers).hasRequests(awaited);
+      } catch (IOException e) {
+        // A stopping worker exits when its last connection is closed.
+        if (!worker.stopping()) {
+          throw e;
+        }
+        drained &= !socket.workers().contains(worker);
+      }
+    }
+    return drained;
+  }
+
+  /** Returns the worker's state after the update. */
+  private WorkerStats sync(WorkerProcess worker, ServerSync servers) throws IOException {
+    WorkerStats stats = stats(worker);
+    List<String> commands = commands(worker, stats, servers);
+    if (!commands.isEmpty()) {
+      for (String command : commands) {
+        LOG.debug("proxy: {}", command);
+        socket.send(worker, command);
+      }
+      // The responses differ between versions, so the result is checked instead.
+      stats = stats(worker);
+      List<String> remaining = commands(worker, stats, servers);
+      if (!remaining.isEmpty()) {
+        throw new IOException("'" + remaining.getFirst() + "' had no effect");
+      }
+    }
+    if (!worker.stopping()) {
+      for (String command : servers.deletions(stats)) {
+        socket.send(worker, command);
+      }
+    }
+    return stats;
+  }
+
+  private List<String> commands(WorkerProcess worker, WorkerStats stats, ServerSync servers)
+      throws IOException {
+    if (!worker.stopping()) {
+      return servers.commands(stats);
+    }
+    String overrides = socket.send(worker, "show map " + overridesMap);
+    return servers.overrideCommands(stats, overridesMap, ServerSync.parseOverrides(overrides));
+  }
+
+  private WorkerStats stats(WorkerProcess worker) throws IOException {
+    WorkerStats stats = WorkerStats.parse(socket.send(worker, WorkerStats.COMMAND));
+    meter.record(task, worker, stats);
+    return stats;
+  }
+
+  /**
+   * Reloads HAProxy unless its current worker has the given version of the main file.
+   *
+   * @return whether HAProxy was reloaded
+   * @throws IOException if the previous worker is still the current one
+   */
+  boolean ensureLoaded(String version) throws IOException, InterruptedException {
+    // Without a current worker, HAProxy is starting or stopping, and a reload would restart it.
+    if (loadedVersion().map(version::equals).orElse(true)) {
+      return false;
+    }
+    if (!version.equals(failedVersion)
+        || System.nanoTime() - failedAtNanos >= ConfigInstaller.RETRY_DELAY.toNanos()) {
+      // The worker's counters are lost when it exits, so they are read as late as possible.
+      for (WorkerProcess worker : socket.workers()) {
+        if (!worker.stopping()) {
+          stats(worker);
+        }
+      }
+      if (reload().equals(Optional.of(version))) {
+        meter.recordReload();
+        return true;
+      }
+      failedVersion = version;
+      failedAtNanos = System.nanoTime();
+    }
+    throw new IOException("the reload failed");
+  }
+
+  /** Returns the version after the reload. HAProxy 2.6 refuses connections while it reloads. */
+  private Optional<String> reload() throws InterruptedException {
+    long deadline = System.nanoTime() + RELOAD_TIMEOUT.toNanos();
+    try {
+      socket.send("reload", RELOAD_TIMEOUT);
+    } catch (IOException e) {
+      LOG.debug("the proxy closed the connection during a reload", e);
+    }
+    while (true) {
+      try {
+        return loadedVersion();
+      } catch (IOException e) {
+        if (System.nanoTime() - deadline >= 0) {
+          return Optional.empty();
+        }
+        Thread.sleep(RELOAD_POLL_INTERVAL);
+      }
+    }
+  }
+
+  private Optional<String> loadedVersion() throws IOException {
+    for (WorkerProcess worker : socket.workers()) {
+      if (!worker.stopping()) {
+        String version = RenderedConfig.versionIn(socket.send(worker, "show info"));
+        if (version.isEmpty()) {
+          throw new IOException("unexpected response to 'show info'");
+        }
+        return Optional.of(version);
+      }
+    }
+    return Optional.empty();
+  }
+}

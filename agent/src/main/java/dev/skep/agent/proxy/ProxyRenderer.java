@@ -1,0 +1,142 @@
+package dev.skep.agent.proxy;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Route;
+import dev.skep.api.validation.rules.RouteRules;
+import dev.skep.api.value.Cidr;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.ProxyConfig;
+import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
+import dev.skep.api.wire.agent.ProxyConfig.VirtualHost;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Renders the configuration for HAProxy 2.6 and later. The managers validate all values, but
+ * invalid ones are skipped here too, so that they can never add directives.
+ */
+final class ProxyRenderer {
+  private static final Pattern DIGEST = Pattern.compile("[0-9a-f]{64}");
+
+  /**
+   * The built-in HTTP client is never used. Without verification, it does not load the system's CA
+   * certificates, which takes most of the time of a reload.
+   */
+  private static final String GLOBAL =
+      """
+        fd-hard-limit 65536
+        hard-stop-after 24h
+        mworker-max-reloads 1000
+        tune.bufsize 36864
+        httpclient.ssl.verify none
+        ssl-default-bind-options ssl-min-ver TLSv1.2
+        ssl-load-extra-files none
+
+      defaults
+        mode http
+        balance roundrobin
+        http-reuse always
+        retries 3
+        retry-on conn-failure empty-response
+        option redispatch 1
+        option idle-close-on-response
+        option http-ignore-probes
+        timeout connect 2s
+        timeout server 60s
+        timeout http-request 10s
+        timeout http-keep-alive 60s
+        http-error status 503 content-type text/plain string "503 no task accepts connections\\n"
+
+      backend not_found
+        http-request return status 404 content-type text/plain string "404 route not found\\n"
+      """;
+
+  private final ProxyLayout layout;
+  private final Map<String, Bytes> files = new HashMap<>();
+
+  private ProxyRenderer(ProxyLayout layout) {
+    this.layout = layout;
+  }
+
+  /**
+   * Returns the configuration without servers, which {@link ServerSync#withServers} adds.
+   *
+   * @param certificates the PEM files by digest
+   */
+  static RenderedConfig render(
+      ProxyConfig config, Map<String, Bytes> certificates, Overlay ingress, ProxyLayout layout) {
+    return new ProxyRenderer(layout).renderAll(config, certificates, ingress);
+  }
+
+  private RenderedConfig renderAll(
+      ProxyConfig config, Map<String, Bytes> certificates, Overlay ingress) {
+    List<VirtualHost> hosts =
+        config.hosts().stream().filter(host -> RouteRules.isHost(host.name())).toList();
+    List<ProxyRoute> routes = hosts.stream().flatMap(ProxyRenderer::validRoutes).toList();
+    List<Cidr> mesh = ingress.subnets().stream().map(Network.Subnet::range).toList();
+    Duration clientTimeout =
+        routes.stream()
+            .map(entry -> BackendSection.timeout(entry.route()))
+            .max(Comparator.naturalOrder())
+            .orElse(Route.DEFAULT_TIMEOUT);
+    FrontendSection frontend =
+        new FrontendSection(
+            config,
+            ingress,
+            layout.bindAddress(),
+            clientTimeout,
+            addFile(".list", hosts.stream().flatMap(host -> certificateLine(host, certificates))),
+            addFile(".map", hosts.stream().map(host -> host.name() + " " + host.issuer().name())),
+            addFile(".map", routes.stream().map(ProxyRenderer::routeLine).sorted(longestFirst())));
+    files.put(ServerSync.OVERRIDES_FILE, Bytes.EMPTY);
+    StringBuilder body = new StringBuilder(GLOBAL).append(frontend.render());
+    routes.forEach(route -> body.append(BackendSection.render(route, mesh, layout)));
+    String version = RenderedConfig.hash(body.toString());
+    return new RenderedConfig("global\n  description " + version + "\n" + body, files);
+  }
+
+  /** A route with an invalid allow list is kept, so that its path stays protected. */
+  private static Stream<ProxyRoute> validRoutes(VirtualHost host) {
+    Set<String> paths = new HashSet<>();
+    return host.routes().stream()
+        .filter(entry -> entry.route().host().equals(host.name()))
+        .filter(entry -> RouteRules.isValid(entry.route().withAllow(List.of())))
+        .filter(entry -> paths.add(entry.route().path()));
+  }
+
+  /** The trailing slash makes a prefix match whole segments. */
+  private static String routeLine(ProxyRoute entry) {
+    return entry.route().name() + "/ " + BackendName.of(entry);
+  }
+
+  private static Comparator<String> longestFirst() {
+    return Comparator.comparingInt(line -> -line.indexOf(' '));
+  }
+
+  private Stream<String> certificateLine(VirtualHost host, Map<String, Bytes> certificates) {
+    Bytes pem = certificates.get(host.certificate());
+    if (pem == null || !DIGEST.matcher(host.certificate()).matches()) {
+      return Stream.empty();
+    }
+    String name = host.certificate() + ".pem";
+    files.put(name, pem);
+    return Stream.of(layout.path(name) + " " + host.name());
+  }
+
+  /** Adds a file that is named after its content, and returns its path. */
+  private String addFile(String extension, Stream<String> lines) {
+    String content = lines.map(line -> line + "\n").collect(Collectors.joining());
+    String name = RenderedConfig.hash(content) + extension;
+    files.put(name, Bytes.utf8(content));
+    return layout.path(name);
+  }
+}

@@ -1,0 +1,25 @@
+package dev.skep.agent.proxy;
+
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The traffic of a node's proxy, accumulated across reloads.
+ *
+ * @param reloads the number of reloads that this agent process has performed
+ */
+public record ProxyTraffic(List<RouteTraffic> routes, long reloads) {
+  public ProxyTraffic {
+    routes = List.copyOf(routes);
+  }
+
+  /**
+   * The traffic of one route.
+   *
+   * @param route the route's host and path
+   * @param service the name of the route's service
+   * @param responseTime the average response time of the last 1,024 requests
+   */
+  public record RouteTraffic(
+      String route, String service, RouteCounts counts, Duration responseTime) {}
+}

@@ -1,0 +1,186 @@
+package dev.skep.agent.proxy;
+
+import dev.skep.agent.Agent;
+import dev.skep.api.Id;
+import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Task.ContainerStatus;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.NodeNetworks;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the routed ports on which this node's running tasks do not listen. It reads the socket
+ * tables of the tasks and sends no traffic. A port that was open once is not checked again, and no
+ * timer runs while there are no routes. Thread-safe.
+ */
+public final class RoutedPortMonitor {
+  /** Time that a running task has to open a port before the port is reported. */
+  static final Duration GRACE_PERIOD = Duration.ofSeconds(3);
+
+  static final Duration TICK_INTERVAL = Duration.ofSeconds(1);
+
+  /** Time for which a closed port is checked on every tick. */
+  static final Duration STARTUP_PERIOD = Duration.ofSeconds(30);
+
+  /** Interval between the checks of a port after {@link #STARTUP_PERIOD}. */
+  static final Duration SLOW_INTERVAL = Duration.ofSeconds(10);
+
+  private final Path proc;
+  private final Supplier<Map<Id, Task.Status>> tasks;
+  private final Agent.ExecutionContext context;
+  private final Runnable onChange;
+  private final AtomicBoolean scheduled = new AtomicBoolean();
+  private volatile List<NodeNetworks.Service> routed = List.of();
+  private volatile List<ClosedPort> closed = List.of();
+
+  /** Only accessed by ticks, which never overlap. */
+  private Map<Target, Check> checks = Map.of();
+
+  private record Target(Id service, Id task, int pid, Ipv4 address, int port) {}
+
+  /**
+   * The result of the last check of a target.
+   *
+   * @param next the time of the next check, or {@link Instant#MAX} if the port is open
+   * @param problem the entry to report, or null if there is none
+   */
+  private record Check(Instant first, Instant next, @Nullable ClosedPort problem) {}
+
+  /**
+   * Creates an idle monitor.
+   *
+   * @param proc the mount point of the proc file system
+   * @param tasks supplies the current statuses of this node's tasks
+   * @param onChange called when {@link #closedPorts} changes
+   */
+  public RoutedPortMonitor(
+      Path proc,
+      Supplier<Map<Id, Task.Status>> tasks,
+      Agent.ExecutionContext context,
+      Runnable onChange) {
+    this.proc = proc;
+    this.tasks = tasks;
+    this.context = context;
+    this.onChange = onChange;
+  }
+
+  /** Returns the closed ports in a stable order, with one entry for each service and port. */
+  public List<ClosedPort> closedPorts() {
+    return closed;
+  }
+
+  /** Sets the networks whose routed ports are checked. Does not block. */
+  void setNetworks(NodeNetworks networks) {
+    routed =
+        networks.overlays().stream()
+            .filter(NodeNetworks.Overlay::isIngress)
+            .flatMap(overlay -> overlay.services().stream())
+            .filter(service -> !service.routedPorts().isEmpty())
+            .toList();
+    schedule();
+  }
+
+  private void schedule() {
+    if (!(routed.isEmpty() && closed.isEmpty()) && scheduled.compareAndSet(false, true)) {
+      context
+          .timers()
+          .scheduleAt(
+              context.clock().instant().plus(TICK_INTERVAL),
+              () -> context.executor().execute(this::tick));
+    }
+  }
+
+  private void tick() {
+    try {
+      checkAll(context.clock().instant());
+    } finally {
+      scheduled.set(false);
+      schedule();
+    }
+  }
+
+  private void checkAll(Instant now) {
+    Map<Target, Check> current = new LinkedHashMap<>();
+    for (Target target : targets()) {
+      Check last = checks.getOrDefault(target, new Check(now, now, null));
+      current.put(target, now.isBefore(last.next()) ? last : check(target, last.first(), now));
+    }
+    checks = current;
+    Set<ClosedPort> problems =
+        new TreeSet<>(Comparator.comparing(ClosedPort::service).thenComparingInt(ClosedPort::port));
+    current
+        .values()
+        .forEach(check -> Optional.ofNullable(check.problem()).ifPresent(problems::add));
+    List<ClosedPort> found = List.copyOf(problems);
+    if (!found.equals(closed)) {
+      closed = found;
+      onChange.run();
+    }
+  }
+
+  private List<Target> targets() {
+    Map<Id, Task.Status> statuses = tasks.get();
+    List<Target> targets = new ArrayList<>();
+    for (NodeNetworks.Service service : routed) {
+      for (NodeNetworks.Backend task : service.tasks()) {
+        int pid = runningPid(statuses.get(task.id()));
+        if (pid > 0 && task.state() != NodeNetworks.Backend.State.DRAINING) {
+          for (int port : service.routedPorts()) {
+            targets.add(new Target(service.id(), task.id(), pid, task.address(), port));
+          }
+        }
+      }
+    }
+    return targets;
+  }
+
+  private static int runningPid(Task.@Nullable Status status) {
+    if (status == null || status.state() != TaskState.RUNNING) {
+      return 0;
+    }
+    @Nullable ContainerStatus container = status.container();
+    return container == null ? 0 : container.pid();
+  }
+
+  private Check check(Target target, Instant first, Instant now) {
+    Instant next = now.isBefore(first.plus(STARTUP_PERIOD)) ? now : now.plus(SLOW_INTERVAL);
+    Optional<List<InetSocketAddress>> sockets =
+        ListeningSockets.read(proc.resolve(target.pid() + "/net"), target.address());
+    if (sockets.isEmpty()) {
+      return new Check(first, next, null);
+    }
+    List<InetAddress> bound =
+        sockets.get().stream()
+            .filter(socket -> socket.getPort() == target.port())
+            .map(InetSocketAddress::getAddress)
+            .toList();
+    String own = target.address().toString();
+    if (bound.stream().anyMatch(ip -> ip.isAnyLocalAddress() || ip.getHostAddress().equals(own))) {
+      return new Check(first, Instant.MAX, null);
+    }
+    ClosedPort problem =
+        new ClosedPort(
+            target.service(),
+            target.port(),
+            sockets.get().stream().map(InetSocketAddress::getPort).toList(),
+            !bound.isEmpty() && bound.stream().allMatch(InetAddress::isLoopbackAddress));
+    return new Check(first, next, now.isBefore(first.plus(GRACE_PERIOD)) ? null : problem);
+  }
+}

@@ -1,0 +1,176 @@
+package dev.skep.agent.proxy;
+
+import dev.skep.agent.proxy.WorkerStats.ServerStats;
+import dev.skep.api.Id;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Decides which servers each backend needs, and returns the runtime API commands that apply this.
+ *
+ * <p>A stopping worker still receives one request on each of its idle connections, but rejects the
+ * commands that enable and disable servers. If its servers are outdated, an entry in {@link
+ * #OVERRIDES_FILE} sends all requests of the backend to one serving task instead.
+ *
+ * @param serving the addresses of the tasks that accept requests, by service and task ID
+ * @param draining the tasks that only finish their requests
+ */
+record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
+  /** The map from backend to server. The file is empty, and only the runtime API adds entries. */
+  static final String OVERRIDES_FILE = "overrides.map";
+
+  private static final String SERVER_LINE = "  server ";
+  private static final String BACKEND_LINE = "backend ";
+
+  static ServerSync of(Overlay ingress) {
+    Map<Id, SortedMap<Id, Ipv4>> serving = new HashMap<>();
+    Set<Id> draining = new HashSet<>();
+    for (NodeNetworks.Service service : ingress.services()) {
+      for (Backend task : service.tasks()) {
+        if (task.state() == Backend.State.SERVING) {
+          serving
+              .computeIfAbsent(service.id(), _ -> new TreeMap<>())
+              .put(task.id(), task.address());
+        } else if (task.state() == Backend.State.DRAINING) {
+          draining.add(task.id());
+        }
+      }
+    }
+    return new ServerSync(serving, draining);
+  }
+
+  /** Returns a main configuration file in which the servers are replaced by the serving tasks. */
+  String withServers(String config) {
+    StringBuilder result = new StringBuilder();
+    for (String line : config.lines().filter(text -> !text.startsWith(SERVER_LINE)).toList()) {
+      result.append(line).append('\n');
+      if (line.startsWith(BACKEND_LINE)) {
+        BackendName.parse(line.substring(BACKEND_LINE.length()))
+            .ifPresent(backend ->
+                tasks(backend)
+                    .keySet()
+                    .forEach(task -> result.append(SERVER_LINE + server(backend, task) + "\n")));
+      }
+    }
+    return result.toString();
+  }
+
+  /**
+   * Returns the commands for the current worker. New servers are enabled before old ones are
+   * disabled. A server is deleted in a later pass, when it has no requests.
+   */
+  List<String> commands(WorkerStats worker) {
+    List<String> commands = new ArrayList<>();
+    worker
+        .backends()
+        .forEach((backend, stats) -> {
+          for (Id task : tasks(backend).keySet()) {
+            ServerStats server = stats.servers().get(task);
+            if (server == null) {
+              commands.add(addServer(backend, task));
+            }
+            if (server == null || !server.enabled()) {
+              commands.add("enable server " + backend + "/" + task);
+            }
+          }
+          new TreeMap<>(stats.servers())
+              .forEach((task, server) -> {
+                if (!tasks(backend).containsKey(task) && server.enabled()) {
+                  commands.add("disable server " + backend + "/" + task);
+                }
+              });
+        });
+    return commands;
+  }
+
+  /** Returns the commands that delete unused servers. They fail while a connection remains. */
+  List<String> deletions(WorkerStats worker) {
+    List<String> commands = new ArrayList<>();
+    worker
+        .backends()
+        .forEach((backend, stats) ->
+            stats
+                .servers()
+                .forEach((task, server) -> {
+                  boolean needed = tasks(backend).containsKey(task) || draining.contains(task);
+                  if (!needed && !server.enabled() && server.requests() == 0) {
+                    commands.add("del server " + backend + "/" + task);
+                  }
+                }));
+    return commands;
+  }
+
+  /**
+   * Returns the commands for a stopping worker.
+   *
+   * @param map the path of {@link #OVERRIDES_FILE}
+   * @param overrides the entries of that map in the worker
+   */
+  List<String> overrideCommands(WorkerStats worker, String map, Map<BackendName, Id> overrides) {
+    List<String> commands = new ArrayList<>();
+    worker
+        .backends()
+        .forEach((backend, stats) -> {
+          SortedMap<Id, Ipv4> tasks = tasks(backend);
+          Id override = overrides.get(backend);
+          List<Id> inUse =
+              override != null
+                  ? List.of(override)
+                  : stats.servers().entrySet().stream()
+                      .filter(server -> server.getValue().enabled())
+                      .map(Map.Entry::getKey)
+                      .toList();
+          if (tasks.isEmpty() || (!inUse.isEmpty() && tasks.keySet().containsAll(inUse))) {
+            return;
+          }
+          Id target = tasks.firstKey();
+          if (!stats.servers().containsKey(target)) {
+            commands.add(addServer(backend, target));
+          }
+          commands.add(
+              "%s map %s %s %s".formatted(override == null ? "add" : "set", map, backend, target));
+        });
+    return commands;
+  }
+
+  /** Parses the response to {@code show map}, whose lines are a pointer, a key and a value. */
+  static Map<BackendName, Id> parseOverrides(String response) {
+    Map<BackendName, Id> overrides = new HashMap<>();
+    response
+        .lines()
+        .map(line -> line.split(" ", -1))
+        .filter(fields -> fields.length == 3)
+        .forEach(fields ->
+            BackendName.parse(fields[1])
+                .ifPresent(backend ->
+                    Id.tryParse(fields[2]).ifPresent(task -> overrides.put(backend, task))));
+    return overrides;
+  }
+
+  private SortedMap<Id, Ipv4> tasks(BackendName backend) {
+    SortedMap<Id, Ipv4> tasks = serving.get(backend.service());
+    return tasks == null || backend.port() == 0 ? Collections.emptySortedMap() : tasks;
+  }
+
+  private String addServer(BackendName backend, Id task) {
+    return "add server " + backend + "/" + server(backend, task);
+  }
+
+  /** Without the pool options, HAProxy 2.6 does not reuse the connections of an added server. */
+  private String server(BackendName backend, Id task) {
+    return "%s %s:%s pool-max-conn -1 pool-purge-delay 5s%s"
+        .formatted(
+            task, tasks(backend).get(task), backend.port(), backend.http2() ? " proto h2" : "");
+  }
+}

@@ -1,0 +1,90 @@
+package dev.skep.agent.proxy;
+
+import dev.skep.api.Id;
+import dev.skep.api.wire.agent.ProxyConfig;
+import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Adds up the counters of all workers, each of which starts at zero. Thread-safe. */
+final class TrafficMeter {
+  /** The latest sample of each worker, by task and process ID. */
+  private final Map<Id, Map<Integer, WorkerStats>> samples = new HashMap<>();
+
+  private final Map<String, RouteCounts> totals = new HashMap<>();
+  private final Map<String, Duration> responseTimes = new HashMap<>();
+  private Map<String, ProxyRoute> routes = Map.of();
+  private long reloads;
+
+  /** Sets the routes to measure, and discards the counters of all others. */
+  synchronized void setRoutes(ProxyConfig config) {
+    routes =
+        config.hosts().stream()
+            .flatMap(host -> host.routes().stream())
+            .collect(
+                Collectors.toMap(
+                    entry -> BackendName.routeKey(entry.route()), entry -> entry, (a, _) -> a));
+    totals.keySet().retainAll(routes.keySet());
+    responseTimes.keySet().retainAll(routes.keySet());
+  }
+
+  /** Records a worker's counters. Samples are ignored until the routes are known. */
+  synchronized void record(Id task, MasterSocket.WorkerProcess worker, WorkerStats sample) {
+    if (routes.isEmpty()) {
+      return;
+    }
+    WorkerStats previous =
+        samples.computeIfAbsent(task, _ -> new HashMap<>()).put(worker.pid(), sample);
+    sample
+        .backends()
+        .forEach((name, stats) -> {
+          if (!routes.containsKey(name.route())) {
+            return;
+          }
+          WorkerStats.BackendStats before = previous == null ? null : previous.backends().get(name);
+          RouteCounts total = totals.getOrDefault(name.route(), RouteCounts.ZERO);
+          totals.put(
+              name.route(),
+              total.plusIncrease(
+                  before == null ? RouteCounts.ZERO : before.counts(), stats.counts()));
+          if (!worker.stopping() && !stats.counts().equals(RouteCounts.ZERO)) {
+            responseTimes.put(name.route(), Duration.ofMillis(stats.responseMillis()));
+          }
+        });
+  }
+
+  /** Discards the samples of a task's workers that have exited. */
+  synchronized void retainWorkers(Id task, List<MasterSocket.WorkerProcess> workers) {
+    Set<Integer> pids =
+        workers.stream().map(MasterSocket.WorkerProcess::pid).collect(Collectors.toSet());
+    samples.computeIfPresent(
+        task,
+        (_, byPid) -> {
+          byPid.keySet().retainAll(pids);
+          return byPid.isEmpty() ? null : byPid;
+        });
+  }
+
+  synchronized void recordReload() {
+    reloads++;
+  }
+
+  synchronized ProxyTraffic traffic() {
+    List<ProxyTraffic.RouteTraffic> all = new ArrayList<>();
+    routes.forEach((key, entry) ->
+        all.add(
+            new ProxyTraffic.RouteTraffic(
+                entry.route().name(),
+                entry.serviceName(),
+                totals.getOrDefault(key, RouteCounts.ZERO),
+                responseTimes.getOrDefault(key, Duration.ZERO))));
+    all.sort(Comparator.comparing(ProxyTraffic.RouteTraffic::route));
+    return new ProxyTraffic(all, reloads);
+  }
+}

@@ -1,0 +1,96 @@
+package dev.skep.agent.proxy;
+
+import dev.skep.api.Id;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The routes' backends in one HAProxy worker.
+ *
+ * @param backends the state of each backend
+ */
+record WorkerStats(Map<BackendName, BackendStats> backends) {
+  /** The command that lists all backends and servers as CSV. */
+  static final String COMMAND = "show stat -1 6 -1";
+
+  /**
+   * A backend.
+   *
+   * @param servers the servers by task ID
+   * @param responseMillis the average response time of the last 1,024 requests
+   */
+  record BackendStats(Map<Id, ServerStats> servers, RouteCounts counts, long responseMillis) {}
+
+  /**
+   * A server.
+   *
+   * @param enabled false if the server is in maintenance mode
+   * @param requests the number of requests in progress, including WebSocket connections
+   */
+  record ServerStats(boolean enabled, long requests) {}
+
+  /**
+   * Parses the response to {@link #COMMAND}. Lines with unknown names are ignored.
+   *
+   * @throws IOException if the response has another format
+   */
+  static WorkerStats parse(String csv) throws IOException {
+    if (!csv.startsWith("# pxname,svname,")) {
+      throw new IOException("unexpected response to 'show stat'");
+    }
+    List<String> lines = csv.lines().toList();
+    List<String> header = List.of(lines.getFirst().split(",", -1));
+    Map<BackendName, BackendStats> backends = new LinkedHashMap<>();
+    Map<Id, ServerStats> servers = new HashMap<>();
+    // The line of a backend follows those of its servers.
+    for (String line : lines.subList(1, lines.size())) {
+      StatLine row = new StatLine(header, List.of(line.split(",", -1)));
+      if (row.text("svname").equals("BACKEND")) {
+        BackendStats stats =
+            new BackendStats(Map.copyOf(servers), row.counts(), row.number("rtime"));
+        BackendName.parse(row.text("# pxname")).ifPresent(name -> backends.put(name, stats));
+        servers.clear();
+      } else {
+        ServerStats server =
+            new ServerStats(!row.text("status").startsWith("MAINT"), row.number("scur"));
+        Id.tryParse(row.text("svname")).ifPresent(task -> servers.put(task, server));
+      }
+    }
+    return new WorkerStats(backends);
+  }
+
+  /** Returns whether one of the tasks has a request in progress. */
+  boolean hasRequests(Set<Id> tasks) {
+    return backends.values().stream()
+        .flatMap(backend -> backend.servers().entrySet().stream())
+        .anyMatch(server -> server.getValue().requests() > 0 && tasks.contains(server.getKey()));
+  }
+
+  private record StatLine(List<String> header, List<String> values) {
+    String text(String column) {
+      int index = header.indexOf(column);
+      return index < 0 || index >= values.size() ? "" : values.get(index);
+    }
+
+    long number(String column) throws IOException {
+      try {
+        return text(column).isEmpty() ? 0 : Long.parseLong(text(column));
+      } catch (NumberFormatException e) {
+        throw new IOException("invalid " + column + " in the response to 'show stat'", e);
+      }
+    }
+
+    RouteCounts counts() throws IOException {
+      return new RouteCounts(
+          number("hrsp_2xx"),
+          number("hrsp_3xx"),
+          number("hrsp_4xx"),
+          number("hrsp_5xx"),
+          number("econ") + number("eresp"));
+    }
+  }
+}

@@ -1,0 +1,229 @@
+package dev.skep.agent.proxy;
+
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.ProxyHost;
+import dev.skep.api.Id;
+import dev.skep.api.model.Ingress;
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.ProxyConfig;
+import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
+import dev.skep.testbed.HaproxyBuild;
+import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.ExecResult;
+import dev.skep.testbed.process.Prerequisites;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/** A real HAProxy on a loopback address, with a {@link ProxyManager} and two backend tasks. */
+final class LocalProxy implements ProxyHost, AutoCloseable {
+  static final AssignedTask TASK =
+      new AssignedTask(
+          new Id(0, 300),
+          new Id(0, 301),
+          ProxyService.NAME,
+          Map.of(),
+          0,
+          new Id(0, 302),
+          TaskState.RUNNING,
+          ProxyService.spec(Ingress.Spec.DEFAULTS).task(),
+          List.of(),
+          List.of(),
+          "");
+
+  /** An address of its own, because the ports are fixed and test processes run in parallel. */
+  final String address =
+      "127.201.%s.%s"
+          .formatted(
+              ProcessHandle.current().pid() % 250, ProcessHandle.current().pid() / 250 % 250 + 1);
+
+  /** Released when a request for {@code /slow} has reached a task. */
+  final Semaphore slowStarted = new Semaphore(0);
+
+  /** Lets a request for {@code /slow} finish. */
+  final Semaphore slowMayFinish = new Semaphore(0);
+
+  private final Path temporary;
+  private final Path executable;
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final List<HttpServer> tasks = new ArrayList<>();
+  private volatile @Nullable Process process;
+  private ProxyManager manager;
+  private long revision;
+  private NodeNetworks networks = new NodeNetworks(0, 0, List.of());
+
+  LocalProxy(HaproxyBuild build, Path temporary) throws IOException {
+    Prerequisites.requireRoot("setting the owner of the proxy's files");
+    this.temporary = temporary;
+    this.executable = build.executable(temporary);
+    for (int task = 1; task <= 2; task++) {
+      InetAddress host = InetAddress.ofLiteral(ProxyFixtures.address(task));
+      HttpServer server = HttpServer.create(new InetSocketAddress(host, task == 1 ? 0 : port()), 0);
+      int number = task;
+      server.createContext("/", exchange -> respond(number, exchange));
+      server.setExecutor(threads);
+      server.start();
+      tasks.add(server);
+    }
+    this.manager = newManager();
+  }
+
+  /** Describes the request in response headers, so that a response is a single packet. */
+  private void respond(int task, HttpExchange exchange) throws IOException {
+    try (exchange) {
+      if (exchange.getRequestURI().getPath().equals("/slow")) {
+        slowStarted.release();
+        slowMayFinish.acquireUninterruptibly();
+      }
+      var headers = exchange.getResponseHeaders();
+      exchange
+          .getRequestHeaders()
+          .forEach((name, values) -> headers.add("got-" + name, String.join(",", values)));
+      headers.add("task", String.valueOf(task));
+      headers.add("uri", exchange.getRequestURI().toString());
+      headers.add("peer", exchange.getRemoteAddress().toString());
+      exchange.sendResponseHeaders(200, -1);
+    }
+  }
+
+  private ProxyManager newManager() {
+    ProxyLayout layout = new ProxyLayout(configDirectory().toString(), address);
+    ProxyManager created = new ProxyManager(this, layout, () -> {});
+    created.start(() -> {});
+    return created;
+  }
+
+  ProxyManager manager() {
+    return manager;
+  }
+
+  /** Returns the port of the tasks. */
+  int port() {
+    return tasks.getFirst().getAddress().getPort();
+  }
+
+  Path configDirectory() {
+    return directory().resolve("config");
+  }
+
+  /** Starts HAProxy in the way that the agent and the engine would. */
+  void start(ProxyUpdate update, Backend.State... states) throws IOException {
+    manager.update(update);
+    setTasks(states);
+    manager.setTasks(List.of(TASK));
+    waitUntil(() -> manager.describeMissing(TASK).isEmpty());
+    MasterSocket socket = new ProxyDirectory(this).socket(TASK.id());
+    String config = configDirectory().resolve(ProxyService.CONFIG_FILE).toString();
+    Process started =
+        new ProcessBuilder(
+                executable.toString(), "-W", "-db", "-S", socket.socket().toString(), "-f", config)
+            .redirectErrorStream(true)
+            .redirectOutput(temporary.resolve("log").toFile())
+            .start();
+    process = started;
+    waitUntil(() -> !started.isAlive() || log().contains("Loading success"));
+    if (!started.isAlive()) {
+      throw new AssertionError(log());
+    }
+  }
+
+  String log() throws IOException {
+    return Files.readString(temporary.resolve("log"));
+  }
+
+  /** Replaces the manager by one that has not received a configuration. */
+  void restartAgent() {
+    manager.close();
+    manager = newManager();
+    manager.setTasks(List.of(TASK));
+    manager.setNetworks(networks);
+  }
+
+  /** Sends a new revision of the networks. */
+  void setTasks(Backend.State... states) {
+    networks = new NodeNetworks(++revision, 0, List.of(ProxyFixtures.ingress(states)));
+    manager.setNetworks(networks);
+  }
+
+  boolean isConfirmed() {
+    return manager.limitRevision(revision) == revision;
+  }
+
+  /** Applies a configuration and waits for the reload. */
+  void reload(ProxyConfig config) {
+    long before = traffic().reloads();
+    manager.update(new ProxyUpdate(config, List.of()));
+    waitUntil(() -> traffic().reloads() > before);
+  }
+
+  ProxyTraffic traffic() {
+    return manager.traffic().orElseThrow();
+  }
+
+  static void waitUntil(Callable<Boolean> condition) {
+    await().pollInterval(Duration.ofMillis(10)).atMost(Duration.ofSeconds(30)).until(condition);
+  }
+
+  @Override
+  public Path directory() {
+    return temporary.resolve("proxy");
+  }
+
+  @Override
+  public void prepareTmpfs() {}
+
+  @Override
+  public List<ContainerSummary> containers() {
+    return process == null
+        ? List.of()
+        : List.of(new ContainerSummary(ContainerHandle.of(TASK), ContainerSummary.Phase.RUNNING));
+  }
+
+  @Override
+  public Optional<String> execute(ContainerHandle container, List<String> command) {
+    String[] arguments = command.stream().skip(1).toArray(String[]::new);
+    ExecResult result =
+        Command.of(List.of(executable.toString()), arguments).run(Duration.ofSeconds(30));
+    return result.succeeded() ? Optional.empty() : Optional.of(result.stderr());
+  }
+
+  /** Stops HAProxy and its workers. */
+  void stop() {
+    Process running = process;
+    if (running != null) {
+      running.descendants().forEach(ProcessHandle::destroyForcibly);
+      running.destroyForcibly().onExit().join();
+      process = null;
+    }
+  }
+
+  @Override
+  public void close() {
+    manager.close();
+    stop();
+    slowMayFinish.release();
+    tasks.forEach(server -> server.stop(0));
+    threads.shutdown();
+  }
+}

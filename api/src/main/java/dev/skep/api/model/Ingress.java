@@ -1,0 +1,82 @@
+package dev.skep.api.model;
+
+import dev.skep.api.Withers;
+import dev.skep.api.value.Immutable;
+import java.util.List;
+
+/**
+ * The settings of the proxy that serves all {@link Route routes}. A cluster has at most one, and
+ * uses {@link Spec#DEFAULTS} without it.
+ *
+ * @param meta the metadata, whose name is always {@link #NAME}
+ */
+@Withers
+public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuilder.With {
+
+  /** The only valid name. */
+  public static final String NAME = "default";
+
+  /**
+   * The proxy's settings.
+   *
+   * @param image the HAProxy image, version 2.6 or later
+   * @param constraints the placement constraints that select the proxy's nodes
+   * @param httpPort the published port for HTTP
+   * @param httpsPort the published port for HTTPS
+   * @param trustedProxies the IP addresses and CIDR ranges of the load balancers whose forwarding
+   *     headers are trusted
+   * @param accessLog whether the proxy logs each request to its container log
+   */
+  @Withers
+  public record Spec(
+      String image,
+      List<String> constraints,
+      int httpPort,
+      int httpsPort,
+      List<String> trustedProxies,
+      boolean accessLog,
+      Acme acme)
+      implements IngressSpecBuilder.With {
+
+    /** The settings of a cluster that has no Ingress. */
+    public static final Spec DEFAULTS =
+        new Spec("haproxy:3.2", List.of(), 80, 443, List.of(), false, Acme.DEFAULTS);
+
+    public Spec {
+      constraints = Immutable.list(constraints);
+      trustedProxies = Immutable.list(trustedProxies);
+    }
+
+    /** Returns the URL at which clients reach a route. */
+    public String url(Route route) {
+      boolean plain = route.issuer() == Route.Issuer.NONE;
+      int port = plain ? httpPort : httpsPort;
+      return (plain ? "http://" : "https://")
+          + route.host()
+          + (port == (plain ? DEFAULTS.httpPort : DEFAULTS.httpsPort) ? "" : ":" + port)
+          + (route.path().equals("/") ? "" : route.path());
+    }
+  }
+
+  /**
+   * The settings for ordering certificates (RFC 8555).
+   *
+   * @param directory the HTTPS URL of the server's directory
+   * @param email the account's contact address, or empty
+   * @param ca the PEM certificates that verify the server, or empty for the default trust store
+   * @param selfCheck whether the leader checks that a host reaches the cluster before it orders
+   */
+  @Withers
+  public record Acme(String directory, String email, String ca, boolean selfCheck)
+      implements IngressAcmeBuilder.With {
+
+    /** Let's Encrypt, without a contact address. */
+    public static final Acme DEFAULTS =
+        new Acme("https://acme-v02.api.letsencrypt.org/directory", "", "", true);
+
+    public Acme {
+      email = Immutable.string(email);
+      ca = Immutable.string(ca);
+    }
+  }
+}

@@ -1,0 +1,178 @@
+package dev.skep.api.model;
+
+import dev.skep.api.Withers;
+import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.value.Immutable;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP route, which makes a service reachable through the cluster's proxy
+ * (docs/guides/https.md). A request matches the route of its host that has the longest path.
+ *
+ * @param host the lowercase DNS name
+ * @param path the path prefix, which matches whole segments. It is {@code /} or has no trailing
+ *     slash.
+ * @param port the port on which the tasks listen, or 0 for a redirect
+ * @param protocol the protocol between the proxy and the tasks
+ * @param stripPrefix whether the proxy removes the path prefix from each request
+ * @param redirect the URL to which clients are redirected, followed by the request's path and
+ *     query, or empty if the proxy forwards requests to the tasks
+ * @param basicAuth the secret with the users that may send requests, in the format of {@link
+ *     dev.skep.api.value.PasswordFile}, or null if the route needs no authentication
+ * @param allow the IP addresses and CIDR ranges of the permitted clients, or empty for all clients
+ * @param timeout how long a task may send nothing during a request, or null for {@link
+ *     #DEFAULT_TIMEOUT}
+ * @param websocketTimeout how long an upgraded connection may be idle, or null for {@link
+ *     #DEFAULT_WEBSOCKET_TIMEOUT}
+ * @param tls the issuer of the host's certificate, unless the route has its own
+ * @param tlsCertificate the secret with the user's own PEM certificate chain, or null
+ * @param tlsKey the secret with the PEM private key of that certificate, or null
+ */
+@Withers
+public record Route(
+    String host,
+    String path,
+    int port,
+    Route.BackendProtocol protocol,
+    boolean stripPrefix,
+    String redirect,
+    @Nullable FileReference basicAuth,
+    List<String> allow,
+    @Nullable Duration timeout,
+    @Nullable Duration websocketTimeout,
+    Route.Tls tls,
+    @Nullable FileReference tlsCertificate,
+    @Nullable FileReference tlsKey)
+    implements RouteBuilder.With {
+
+  /** Maximum number of routes in a cluster, which bounds the size of the proxy's configuration. */
+  public static final int MAX_PER_CLUSTER = 2_000;
+
+  /** The {@link #port} of a route in a Compose file that names neither a port nor a redirect. */
+  public static final int DEFAULT_PORT = 80;
+
+  /** The default of {@link #timeout}. */
+  public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
+
+  /** The default of {@link #websocketTimeout}. */
+  public static final Duration DEFAULT_WEBSOCKET_TIMEOUT = Duration.ofHours(1);
+
+  /** Domains that are reserved for private use (RFC 6761, RFC 6762, RFC 8375, and ICANN). */
+  private static final List<String> PRIVATE_DOMAINS =
+      List.of(".localhost", ".test", ".example", ".invalid", ".local", ".home.arpa", ".internal");
+
+  public Route {
+    redirect = Immutable.string(redirect);
+    allow = Immutable.list(allow);
+  }
+
+  /** Returns a route that forwards all requests for a host, with the default settings. */
+  public static Route of(String host, int port) {
+    return new Route(
+        host,
+        "/",
+        port,
+        BackendProtocol.HTTP,
+        false,
+        "",
+        null,
+        List.of(),
+        null,
+        null,
+        Tls.AUTO,
+        null,
+        null);
+  }
+
+  /** Returns an unresolved reference to the secret with the given full name. */
+  public static FileReference secret(String name) {
+    return new FileReference(name, null, "", "", "", "", 0, "");
+  }
+
+  /** Returns the host and path, such as {@code shop.example.com/api}. It is unique in a cluster. */
+  public String name() {
+    return path.equals("/") ? host : host + path;
+  }
+
+  /** Returns whether the proxy sends requests to the service's tasks. */
+  public boolean forwards() {
+    return redirect.isEmpty();
+  }
+
+  /** Returns how the host gets its certificate. */
+  public Issuer issuer() {
+    if (tlsCertificate != null) {
+      return Issuer.USER;
+    }
+    return switch (tls) {
+      case AUTO -> hasPrivateHost() ? Issuer.CLUSTER_CA : Issuer.ACME;
+      case ACME -> Issuer.ACME;
+      case INTERNAL -> Issuer.CLUSTER_CA;
+      case NONE -> Issuer.NONE;
+    };
+  }
+
+  private boolean hasPrivateHost() {
+    return !host.contains(".") || PRIVATE_DOMAINS.stream().anyMatch(host::endsWith);
+  }
+
+  /** Returns whether two routes can share a host, which has only one certificate. */
+  public boolean hasSameTls(Route other) {
+    return issuer() == other.issuer()
+        && nameOf(tlsCertificate).equals(nameOf(other.tlsCertificate))
+        && nameOf(tlsKey).equals(nameOf(other.tlsKey));
+  }
+
+  private static String nameOf(@Nullable FileReference secret) {
+    return secret == null ? "" : secret.name();
+  }
+
+  /** Returns the secrets that the route refers to. */
+  public Stream<FileReference> secrets() {
+    return Stream.of(basicAuth, tlsCertificate, tlsKey).filter(Objects::nonNull);
+  }
+
+  /** Returns a copy in which each secret reference is replaced. */
+  public Route mapSecrets(UnaryOperator<FileReference> mapper) {
+    return withBasicAuth(basicAuth == null ? null : mapper.apply(basicAuth))
+        .withTlsCertificate(tlsCertificate == null ? null : mapper.apply(tlsCertificate))
+        .withTlsKey(tlsKey == null ? null : mapper.apply(tlsKey));
+  }
+
+  /** The protocol between the proxy and a service's tasks. */
+  public enum BackendProtocol {
+    /** HTTP/1.1, including WebSocket upgrades. */
+    HTTP,
+    /** HTTP/2 without TLS, which gRPC servers use. */
+    GRPC
+  }
+
+  /** The {@code tls} setting of a route. */
+  public enum Tls {
+    /** The cluster's CA for private names, and ACME for all other names. */
+    AUTO,
+    /** ACME, even for a private name. */
+    ACME,
+    /** The cluster's CA. */
+    INTERNAL,
+    /** Plain HTTP without a redirect to HTTPS. */
+    NONE
+  }
+
+  /** The origin of a host's certificate. */
+  public enum Issuer {
+    /** The ACME server of the {@link Ingress}. */
+    ACME,
+    /** The cluster's CA. */
+    CLUSTER_CA,
+    /** The route's own secrets. */
+    USER,
+    /** The host has no certificate. */
+    NONE
+  }
+}

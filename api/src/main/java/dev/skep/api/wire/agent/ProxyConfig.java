@@ -1,0 +1,56 @@
+package dev.skep.api.wire.agent;
+
+import dev.skep.api.Id;
+import dev.skep.api.Withers;
+import dev.skep.api.model.Route;
+import dev.skep.api.value.PasswordFile;
+import java.util.List;
+
+/**
+ * The routes that a node's proxy serves. It is derived entirely from the cluster state. The
+ * addresses of the tasks are part of the node's {@link NodeNetworks}.
+ *
+ * @param httpsPort the published HTTPS port, to which HTTP requests are redirected
+ * @param trustedProxies the IP addresses and CIDR ranges whose forwarding headers are trusted
+ * @param accessLog whether the proxy logs each request
+ * @param acmeThumbprint the thumbprint of the ACME account key, or empty if there is none yet
+ * @param hosts the routed hosts, sorted by name
+ */
+@Withers
+public record ProxyConfig(
+    int httpsPort,
+    List<String> trustedProxies,
+    boolean accessLog,
+    String acmeThumbprint,
+    List<VirtualHost> hosts)
+    implements ProxyConfigBuilder.With {
+
+  public ProxyConfig {
+    trustedProxies = List.copyOf(trustedProxies);
+    hosts = List.copyOf(hosts);
+  }
+
+  /**
+   * A routed host.
+   *
+   * @param issuer the origin of the host's certificate
+   * @param certificate the digest of the PEM file with the host's certificate chain and key, in
+   *     hexadecimal, or empty if the host has none
+   * @param routes the host's routes, sorted by path
+   */
+  public record VirtualHost(
+      String name, Route.Issuer issuer, String certificate, List<ProxyRoute> routes) {
+
+    public VirtualHost {
+      routes = List.copyOf(routes);
+    }
+  }
+
+  /**
+   * A route and its service.
+   *
+   * @param users the users of a route with basic authentication. If there are none because the
+   *     secret is invalid, the route rejects all requests.
+   */
+  public record ProxyRoute(Id service, String serviceName, Route route, PasswordFile users) {}
+}

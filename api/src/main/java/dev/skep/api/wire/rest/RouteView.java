@@ -1,0 +1,54 @@
+package dev.skep.api.wire.rest;
+
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A route and its status, as returned by the native API.
+ *
+ * @param name the host and path, such as {@code shop.example.com/api}
+ * @param url the URL at which clients reach the route
+ * @param service the name of the route's service
+ * @param stack the name of the service's stack, or empty
+ * @param port the port of the service's tasks, or 0 for a redirect
+ * @param redirect the target of a redirect, or empty
+ * @param tls the origin of the certificate: {@code acme}, {@code internal}, {@code custom} or
+ *     {@code none}
+ * @param issuer the name of the certificate's issuer, or empty if there is no certificate
+ * @param expiresAt the time at which the certificate expires, or null if there is none
+ * @param state {@code ready}, {@code pending} while the route is being set up, {@code degraded} if
+ *     it serves requests but needs attention, or {@code failed}
+ * @param reason the cause of a state other than {@code ready} in CamelCase, or empty
+ * @param message what is wrong and how to fix it, or empty
+ */
+public record RouteView(
+    String name,
+    String url,
+    String service,
+    String stack,
+    int port,
+    String redirect,
+    String tls,
+    String issuer,
+    @Nullable Instant expiresAt,
+    String state,
+    String reason,
+    String message) {
+  /** The route serves requests. */
+  public static final String READY = "ready";
+
+  /** The route is being set up and needs no intervention. */
+  public static final String PENDING = "pending";
+
+  /** The route serves requests, but needs attention. */
+  public static final String DEGRADED = "degraded";
+
+  /** The route cannot serve requests without intervention. */
+  public static final String FAILED = "failed";
+
+  /** The reason for a route whose service deliberately has no replicas. */
+  public static final String SCALED_TO_ZERO = "ScaledToZero";
+
+  /** The reason for a route whose service runs, but does not listen on the route's port. */
+  public static final String PORT_CLOSED = "PortClosed";
+}

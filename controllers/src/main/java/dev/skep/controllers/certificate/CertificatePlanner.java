@@ -1,0 +1,150 @@
+package dev.skep.controllers.certificate;
+
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.RouteCertificate.Failure;
+import dev.skep.api.model.RouteCertificate.Issued;
+import dev.skep.api.state.CertificateSource;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Decides what the leader must do so that every routed host has a valid certificate. */
+public final class CertificatePlanner {
+  /** The work for one host. */
+  public enum Action {
+    /** Creates the ACME account key, which all hosts share. */
+    CREATE_ACCOUNT,
+    /** Creates or continues an ACME order. */
+    ORDER,
+    /** Requests the ACME server's renewal information. */
+    CHECK_RENEWAL,
+    /** Issues a certificate from the cluster's CA. */
+    SIGN,
+    /** Validates and copies the user's certificate. */
+    IMPORT,
+    /** Reports that the certificate expires soon. */
+    WARN,
+    /** Removes the order and the failure of a previous source. */
+    DISCARD_OUTDATED;
+
+    /** Returns whether the action sends requests to the ACME server, which can take long. */
+    public boolean isRemote() {
+      return this == ORDER || this == CHECK_RENEWAL;
+    }
+  }
+
+  /** An action for a host, and the time from which it is due. */
+  public record Step(String host, Action action, Instant dueAt) {}
+
+  /**
+   * The result of planning.
+   *
+   * @param steps the steps that are due, at most one for each host, the longest overdue first
+   * @param wakeAt when the next step becomes due, or empty if only a change can cause one
+   */
+  public record Agenda(List<Step> steps, Optional<Instant> wakeAt) {}
+
+  /** The due time of a step that has no reason to wait. */
+  private static final Instant IMMEDIATELY = Instant.EPOCH;
+
+  private final ClusterState state;
+  private final boolean proxyRunning;
+
+  private CertificatePlanner(ClusterState state) {
+    this.state = state;
+    this.proxyRunning =
+        state.serviceByName(ProxyService.NAME).stream()
+            .flatMap(proxy -> state.tasksOfService(proxy.id()))
+            .anyMatch(task -> task.shouldRun() && task.state() == TaskState.RUNNING);
+  }
+
+  /** Returns the steps that are due, and the time of the next one. */
+  public static Agenda plan(ClusterState state, Instant now) {
+    CertificatePlanner planner = new CertificatePlanner(state);
+    List<Step> due = new ArrayList<>();
+    List<Instant> later = new ArrayList<>();
+    state
+        .routedHosts()
+        .forEach(host -> {
+          List<Step> steps = planner.stepsOf(host);
+          steps.stream().filter(step -> !step.dueAt().isAfter(now)).findFirst().ifPresent(due::add);
+          steps.stream().map(Step::dueAt).filter(now::isBefore).forEach(later::add);
+        });
+    due.sort(Comparator.comparing(Step::dueAt).thenComparing(Step::host));
+    return new Agenda(List.copyOf(due), later.stream().min(Instant::compareTo));
+  }
+
+  /** Returns the current and future steps of a host, in order of precedence. */
+  private List<Step> stepsOf(String host) {
+    String source = CertificateSource.of(state, host).orElse(null);
+    if (source == null) {
+      return List.of();
+    }
+    Route.Issuer issuer = CertificateSource.route(state, host).orElseThrow().issuer();
+    if (issuer == Route.Issuer.ACME && state.acmeAccount().isEmpty()) {
+      return List.of(new Step(host, Action.CREATE_ACCOUNT, IMMEDIATELY));
+    }
+    Optional<RouteCertificate> record = state.certificate(host);
+    if (record.filter(it -> hasOutdatedProgress(it, source)).isPresent()) {
+      return List.of(new Step(host, Action.DISCARD_OUTDATED, IMMEDIATELY));
+    }
+    Optional<Issued> issued = record.map(RouteCertificate::issued);
+    Optional<Instant> obtainAt =
+        record.isEmpty()
+            ? Optional.of(IMMEDIATELY)
+            : Optional.ofNullable(obtainAt(record.get(), source, issuer));
+    Optional<Instant> checkAt =
+        record
+            .filter(it -> it.failure() == null && it.order() == null)
+            .map(RouteCertificate::issued)
+            .filter(it -> it.source().equals(source))
+            .map(Issued::checkAt);
+    return Stream.of(
+            obtainAt.flatMap(at -> obtainAction(issuer).map(action -> new Step(host, action, at))),
+            issued.map(Issued::warnAt).map(at -> new Step(host, Action.WARN, at)),
+            checkAt.filter(_ -> proxyRunning).map(at -> new Step(host, Action.CHECK_RENEWAL, at)))
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  private static boolean hasOutdatedProgress(RouteCertificate record, String source) {
+    return (record.order() != null && !record.order().source().equals(source))
+        || (record.failure() != null && !record.failure().source().equals(source));
+  }
+
+  private Optional<Action> obtainAction(Route.Issuer issuer) {
+    return switch (issuer) {
+      case ACME -> Optional.of(Action.ORDER).filter(_ -> proxyRunning);
+      case CLUSTER_CA -> Optional.of(Action.SIGN);
+      case USER -> Optional.of(Action.IMPORT);
+      case NONE -> Optional.empty();
+    };
+  }
+
+  /** Returns when to obtain the next certificate, or null if only a new source can supply one. */
+  private @Nullable Instant obtainAt(RouteCertificate record, String source, Route.Issuer issuer) {
+    Failure failure = record.failure();
+    Issued issued = record.issued();
+    if (failure != null) {
+      boolean mayBeFixed =
+          issuer == Route.Issuer.ACME
+              && !failure.reason().equals(Failure.RATE_LIMITED)
+              && state
+                  .resources(Kind.INGRESS)
+                  .anyMatch(ingress -> ingress.meta().version() > record.meta().version());
+      return mayBeFixed ? IMMEDIATELY : failure.retryAt();
+    } else if (record.order() != null || issued == null || !issued.source().equals(source)) {
+      return IMMEDIATELY;
+    }
+    return issuer == Route.Issuer.USER ? null : issued.renewAt();
+  }
+}

@@ -1,0 +1,187 @@
+package dev.skep.controllers.health;
+
+import static dev.skep.controllers.health.RouteCondition.degraded;
+import static dev.skep.controllers.health.RouteCondition.failed;
+import static dev.skep.controllers.health.RouteCondition.pending;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.RouteCertificate.Failure;
+import dev.skep.api.model.RouteCertificate.Issued;
+import dev.skep.api.model.Secret;
+import dev.skep.api.model.Service;
+import dev.skep.api.state.CertificateSource;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ServiceRoute;
+import dev.skep.api.value.PasswordFile;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.HealthView;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the conditions of routes. A route reports its worst problem. Among equally severe
+ * problems, the order is proxy, certificate, service, port, authentication.
+ *
+ * <p>Results that routes share are computed on demand and cached, so use one instance for all
+ * routes of a response. Not thread-safe.
+ */
+public final class RouteHealth {
+  private final ClusterHealth cluster;
+  private final ClusterState state;
+  private final Function<PayloadVersion, Optional<Bytes>> secrets;
+  private final Map<Boolean, Optional<RouteCondition>> proxyByHttps = new HashMap<>();
+  private final Map<String, Optional<RouteCondition>> certificates = new HashMap<>();
+  private final Map<Id, Optional<RouteCondition>> services = new HashMap<>();
+  private final Map<Id, List<Node>> serviceNodes = new HashMap<>();
+  private final Map<FileReference, Optional<RouteCondition>> passwordFiles = new HashMap<>();
+
+  /**
+   * Creates the conditions of one cluster state.
+   *
+   * @param secrets returns the decrypted content of a secret, or empty if it is not available
+   */
+  public RouteHealth(ClusterHealth cluster, Function<PayloadVersion, Optional<Bytes>> secrets) {
+    this.cluster = cluster;
+    this.state = cluster.state();
+    this.secrets = secrets;
+  }
+
+  public ClusterState state() {
+    return state;
+  }
+
+  /** Returns the condition of a route of this state. */
+  public RouteCondition of(ServiceRoute entry) {
+    Route route = entry.route();
+    Service service = state.service(entry.service()).orElseThrow();
+    boolean https = route.issuer() != Route.Issuer.NONE;
+    Optional<RouteCondition> none = Optional.empty();
+    return Stream.of(
+            proxyByHttps.computeIfAbsent(https, _ -> new ProxyHealth(cluster).evaluate(https)),
+            https ? certificates.computeIfAbsent(route.host(), _ -> certificate(route)) : none,
+            route.forwards() ? services.computeIfAbsent(service.id(), _ -> tasks(service)) : none,
+            route.forwards() ? port(service, route.port()) : none,
+            Optional.ofNullable(route.basicAuth())
+                .flatMap(secret -> passwordFiles.computeIfAbsent(secret, this::passwordFile)))
+        .flatMap(Optional::stream)
+        .min(RouteCondition.WORST_FIRST)
+        .orElse(RouteCondition.READY);
+  }
+
+  private Optional<RouteCondition> certificate(Route route) {
+    Optional<RouteCertificate> stored = state.certificate(route.host());
+    String source = CertificateSource.of(state, route.host()).orElse("");
+    Instant since = stored.map(found -> found.meta().updatedAt()).orElse(state.time());
+    @Nullable Issued issued = stored.map(RouteCertificate::issued).orElse(null);
+    Optional<Failure> failure =
+        stored.map(RouteCertificate::failure).filter(last -> last.source().equals(source));
+    boolean own = route.issuer() == Route.Issuer.USER;
+    String replace = "update the secrets of tls_certificate and tls_key";
+    if (issued != null && !cluster.now().isBefore(issued.notAfter())) {
+      String fix =
+          failure.map(RouteHealth::describe).orElse(own ? replace : "waiting for a new one");
+      String message = "the certificate expired at " + format(issued.notAfter()) + "; " + fix;
+      return Optional.of(failed("CertificateExpired", message, issued.notAfter()));
+    } else if (failure.isPresent()) {
+      String cause = describe(failure.get());
+      return Optional.of(
+          issued == null
+              ? failed("CertificateFailed", "no certificate: " + cause, since)
+              : degraded(
+                  "RenewalFailed",
+                  "cannot replace the certificate, which expires at %s: %s"
+                      .formatted(format(issued.notAfter()), cause),
+                  since));
+    } else if (issued == null || !issued.source().equals(source)) {
+      return Optional.of(pending("CertificatePending", "waiting for a certificate", since));
+    } else if (own && !cluster.now().isBefore(issued.renewAt())) {
+      String message = "the certificate expires at " + format(issued.notAfter()) + "; " + replace;
+      return Optional.of(degraded("CertificateExpiring", message, issued.renewAt()));
+    }
+    return Optional.empty();
+  }
+
+  private static String describe(Failure failure) {
+    @Nullable Instant retryAt = failure.retryAt();
+    return failure.message() + (retryAt == null ? "" : "; next attempt at " + format(retryAt));
+  }
+
+  private static String format(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+
+  private Optional<RouteCondition> tasks(Service service) {
+    if (hasRunningTask(state, service)) {
+      return Optional.empty();
+    }
+    HealthView health = cluster.of(service);
+    String name = service.meta().name();
+    if (health.reason().equals(RouteCondition.SCALED_TO_ZERO)) {
+      String message =
+          "service %1$s has no replicas; run 'skep service scale %1$s=1'".formatted(name);
+      return Optional.of(failed(RouteCondition.SCALED_TO_ZERO, message, health.since()));
+    } else if (health.is(HealthView.HEALTHY) || hasFailingTasks(health)) {
+      String message =
+          "service %1$s has no running task: %2$s; run 'skep describe service %1$s'"
+              .formatted(name, health.message());
+      return Optional.of(failed("ServiceUnavailable", message, health.since()));
+    }
+    String message = "service %s is starting: %s".formatted(name, health.message());
+    return Optional.of(pending("ServiceStarting", message, health.since()));
+  }
+
+  private Optional<RouteCondition> port(Service service, int port) {
+    List<Node> nodes =
+        serviceNodes.computeIfAbsent(
+            service.id(), _ -> nodesWithRunningTask(state, service).toList());
+    return ClosedPortHealth.evaluate(service, port, nodes);
+  }
+
+  static boolean hasRunningTask(ClusterState state, Service service) {
+    return nodesWithRunningTask(state, service).findAny().isPresent();
+  }
+
+  private static Stream<Node> nodesWithRunningTask(ClusterState state, Service service) {
+    return state
+        .tasksOfService(service.id())
+        .filter(task -> task.shouldRun() && task.state() == TaskState.RUNNING)
+        .flatMap(task -> Optional.ofNullable(task.node()).stream())
+        .distinct()
+        .flatMap(node -> state.node(node).stream())
+        .filter(node -> !node.isDown());
+  }
+
+  /** Returns whether a service is degraded by anything other than a published port. */
+  static boolean hasFailingTasks(HealthView health) {
+    return health.is(HealthView.DEGRADED) && !health.reason().equals("PortUnavailable");
+  }
+
+  private Optional<RouteCondition> passwordFile(FileReference reference) {
+    Optional<Secret> secret = Optional.ofNullable(reference.object()).flatMap(state::secret);
+    Optional<Bytes> content =
+        secret.flatMap(found -> found.version(reference.digest())).flatMap(secrets);
+    try {
+      content.ifPresent(PasswordFile::parse);
+      return Optional.empty();
+    } catch (IllegalArgumentException e) {
+      String message =
+          "all requests are rejected because the basic_auth secret %s is invalid: %s"
+              .formatted(reference.name(), e.getMessage());
+      return Optional.of(
+          failed("InvalidBasicAuth", message, secret.orElseThrow().meta().updatedAt()));
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** Runs the system service that serves the cluster's HTTP routes. */
+@NullMarked
+package dev.skep.controllers.ingress;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,223 @@
+package dev.skep.controllers.certificate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.model.AcmeAccount;
+import dev.skep.api.model.Ingress;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.RouteCertificate.Failure;
+import dev.skep.api.model.RouteCertificate.Issued;
+import dev.skep.api.state.CertificateSource;
+import dev.skep.api.state.Samples;
+import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.certificate.CertificateGcController.Scope;
+import dev.skep.controllers.certificate.CertificatePlanner.Action;
+import dev.skep.controllers.certificate.CertificatePlanner.Step;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests when certificates are obtained, renewed and deleted. */
+class CertificatePlannerTest {
+  private static final String HOST = "shop.example.com";
+  private static final Route ACME = Route.of(HOST, 80);
+  private static final Route USER =
+      ACME.withTlsCertificate(Route.secret("crt")).withTlsKey(Route.secret("key"));
+
+  private final ClusterFixture cluster = ClusterFixture.nodes("a");
+  private final CertificateGcController gc = new CertificateGcController();
+
+  @Test
+  void hostsWithoutTlsNeedNothing() {
+    assertThat(actions()).isEmpty();
+    route(ACME.withTls(Route.Tls.NONE));
+
+    assertThat(actions()).isEmpty();
+    assertThat(wakeAt()).isEmpty();
+  }
+
+  @Test
+  void orderWaitsForTheAccountAndARunningProxy() {
+    route(ACME);
+    assertThat(actions()).containsExactly(Action.CREATE_ACCOUNT);
+    createAccount();
+    assertThat(actions()).isEmpty();
+    startProxy();
+    assertThat(actions()).containsExactly(Action.ORDER);
+  }
+
+  @Test
+  void localCertificatesNeedNeitherAnAccountNorAProxy() {
+    cluster.service("web", 1, spec -> spec.withRoutes(List.of(USER, Route.of("wiki.test", 80))));
+
+    assertThat(actions()).containsExactly(Action.IMPORT, Action.SIGN);
+  }
+
+  @Test
+  void renewalInformationIsCheckedUntilTheRenewalIsDue() {
+    acmeRoute();
+    store(issued().withCheckAt(day(1)), null);
+    assertThat(wakeAt()).contains(day(1));
+    advance(1);
+    assertThat(actions()).containsExactly(Action.CHECK_RENEWAL);
+    advance(59);
+    assertThat(actions()).containsExactly(Action.ORDER);
+  }
+
+  @Test
+  void failedRenewalWaitsForItsBackoffAndIsReportedBeforeExpiry() {
+    acmeRoute();
+    store(issued(), failure("OrderFailed", day(82)));
+    advance(80);
+    assertThat(actions()).isEmpty();
+    advance(1);
+    assertThat(actions()).containsExactly(Action.WARN);
+    store(issued().withWarnAt(null), failure("OrderFailed", day(82)));
+    assertThat(wakeAt()).contains(day(82));
+    advance(1);
+    assertThat(actions()).containsExactly(Action.ORDER);
+  }
+
+  @Test
+  void userCertificateIsReportedInsteadOfRenewed() {
+    route(USER);
+    store(issued(), null);
+    advance(85);
+    assertThat(actions()).containsExactly(Action.WARN);
+    store(null, failure("InvalidCertificate", null));
+    assertThat(actions()).isEmpty();
+    assertThat(wakeAt()).isEmpty();
+  }
+
+  @Test
+  void newSourceEndsTheBackoff() {
+    acmeRoute();
+    store(issued(), failure(Failure.RATE_LIMITED, day(1)));
+    configure(Ingress.Acme.DEFAULTS.withDirectory("https://ca.test/directory"));
+
+    assertThat(actions()).containsExactly(Action.DISCARD_OUTDATED);
+    store(issued().withSource("acme elsewhere"), null);
+    assertThat(actions()).containsExactly(Action.ORDER);
+  }
+
+  @Test
+  void changedSettingsEndTheBackoffButNotARateLimit() {
+    acmeRoute();
+    store(null, failure("HostUnreachable", day(1)));
+    configure(Ingress.Acme.DEFAULTS.withSelfCheck(false));
+    assertThat(actions()).containsExactly(Action.ORDER);
+
+    store(null, failure(Failure.RATE_LIMITED, day(1)));
+    configure(Ingress.Acme.DEFAULTS);
+    assertThat(actions()).isEmpty();
+  }
+
+  @Test
+  void acmeCertificateOfARemovedRouteIsNotRenewedAndIsDeletedWhenItExpires() {
+    acmeRoute();
+    store(issued(), null);
+    cluster.removeService("web");
+    advance(89);
+
+    assertThat(actions()).isEmpty();
+    assertThat(cluster.plan(gc, Scope.CERTIFICATES).requeueAt()).contains(day(90));
+    assertThat(survivesGc()).isTrue();
+    advance(1);
+    assertThat(survivesGc()).isFalse();
+  }
+
+  @Test
+  void backoffOutlivesTheRoute() {
+    acmeRoute();
+    store(null, failure("OrderFailed", day(1)));
+    cluster.removeService("web");
+    advance(1);
+
+    assertThat(survivesGc()).isTrue();
+    cluster.advanceTime(CertificateGcController.RETENTION);
+    assertThat(survivesGc()).isFalse();
+  }
+
+  @Test
+  void otherCertificatesAreDeletedWithTheirRoute() {
+    route(USER);
+    store(issued(), null);
+    assertThat(survivesGc()).isTrue();
+    cluster.removeService("web");
+    assertThat(survivesGc()).isFalse();
+  }
+
+  private boolean survivesGc() {
+    return cluster.reconcile(gc, Scope.CERTIFICATES).state().certificate(HOST).isPresent();
+  }
+
+  private List<Action> actions() {
+    return CertificatePlanner.plan(cluster.state(), cluster.now()).steps().stream()
+        .map(Step::action)
+        .toList();
+  }
+
+  private Optional<Instant> wakeAt() {
+    return CertificatePlanner.plan(cluster.state(), cluster.now()).wakeAt();
+  }
+
+  private void route(Route route) {
+    cluster.service("web", 1, spec -> spec.withRoutes(List.of(route)));
+  }
+
+  private void acmeRoute() {
+    route(ACME);
+    createAccount();
+    startProxy();
+  }
+
+  private void createAccount() {
+    cluster.put(new AcmeAccount(meta(AcmeAccount.NAME), Bytes.EMPTY, Samples.encrypted("k"), "t"));
+  }
+
+  private void startProxy() {
+    cluster.service(ProxyService.NAME, 1).tasks(ProxyService.NAME, "1 running@a");
+  }
+
+  private void configure(Ingress.Acme acme) {
+    Metadata meta = Metadata.of(Samples.id("ingress"), Ingress.NAME, Map.of());
+    cluster.put(new Ingress(meta, Ingress.Spec.DEFAULTS.withAcme(acme)));
+  }
+
+  private void store(@Nullable Issued issued, @Nullable Failure failure) {
+    cluster.put(new RouteCertificate(meta(HOST), issued, null, failure));
+  }
+
+  private Issued issued() {
+    return new Issued(
+        source(), "chain", Samples.encrypted("key"), "CA", day(90), day(60), null, day(81));
+  }
+
+  private Failure failure(String reason, @Nullable Instant retryAt) {
+    return new Failure(source(), reason, "message", 1, retryAt);
+  }
+
+  private String source() {
+    return CertificateSource.of(cluster.state(), HOST).orElseThrow();
+  }
+
+  private void advance(int days) {
+    cluster.advanceTime(Duration.ofDays(days));
+  }
+
+  private static Instant day(int number) {
+    return ClusterFixture.START.plus(Duration.ofDays(number));
+  }
+
+  private static Metadata meta(String name) {
+    return Metadata.of(Samples.id(name), name, Map.of());
+  }
+}

@@ -1,0 +1,157 @@
+package dev.skep.server.cluster.dispatcher;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.model.AcmeAccount;
+import dev.skep.api.model.Ingress;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.Service;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ServiceRoute;
+import dev.skep.api.value.PasswordFile;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.agent.ProxyConfig;
+import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
+import dev.skep.api.wire.agent.ProxyConfig.VirtualHost;
+import dev.skep.server.cluster.store.Decryptor;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The proxy configuration of one cluster state, which is the same for all nodes.
+ *
+ * @param revision the revision of that state
+ * @param certificates the PEM file with the chain and key of each certificate, by digest
+ */
+record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certificates) {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ProxySnapshot.class);
+
+  /**
+   * Derives the configuration from a state.
+   *
+   * @param known the certificates of an earlier snapshot, which need not be decrypted again
+   */
+  static ProxySnapshot of(ClusterState state, Decryptor decryptor, Map<String, Bytes> known) {
+    Map<String, Bytes> certificates = new HashMap<>();
+    List<VirtualHost> hosts = new ArrayList<>();
+    Map<String, List<ServiceRoute>> byHost =
+        state.routes().stream()
+            .collect(
+                Collectors.groupingBy(
+                    entry -> entry.route().host(), TreeMap::new, Collectors.toList()));
+    byHost.forEach((host, routes) -> {
+      Route.Issuer issuer = routes.getFirst().route().issuer();
+      String digest =
+          state
+              .certificate(host)
+              .filter(_ -> issuer != Route.Issuer.NONE)
+              .map(RouteCertificate::issued)
+              .flatMap(issued -> load(host, issued, decryptor, known, certificates))
+              .orElse("");
+      hosts.add(
+          new VirtualHost(
+              host,
+              issuer,
+              digest,
+              routes.stream().map(entry -> route(state, entry, decryptor)).toList()));
+    });
+    Ingress.Spec ingress = state.ingress();
+    return new ProxySnapshot(
+        state.revision().value(),
+        new ProxyConfig(
+            ingress.httpsPort(),
+            ingress.trustedProxies(),
+            ingress.accessLog(),
+            state.acmeAccount().map(AcmeAccount::thumbprint).orElse(""),
+            hosts),
+        Map.copyOf(certificates));
+  }
+
+  /** Returns whether a change can affect the configuration. */
+  static boolean isAffectedBy(Change change) {
+    return switch (change) {
+      case Change.Updated(Service before, Service after) ->
+          !before.revision().equals(after.revision()) || before.isRemoving() != after.isRemoving();
+      case Change.Updated(RouteCertificate before, RouteCertificate after) ->
+          !Objects.equals(before.issued(), after.issued());
+      default ->
+          switch (change.resource()) {
+            case Service _, Ingress _, RouteCertificate _, AcmeAccount _ -> true;
+            case null, default -> false;
+          };
+    };
+  }
+
+  /** Adds a certificate's file to {@code files}, and returns its digest. */
+  private static Optional<String> load(
+      String host,
+      RouteCertificate.Issued issued,
+      Decryptor decryptor,
+      Map<String, Bytes> known,
+      Map<String, Bytes> files) {
+    // The chain identifies the key, so the digest reveals nothing about the key itself.
+    String digest = sha256(issued.chain());
+    try {
+      @Nullable Bytes file = known.get(digest);
+      files.put(
+          digest,
+          file != null
+              ? file
+              : Bytes.utf8(issued.chain().strip() + "\n" + decryptor.decryptString(issued.key())));
+      return Optional.of(digest);
+    } catch (IllegalStateException e) {
+      LOG.warn("cannot decrypt the certificate key of {}: {}", host, e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  private static String sha256(String pem) {
+    try {
+      return HexFormat.of()
+          .formatHex(MessageDigest.getInstance("SHA-256").digest(Bytes.utf8(pem).toArray()));
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("every Java runtime has SHA-256", e);
+    }
+  }
+
+  private static ProxyRoute route(ClusterState state, ServiceRoute entry, Decryptor decryptor) {
+    PasswordFile users =
+        Optional.ofNullable(entry.route().basicAuth())
+            .flatMap(secret ->
+                Optional.ofNullable(secret.object())
+                    .flatMap(state::secret)
+                    .flatMap(found -> found.version(secret.digest())))
+            .map(version -> users(version, decryptor))
+            .orElse(PasswordFile.EMPTY);
+    return new ProxyRoute(entry.service(), entry.serviceName(), entry.route(), users);
+  }
+
+  private static PasswordFile users(PayloadVersion version, Decryptor decryptor) {
+    try {
+      return PasswordFile.parse(decryptor.decrypt(version));
+    } catch (IllegalArgumentException | IllegalStateException e) {
+      // The route then admits nobody, and its status reports the reason.
+      return PasswordFile.EMPTY;
+    }
+  }
+
+  /** Returns a description that omits the keys. */
+  @Override
+  public String toString() {
+    return "ProxySnapshot[revision " + revision + "]";
+  }
+}

@@ -1,0 +1,324 @@
+package dev.skep.server.leader.certificate;
+
+import dev.skep.admission.certificate.CertificateAdmission;
+import dev.skep.admission.certificate.CertificateAttempt;
+import dev.skep.api.Bytes;
+import dev.skep.api.model.AcmeAccount;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.Ingress;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.RouteCertificate.Failure;
+import dev.skep.api.model.RouteCertificate.Issued;
+import dev.skep.api.state.CertificateSource;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.SealedValue;
+import dev.skep.controllers.certificate.CertificateLifetime;
+import dev.skep.controllers.certificate.CertificatePlanner.Action;
+import dev.skep.controllers.certificate.CertificateProblem;
+import dev.skep.controllers.certificate.CertificateProblem.Reason;
+import dev.skep.server.cluster.pki.ClusterCa;
+import dev.skep.server.cluster.pki.EcKeys;
+import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.cluster.store.ClusterAccess;
+import java.nio.charset.StandardCharsets;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Performs one planned action for one host and records its result. It blocks. */
+final class CertificateJob {
+  private static final Logger LOG = LoggerFactory.getLogger(CertificateJob.class);
+
+  private static final Duration CLUSTER_CA_VALIDITY = Duration.ofDays(90);
+
+  /** How long the proxies get to load a new route if no self-check confirms that they have. */
+  private static final Duration PROPAGATION_DELAY = Duration.ofSeconds(3);
+
+  /** The dependencies that all jobs share. */
+  record Context(
+      ClusterAccess cluster, InstantSource clock, RandomGenerator random, HostSelfCheck check) {}
+
+  private final Context context;
+  private final ClusterAccess cluster;
+  private final ClusterState planned;
+  private final String host;
+  private CertificateAttempt attempt;
+
+  /** Creates a job for a host that needs a certificate in the state on which the plan was based. */
+  CertificateJob(Context context, ClusterState planned, String host) {
+    this.context = context;
+    this.cluster = context.cluster();
+    this.planned = planned;
+    this.host = host;
+    this.attempt = CertificateAttempt.of(planned, host).orElseThrow();
+  }
+
+  /**
+   * Performs an action.
+   *
+   * @throws ExecutionException if its result cannot be stored
+   */
+  void run(Action action) throws InterruptedException, ExecutionException {
+    try {
+      switch (action) {
+        case CREATE_ACCOUNT -> createAccount();
+        case ORDER -> order();
+        case CHECK_RENEWAL -> checkRenewal();
+        case SIGN -> sign();
+        case IMPORT -> importSecrets();
+        case WARN ->
+            submit((state, request) -> CertificateAdmission.expiring(state, request, attempt));
+        case DISCARD_OUTDATED ->
+            submit(
+                (state, request) -> CertificateAdmission.discardOutdated(state, request, attempt));
+      }
+    } catch (IssuanceException e) {
+      fail(e.problem());
+    } catch (RuntimeException e) {
+      if (action != Action.ORDER && action != Action.SIGN && action != Action.IMPORT) {
+        throw e;
+      }
+      LOG.error("failed to obtain a certificate for {}", host, e);
+      fail(
+          new CertificateProblem(
+              Reason.INTERNAL_ERROR,
+              "internal error; see the leader's daemon log for details",
+              null));
+    }
+  }
+
+  private void fail(CertificateProblem problem) throws InterruptedException, ExecutionException {
+    Failure failure =
+        problem.toFailure(attempt.source(), attempt.failure(), attempt.issued(), now());
+    submit((state, request) ->
+        CertificateAdmission.failed(state, request, attempt, failure, problem.keepsOrder()));
+  }
+
+  private void createAccount() throws InterruptedException, ExecutionException {
+    if (cluster.store().state().acmeAccount().isEmpty()) {
+      KeyPair key = EcKeys.generate();
+      Bytes publicKey = Bytes.of(key.getPublic().getEncoded());
+      SealedValue encrypted = encrypt(key.getPrivate());
+      String thumbprint = AcmeClient.thumbprint(key.getPublic());
+      submit((state, request) ->
+          CertificateAdmission.createAccount(state, request, publicKey, encrypted, thumbprint));
+    }
+  }
+
+  private void order() throws IssuanceException, InterruptedException, ExecutionException {
+    try (AcmeClient acme = connect()) {
+      RouteCertificate.Order order = attempt.order().orElse(null);
+      if (order == null || acme.isPending(order.url())) {
+        awaitProxy();
+      }
+      if (order == null) {
+        order = createOrder(acme);
+      }
+      if (order == null) {
+        return;
+      }
+      KeyPair key = decrypt(order.publicKey(), order.key());
+      List<X509Certificate> chain = acme.complete(order.url(), key);
+      ServerCertificate certificate =
+          checked(
+              Reason.ORDER_FAILED,
+              "the ACME server returned an unusable certificate",
+              () -> ServerCertificate.validate(chain, key.getPrivate(), host, now()));
+      CertificateLifetime lifetime = certificate.lifetime();
+      Instant checkAt = acme.hasRenewalInfo(chain.getFirst()) ? lifetime.firstCheckAt(now()) : null;
+      store(certificate, certificate.issuer(), lifetime.renewAt(now()), checkAt, lifetime.warnAt());
+    }
+  }
+
+  private void awaitProxy() throws IssuanceException, InterruptedException {
+    Ingress.Spec ingress = planned.ingress();
+    if (ingress.acme().selfCheck()) {
+      String thumbprint = planned.acmeAccount().orElseThrow().thumbprint();
+      context.check().verify(host, ingress.httpPort(), thumbprint);
+    } else {
+      Thread.sleep(PROPAGATION_DELAY);
+    }
+  }
+
+  /** Creates and commits an order, or returns null if the attempt has become outdated. */
+  private RouteCertificate.@Nullable Order createOrder(AcmeClient acme)
+      throws IssuanceException, InterruptedException, ExecutionException {
+    if (!attempt.isCurrent(cluster.store().state())) {
+      return null;
+    }
+    Optional<X509Certificate> replaced =
+        attempt
+            .issued()
+            .filter(issued -> issued.source().equals(attempt.source()))
+            .map(CertificateJob::leaf);
+    KeyPair key = EcKeys.generate();
+    RouteCertificate.Order order =
+        new RouteCertificate.Order(
+            attempt.source(),
+            acme.createOrder(host, replaced),
+            Bytes.of(key.getPublic().getEncoded()),
+            encrypt(key.getPrivate()));
+    submit((state, request) -> CertificateAdmission.ordered(state, request, attempt, order));
+    Optional<CertificateAttempt> next =
+        CertificateAttempt.of(cluster.store().latest().toCompletableFuture().get(), host)
+            .filter(current -> current.order().filter(order::equals).isPresent());
+    attempt = next.orElse(attempt);
+    return next.isPresent() ? order : null;
+  }
+
+  private void checkRenewal() throws InterruptedException, ExecutionException {
+    Issued issued = attempt.issued().orElseThrow();
+    X509Certificate leaf = leaf(issued);
+    try (AcmeClient acme = connect()) {
+      if (!acme.hasRenewalInfo(leaf)) {
+        reschedule(issued.renewAt(), null);
+        return;
+      }
+      AcmeClient.RenewalWindow window = acme.renewalWindow(leaf);
+      reschedule(
+          new CertificateLifetime(leaf.getNotBefore().toInstant(), issued.notAfter())
+              .renewAt(
+                  issued.renewAt(), window.start(), window.end(), context.random().nextDouble()),
+          CertificateLifetime.nextCheckAt(window.retryAfter(), now()));
+    } catch (IssuanceException e) {
+      // The planned renewal does not depend on this request.
+      LOG.info("cannot get the renewal information of {}: {}", host, e.getMessage());
+      Optional<Instant> retryAfter = Optional.ofNullable(e.problem().notBefore());
+      reschedule(issued.renewAt(), CertificateLifetime.nextCheckAt(retryAfter, now()));
+    }
+  }
+
+  private void reschedule(Instant renewAt, @Nullable Instant checkAt)
+      throws InterruptedException, ExecutionException {
+    submit((state, request) ->
+        CertificateAdmission.rescheduled(state, request, attempt, renewAt, checkAt));
+  }
+
+  private void sign() throws InterruptedException, ExecutionException {
+    Cluster.Trust trust = planned.cluster().orElseThrow().trust();
+    ClusterCa ca =
+        new ClusterCa(
+            Pem.certificate(trust.signingCertificate()),
+            Pem.privateKey(cluster.decryptString(trust.signingKey())));
+    KeyPair key = EcKeys.generate();
+    List<X509Certificate> chain = new ArrayList<>(ClusterCa.issuerChain(trust));
+    chain.addFirst(
+        ca.issueRouteCertificate(
+            key.getPublic(), host, now(), CLUSTER_CA_VALIDITY, context.random()));
+    ServerCertificate certificate = new ServerCertificate(chain, key.getPrivate());
+    CertificateLifetime lifetime = certificate.lifetime();
+    store(certificate, "cluster CA", lifetime.renewAt(now()), null, lifetime.warnAt());
+  }
+
+  private void importSecrets() throws IssuanceException, InterruptedException, ExecutionException {
+    Route route = CertificateSource.route(planned, host).orElseThrow();
+    FileReference chainSecret = Objects.requireNonNull(route.tlsCertificate());
+    FileReference keySecret = Objects.requireNonNullElse(route.tlsKey(), chainSecret);
+    String subject = "secret " + chainSecret.name();
+    Reason invalid = Reason.INVALID_CERTIFICATE;
+    List<X509Certificate> chain =
+        checked(invalid, subject, () -> ServerCertificate.parseChain(read(chainSecret)));
+    PrivateKey key =
+        checked(
+            invalid,
+            "secret " + keySecret.name(),
+            () -> ServerCertificate.parseKey(read(keySecret)));
+    ServerCertificate certificate =
+        checked(invalid, subject, () -> ServerCertificate.validate(chain, key, host, now()));
+    CertificateLifetime lifetime = certificate.lifetime();
+    if (lifetime.notBefore().isAfter(now())) {
+      throw new IssuanceException(
+          invalid,
+          "%s: the certificate is not valid until %s; skep starts to use it then"
+              .formatted(subject, lifetime.notBefore()),
+          lifetime.notBefore());
+    }
+    store(certificate, certificate.issuer(), lifetime.replaceAt(), null, lifetime.replaceAt());
+  }
+
+  private String read(FileReference secret) {
+    PayloadVersion version =
+        Optional.ofNullable(secret.object())
+            .flatMap(planned::secret)
+            .flatMap(found -> found.version(secret.digest()))
+            .orElseThrow(() -> new IllegalStateException("secret not found: " + secret.name()));
+    return new String(cluster.decrypt(version).toArray(), StandardCharsets.UTF_8);
+  }
+
+  private static <T> T checked(Reason reason, String subject, Supplier<T> check)
+      throws IssuanceException {
+    try {
+      return check.get();
+    } catch (IllegalArgumentException e) {
+      throw new IssuanceException(reason, subject + ": " + e.getMessage());
+    }
+  }
+
+  private void store(
+      ServerCertificate certificate,
+      String issuer,
+      Instant renewAt,
+      @Nullable Instant checkAt,
+      Instant warnAt)
+      throws InterruptedException, ExecutionException {
+    Issued issued =
+        new Issued(
+            attempt.source(),
+            certificate.chainPem(),
+            encrypt(certificate.key()),
+            issuer,
+            certificate.lifetime().notAfter(),
+            renewAt,
+            checkAt,
+            warnAt);
+    submit((state, request) -> CertificateAdmission.issued(state, request, attempt, issued));
+  }
+
+  private AcmeClient connect() throws IssuanceException {
+    AcmeAccount account = planned.acmeAccount().orElseThrow();
+    return new AcmeClient(
+        planned.ingress().acme(), decrypt(account.publicKey(), account.privateKey()));
+  }
+
+  private static X509Certificate leaf(Issued issued) {
+    return Pem.certificates(issued.chain()).getFirst();
+  }
+
+  private SealedValue encrypt(PrivateKey key) {
+    return cluster.encrypt(Pem.of(key));
+  }
+
+  private KeyPair decrypt(Bytes publicKey, SealedValue key) {
+    return new KeyPair(
+        EcKeys.publicKey(publicKey.toArray()), Pem.privateKey(cluster.decryptString(key)));
+  }
+
+  private Instant now() {
+    return context.clock().instant();
+  }
+
+  private void submit(AdmissionFunction admission) throws InterruptedException, ExecutionException {
+    // The failure of a canceled request must not be recorded.
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    cluster.submit(RouteCertificate.EVENT_SOURCE, admission).toCompletableFuture().get();
+  }
+}

@@ -1,0 +1,106 @@
+package dev.skep.server.ops;
+
+import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.intent.DesiredPayload;
+import dev.skep.api.intent.Problem;
+import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.value.PasswordFile;
+import dev.skep.api.wire.json.Position;
+import dev.skep.manifests.ReadResult;
+import dev.skep.server.leader.certificate.UserCertificateCheck;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the certificates and password files of routes, if the request contains their secrets.
+ * Problems with other secrets are reported as conditions of the route.
+ */
+final class RouteSecretCheck {
+  private final ReadResult.Accepted manifests;
+  private final Map<String, DesiredPayload> secrets = new HashMap<>();
+  private final Set<String> checkedHosts = new HashSet<>();
+  private final Set<String> checkedPasswordFiles = new HashSet<>();
+  private final List<Problem> errors = new ArrayList<>();
+
+  private RouteSecretCheck(ReadResult.Accepted manifests) {
+    this.manifests = manifests;
+  }
+
+  /**
+   * Checks the routes in manifests whose secrets have been decrypted.
+   *
+   * @param skipped the names of the secrets about which the response must reveal nothing
+   * @throws OperationException if a secret is invalid
+   */
+  static void check(ReadResult.Accepted manifests, Set<String> skipped) {
+    new RouteSecretCheck(manifests).checkAll(skipped);
+  }
+
+  private void checkAll(Set<String> skipped) {
+    DesiredObjects objects = manifests.state();
+    Stream.concat(
+            objects.secrets().stream(),
+            objects.stacks().stream().flatMap(stack -> stack.secrets().stream()))
+        .filter(secret -> !secret.external() && !skipped.contains(secret.name()))
+        .forEach(secret -> secrets.put(secret.name(), secret));
+    objects.stacks().forEach(stack -> stack.services().forEach(this::checkService));
+    if (!errors.isEmpty()) {
+      throw OperationException.invalidManifest(
+          Stream.concat(errors.stream(), manifests.problems().stream()).toList());
+    }
+  }
+
+  private void checkService(ServiceSpec service) {
+    for (int i = 0; i < service.routes().size(); i++) {
+      checkCertificate(service, i);
+      checkPasswordFile(service, i);
+    }
+  }
+
+  private void checkCertificate(ServiceSpec service, int index) {
+    Route route = service.routes().get(index);
+    DesiredPayload chain = find(route.tlsCertificate());
+    DesiredPayload key = find(route.tlsKey());
+    if (chain == null || key == null || !checkedHosts.add(route.host())) {
+      return;
+    }
+    try {
+      // The certificate classes are loaded only by this call.
+      UserCertificateCheck.check(chain, key, route.host());
+    } catch (IllegalArgumentException e) {
+      report(service, index, "tls_certificate", "route " + route.name() + ": " + e.getMessage());
+    }
+  }
+
+  private void checkPasswordFile(ServiceSpec service, int index) {
+    DesiredPayload users = find(service.routes().get(index).basicAuth());
+    if (users == null || !checkedPasswordFiles.add(users.name())) {
+      return;
+    }
+    try {
+      PasswordFile.parse(users.content());
+    } catch (IllegalArgumentException e) {
+      String message = "the 'basic_auth' secret is not a valid password file: " + e.getMessage();
+      report(service, index, "basic_auth", message);
+    }
+  }
+
+  private @Nullable DesiredPayload find(@Nullable FileReference secret) {
+    return secret == null ? null : secrets.get(secret.name());
+  }
+
+  private void report(ServiceSpec service, int index, String key, String message) {
+    Position at =
+        manifests.positionOf(
+            service.name(), List.of("x-skep", "routes", Integer.toString(index), key));
+    errors.add(new Problem(Problem.Severity.ERROR, at.file(), at.line(), at.column(), message));
+  }
+}

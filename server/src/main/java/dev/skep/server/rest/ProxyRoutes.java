@@ -1,0 +1,51 @@
+package dev.skep.server.rest;
+
+import static io.vertx.core.http.HttpMethod.POST;
+
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.api.model.Service;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.RouteView;
+import dev.skep.controllers.health.RouteHealth;
+import dev.skep.server.ops.view.ObjectViews;
+import dev.skep.server.ops.view.RouteViews;
+import dev.skep.server.rest.ApiRoute.Command;
+import dev.skep.server.rest.ApiRoute.Read;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** API routes for the HTTP routes that the proxy serves. */
+final class ProxyRoutes {
+  private ProxyRoutes() {}
+
+  static List<ApiRoute> all() {
+    return List.of(
+        new Read("/routes", ProxyRoutes::list),
+        new Command(POST, "/routes/{host}/renew", ProxyRoutes::renew));
+  }
+
+  private static List<RouteView> list(ClusterState state, RequestContext context) {
+    Optional<String> stack = context.queryParam("stack");
+    Optional<Service> selected =
+        context.queryParam("service").map(ref -> ObjectLookup.service(state, ref));
+    return RouteViews.all(
+        context.routeHealth(state),
+        service ->
+            stack.map(ObjectViews.stackOf(service)::equals).orElse(true)
+                && selected.map(service::equals).orElse(true));
+  }
+
+  private static CompletionStage<List<RouteView>> renew(RequestContext context) {
+    String host = context.pathParam("host").toLowerCase(Locale.ROOT);
+    return context
+        .ops()
+        .routes()
+        .renew(host)
+        .thenApplyAsync(state -> {
+          RouteHealth health = context.routeHealth(state);
+          return state.routes(host).stream().map(entry -> RouteViews.of(health, entry)).toList();
+        });
+  }
+}

@@ -1,0 +1,59 @@
+// The HTTP routes that the proxy serves.
+
+import { get, path } from './api.js';
+import { ErrorMessage } from './actions.js';
+import { Link, usePolling } from './components.js';
+import { formatAge } from './format.js';
+import { html } from './preact.js';
+import { Table } from './table.js';
+
+/** The CSS class of each state, worst first. */
+const STATE_CLASSES = { failed: 'error', degraded: 'error', pending: 'pending', ready: 'ok' };
+
+/** The change feed has no routes, so they are polled, and polled early when a health condition or `version` changes. */
+const useRoutes = (cluster, query = '', version = 0) => usePolling(() => get(`/routes${query}`), `${cluster.healthChanges} ${version}`);
+
+const RouteUrl = ({ route }) => html`<a href=${route.url} target="_blank" rel="noopener noreferrer">${route.url}</a>`;
+
+const RouteState = ({ route }) => html`<span class=${`health ${STATE_CLASSES[route.state]}`}>${route.state}</span>`;
+
+function certificate({ tls, expiresAt }) {
+  if (!expiresAt) return tls === 'none' ? tls : `${tls}, not issued`;
+  const expiry = Date.parse(expiresAt);
+  return expiry > Date.now() ? `${tls}, expires in ${formatAge(new Date().toISOString(), expiry)}` : `${tls}, expired`;
+}
+
+const COLUMNS = [
+  { title: 'URL', text: (route) => route.url, render: (route) => html`<${RouteUrl} route=${route} />` },
+  { title: 'Service', optional: true, text: (route) => route.service, render: (route) => html`<${Link} kind="service" name=${route.service} />` },
+  { title: 'Certificate', optional: true, text: certificate, sortKey: (route) => route.expiresAt ?? '' },
+  {
+    title: 'Status',
+    text: (route) => `${route.state} ${route.reason} ${route.message}`,
+    sortKey: (route) => Object.keys(STATE_CLASSES).indexOf(route.state),
+    render: (route) => html`<${RouteState} route=${route} />${route.message && html`<div class="detail">${route.message}</div>`}`,
+  },
+];
+
+/** The list of all routes. `name` is the initial search. */
+export function RoutesView({ cluster, name }) {
+  const { value, error } = useRoutes(cluster);
+  const rows = value?.map((route) => ({ ...route, id: route.name }));
+  return html`
+    ${error && html`<${ErrorMessage} error=${error} />`}
+    ${rows && html`<${Table} heading=${html`<h1>Routes</h1>`} noun="routes" columns=${COLUMNS} rows=${rows} initialQuery=${name} />`}
+  `;
+}
+
+/** Links to the routes of a service or stack. Renders nothing if it has none. */
+export function RouteLinks({ cluster, kind, name, version }) {
+  const { value = [] } = useRoutes(cluster, path`?${kind}=${name}`, version);
+  return value.length > 0 && html`<ul class="routes" aria-label="Routes">
+    ${value.map(
+      (route) => html`<li key=${route.name}>
+        <${RouteUrl} route=${route} />
+        ${route.state !== 'ready' && html` <${RouteState} route=${route} /> <span class="muted">${route.message}</span>`}
+      </li>`,
+    )}
+  </ul>`;
+}

@@ -1,0 +1,201 @@
+package dev.skep.server.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.state.CertificateSource;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.server.rest.CliFixture.CliResult;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the status of routes with the CLI and an in-memory manager, which issues no certificates.
+ */
+class CliRouteTest {
+  private static final String HOST = "shop.example.com";
+  private static final String STACK =
+      """
+      services:
+        web:
+          image: web:1
+          deploy: {update_config: {monitor: 10ms}}
+          x-skep: {routes: [%s]}
+      """;
+
+  @TempDir Path directory;
+  private CliFixture cli;
+
+  @BeforeEach
+  void start() throws IOException {
+    cli = new CliFixture(directory);
+    cli.write("shop.yml", STACK.formatted("'" + HOST + ":8000', '" + HOST + "/api'"));
+    cli.write("blog.yml", STACK.formatted("{host: blog.test, tls: none}"));
+  }
+
+  @AfterEach
+  void stop() {
+    cli.close();
+  }
+
+  private void awaitOutput(String command, String... texts) {
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(() -> assertThat(cli.skep(command.split(" ")).out()).contains(texts));
+  }
+
+  private String source() {
+    return CertificateSource.of(cli.manager().store().state(), HOST).orElseThrow();
+  }
+
+  private static RouteCertificate certificate() {
+    return new RouteCertificate(Metadata.of(Samples.id(HOST), HOST, Map.of()), null, null, null);
+  }
+
+  private void issueCertificate() {
+    Instant expiry = Instant.now().plus(Duration.ofDays(90));
+    RouteCertificate.Issued issued =
+        new RouteCertificate.Issued(
+            source(), "PEM", Samples.encrypted("key"), "Test CA", expiry, expiry, null);
+    cli.manager().commit(new Mutation.Put(certificate().withIssued(issued)));
+  }
+
+  private void failCertificate() {
+    RouteCertificate.Failure failure =
+        new RouteCertificate.Failure(
+            source(), "HostUnreachable", "no DNS record", 1, Instant.now().plusSeconds(3_600));
+    cli.manager().commit(new Mutation.Put(certificate().withFailure(failure)));
+  }
+
+  @Test
+  void applyPrintsOnlyTheUrlsOfItsOwnStacks() {
+    assertThat(cli.runOk("apply", "-f", "shop.yml", "-s", "shop", "--dry-run"))
+        .doesNotContain("Routes:");
+    assertThat(cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "--wait"))
+        .endsWith("Routes:\n  http://blog.test\n");
+    assertThat(cli.runOk("stack", "deploy", "-c", "shop.yml", "shop"))
+        .contains("  https://shop.example.com/api (pending): ", "run 'skep route ls'")
+        .doesNotContain("blog");
+    assertThat(cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "-o", "json"))
+        .contains("\"routes\": [", "\"url\": \"http://blog.test\"");
+    awaitOutput("service ls --filter name=skep-proxy", "global", "2/2");
+  }
+
+  @Test
+  void applyWaitsForAPendingCertificate() {
+    CompletableFuture<String> apply =
+        CompletableFuture.supplyAsync(
+            () -> cli.runOk("apply", "-f", "shop.yml", "-s", "shop", "--wait"),
+            Thread::startVirtualThread);
+    awaitOutput("stack ls", "Healthy");
+    awaitOutput("route ls", "acme, not issued", "pending (CertificatePending)");
+    assertThat(apply).isNotDone();
+    assertThat(cli.runOk("status")).doesNotContain("route " + HOST);
+
+    issueCertificate();
+
+    assertThat(apply.join())
+        .endsWith("Routes:\n  https://shop.example.com\n  https://shop.example.com/api\n");
+  }
+
+  @Test
+  void routesAreListedWithTheirCertificates() {
+    cli.runOk("apply", "-f", "shop.yml", "-s", "shop");
+    cli.runOk("apply", "-f", "blog.yml", "-s", "blog");
+    issueCertificate();
+
+    awaitOutput(
+        "route ls",
+        """
+        URL                            SERVICE    CERTIFICATE                STATUS
+        http://blog.test               blog_web   none                       ready
+        https://shop.example.com       shop_web   acme, expires in 89 days   ready
+        https://shop.example.com/api   shop_web   acme, expires in 89 days   ready
+        """);
+    assertThat(cli.runOk("get", "routes")).isEqualTo(cli.runOk("route", "ls"));
+    assertThat(cli.runOk("get", "route", HOST + "/api", "-o", "wide"))
+        .contains("port 80 ", "Test CA")
+        .hasLineCount(2);
+    assertThat(cli.runOk("route", "ls", "--stack", "blog", "--format", "{{.url}}"))
+        .isEqualTo("http://blog.test\n");
+    assertThat(cli.runOk("route", "ls", "-q", "--service", "shop_web"))
+        .isEqualTo(HOST + "\n" + HOST + "/api\n");
+    assertThat(cli.runOk("describe", "service", "shop_web"))
+        .contains("Routes:\n URL:\t\thttps://shop.example.com\n  Target:\tport 8000\n");
+  }
+
+  @Test
+  void failedCertificateIsExplainedAndFailsOnlyAWaitingApply() {
+    cli.runOk("apply", "-f", "shop.yml", "-s", "shop");
+    failCertificate();
+
+    String explanation = "https://shop.example.com (failed): no certificate: no DNS record";
+    assertThat(cli.runOk("apply", "-f", "shop.yml", "-s", "shop")).contains(explanation);
+    CliResult text = cli.skep("apply", "-f", "shop.yml", "-s", "shop", "--wait");
+    assertThat(text.code()).isEqualTo(3);
+    assertThat(text.out()).contains(explanation);
+    assertThat(text.err()).contains("the change was applied", "and 1 more", "skep route ls");
+    CliResult json = cli.skep("apply", "-f", "shop.yml", "-s", "shop", "--wait", "-o", "json");
+    assertThat(json.code()).isEqualTo(3);
+    assertThat(json.out()).contains("\"outcome\": \"failed\"", "no DNS record");
+    assertThat(cli.skep("stack", "deploy", "-c", "shop.yml", "--detach=false", "shop").code())
+        .isEqualTo(3);
+    assertThat(cli.runOk("route", "ls"))
+        .contains("failed (CertificateFailed)", "\n\n" + HOST + ", " + HOST + "/api:\n  no cert")
+        .containsOnlyOnce("no DNS record");
+    CliResult status = cli.skep("status");
+    assertThat(status.code()).isEqualTo(1);
+    assertThat(status.out()).contains("route " + HOST + ": Degraded (CertificateFailed)");
+  }
+
+  @Test
+  void renewClearsTheFailureAndRejectsUnknownHosts() {
+    cli.runOk("apply", "-f", "shop.yml", "-s", "shop");
+    failCertificate();
+    awaitOutput("route ls", "CertificateFailed");
+
+    assertThat(cli.runOk("route", "renew", HOST)).isEqualTo(HOST + "\n");
+
+    assertThat(cli.runOk("route", "ls")).contains("pending").doesNotContain("CertificateFailed");
+    CliResult unknown = cli.skep("route", "renew", "other.test");
+    assertThat(unknown.code()).isNotZero();
+    assertThat(unknown.err()).contains("no route has the host other.test");
+  }
+
+  @Test
+  void invalidPasswordFileFailsTheRoute() throws IOException {
+    cli.write("users", "anna:canary");
+    cli.runOk("secret", "create", "users", "users");
+    cli.write(
+        "admin.yml",
+        STACK.formatted("{host: admin.test, tls: none, basic_auth: users}")
+            + "secrets: {users: {external: true}}");
+
+    assertThat(cli.runOk("apply", "-f", "admin.yml", "-s", "admin"))
+        .contains("secret users is invalid: line 1")
+        .doesNotContain("canary");
+  }
+
+  @Test
+  void serviceWithoutReplicasDoesNotFailAWaitingApply() throws IOException {
+    cli.write(
+        "idle.yml",
+        STACK
+            .formatted("{host: idle.test, tls: none}")
+            .replace("deploy: {", "deploy: {replicas: 0, "));
+
+    assertThat(cli.runOk("apply", "-f", "idle.yml", "-s", "idle", "--wait"))
+        .contains("http://idle.test (failed)", "has no replicas");
+  }
+}

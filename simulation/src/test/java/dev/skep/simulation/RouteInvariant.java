@@ -1,0 +1,107 @@
+package dev.skep.simulation;
+
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ServiceRoute;
+import dev.skep.api.value.Kind;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Checks that each route has one owner, and that the proxy service exists exactly while the cluster
+ * has routes. It reads the services directly, so it also checks the index of routes.
+ */
+final class RouteInvariant implements Invariant {
+
+  private final Set<String> observed = new TreeSet<>();
+
+  static boolean isProxy(Service service) {
+    return ProxyService.isProxy(service.meta().name());
+  }
+
+  /** Returns the kinds of changes to the proxy service that have occurred. */
+  Set<String> observed() {
+    return observed;
+  }
+
+  @Override
+  public void check(Commit commit) {
+    List<Change> changes = commit.committed().changes();
+    if (changes.stream().anyMatch(change -> change.resource() instanceof Service)) {
+      checkState(commit.after());
+    }
+    for (Change change : changes) {
+      switch (change) {
+        case Change.Created(Service service) when isProxy(service) -> {
+          observed.add("created");
+          require(hadRoutes(commit), "the proxy is created only for a route", service);
+        }
+        case Change.Updated(Service before, Service after) when isProxy(after) -> {
+          if (after.isRemoving() && !before.isRemoving()) {
+            observed.add("removed");
+            require(!hadRoutes(commit), "the proxy is removed only without routes", after);
+          } else if (!before.revision().equals(after.revision())) {
+            observed.add("updated");
+          }
+        }
+        default -> {}
+      }
+    }
+  }
+
+  private static boolean hadRoutes(Commit commit) {
+    return !routes(commit.planned().orElseThrow().baseState()).isEmpty();
+  }
+
+  @Override
+  public void checkState(ClusterState state) {
+    List<ServiceRoute> routes = routes(state);
+    require(routes.equals(state.routes()), "the index lists all routes", state.routes());
+    Set<String> names = new HashSet<>();
+    Map<String, Route.Issuer> issuers = new HashMap<>();
+    for (ServiceRoute entry : routes) {
+      Route route = entry.route();
+      require(names.add(route.name()), "a route has one service", entry);
+      require(
+          issuers.computeIfAbsent(route.host(), _ -> route.issuer()) == route.issuer(),
+          "a host has one issuer",
+          entry);
+    }
+  }
+
+  @Override
+  public void checkConvergence(SimWorld world, Consumer<String> problem) {
+    ClusterState state = world.consensus().state();
+    Optional<ServiceSpec> actual =
+        state.idByName(Kind.SERVICE, ProxyService.NAME).flatMap(state::spec);
+    Optional<ServiceSpec> expected =
+        routes(state).stream().findAny().map(_ -> ProxyService.spec(state.ingress()));
+    if (!actual.equals(expected)) {
+      problem.accept("the proxy service is " + actual + ", but must be " + expected);
+    }
+  }
+
+  private static List<ServiceRoute> routes(ClusterState state) {
+    return state
+        .activeServices()
+        .flatMap(service -> ServiceRoute.of(service.id(), state.spec(service.id()).orElseThrow()))
+        .sorted(ServiceRoute.BY_NAME)
+        .toList();
+  }
+
+  private static void require(boolean condition, String invariant, Object subject) {
+    if (!condition) {
+      throw new InvariantViolation(invariant, subject.toString());
+    }
+  }
+}
