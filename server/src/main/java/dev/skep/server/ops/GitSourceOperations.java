@@ -36,6 +36,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -252,7 +253,7 @@ public final class GitSourceOperations {
   private static Set<String> editedSecrets(ReadResult proposed, ReadResult current) {
     Map<String, Bytes> before = secretsOf(current);
     return secretsOf(proposed).entrySet().stream()
-        .filter(secret -> !secret.getValue().equals(before.get(secret.getKey())))
+        .filter(secret -> !Objects.equals(secret.getValue(), before.get(secret.getKey())))
         .map(Map.Entry::getKey)
         .collect(Collectors.toSet());
   }
