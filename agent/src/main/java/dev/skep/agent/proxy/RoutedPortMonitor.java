@@ -1,6 +1,5 @@
 package dev.skep.agent.proxy;
 
-import dev.skep.agent.Agent;
 import dev.skep.api.Id;
 import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
 import dev.skep.api.model.Task;
@@ -13,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +45,8 @@ public final class RoutedPortMonitor {
 
   private final Path proc;
   private final Supplier<Map<Id, Task.Status>> tasks;
-  private final Agent.ExecutionContext context;
+  private final InstantSource clock;
+  private final BiConsumer<Instant, Runnable> scheduler;
   private final Runnable onChange;
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private volatile List<NodeNetworks.Service> routed = List.of();
@@ -68,16 +70,19 @@ public final class RoutedPortMonitor {
    *
    * @param proc the mount point of the proc file system
    * @param tasks supplies the current statuses of this node's tasks
+   * @param scheduler runs a blocking action at a given time
    * @param onChange called when {@link #closedPorts} changes
    */
   public RoutedPortMonitor(
       Path proc,
       Supplier<Map<Id, Task.Status>> tasks,
-      Agent.ExecutionContext context,
+      InstantSource clock,
+      BiConsumer<Instant, Runnable> scheduler,
       Runnable onChange) {
     this.proc = proc;
     this.tasks = tasks;
-    this.context = context;
+    this.clock = clock;
+    this.scheduler = scheduler;
     this.onChange = onChange;
   }
 
@@ -99,17 +104,13 @@ public final class RoutedPortMonitor {
 
   private void schedule() {
     if (!(routed.isEmpty() && closed.isEmpty()) && scheduled.compareAndSet(false, true)) {
-      context
-          .timers()
-          .scheduleAt(
-              context.clock().instant().plus(TICK_INTERVAL),
-              () -> context.executor().execute(this::tick));
+      scheduler.accept(clock.instant().plus(TICK_INTERVAL), this::tick);
     }
   }
 
   private void tick() {
     try {
-      checkAll(context.clock().instant());
+      checkAll(clock.instant());
     } finally {
       scheduled.set(false);
       schedule();
@@ -162,7 +163,7 @@ public final class RoutedPortMonitor {
   private Check check(Target target, Instant first, Instant now) {
     Instant next = now.isBefore(first.plus(STARTUP_PERIOD)) ? now : now.plus(SLOW_INTERVAL);
     Optional<List<InetSocketAddress>> sockets =
-        ListeningSockets.read(proc.resolve(target.pid() + "/net"), target.address());
+        TaskListeners.read(proc.resolve(target.pid() + "/net"), target.address());
     if (sockets.isEmpty()) {
       return new Check(first, next, null);
     }

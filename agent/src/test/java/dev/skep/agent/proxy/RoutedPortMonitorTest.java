@@ -2,7 +2,6 @@ package dev.skep.agent.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.agent.Agent;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
@@ -51,9 +50,9 @@ class RoutedPortMonitorTest {
     Files.writeString(net.resolve("fib_trie"), "Local:\n     |-- 10.0.0.5\n");
     listen("tcp");
     setState(TaskState.RUNNING);
-    Agent.ExecutionContext context =
-        new Agent.ExecutionContext(() -> now, (_, callback) -> timers.add(callback), Runnable::run);
-    monitor = new RoutedPortMonitor(proc, () -> statuses, context, () -> changes++);
+    monitor =
+        new RoutedPortMonitor(
+            proc, () -> statuses, () -> now, (_, tick) -> timers.add(tick), () -> changes++);
     route(8000);
   }
 
@@ -182,7 +181,7 @@ class RoutedPortMonitorTest {
 
     listen(
         "tcp",
-        Collections.nCopies(ListeningSockets.MAX_LINES, "00000000:0050").toArray(String[]::new));
+        Collections.nCopies(TaskListeners.MAX_LINES, "00000000:0050").toArray(String[]::new));
     assertThat(after(1)).isEmpty();
   }
 
@@ -197,8 +196,7 @@ class RoutedPortMonitorTest {
   void readsTheSocketsOfARealProcess() throws IOException {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertThat(
-              ListeningSockets.read(Path.of("/proc/self/net"), Ipv4.parse("127.0.0.1"))
-                  .orElseThrow())
+              TaskListeners.read(Path.of("/proc/self/net"), Ipv4.parse("127.0.0.1")).orElseThrow())
           .contains(new InetSocketAddress(socket.getInetAddress(), socket.getLocalPort()));
     }
   }

@@ -111,7 +111,12 @@ final class LocalAgent implements NodeAgent {
     Agent.ExecutionContext context =
         new Agent.ExecutionContext(clock, Timers.backedBy(timers, clock), executor);
     this.routedPorts =
-        new RoutedPortMonitor(Path.of("/proc"), this::taskStatuses, context, reportsAvailable);
+        new RoutedPortMonitor(
+            Path.of("/proc"),
+            this::taskStatuses,
+            clock,
+            (at, tick) -> context.timers().scheduleAt(at, () -> executor.execute(tick)),
+            reportsAvailable);
     DataPlane kernel = metrics.instrument(network.dataPlane());
     // The proxy receives the probe results too, so that it avoids broken paths.
     this.dataPlane =

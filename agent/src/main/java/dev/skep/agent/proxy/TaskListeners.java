@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Reads the listening TCP sockets of a container from {@code /proc/PID/net}. */
-final class ListeningSockets {
+final class TaskListeners {
   /** Maximum number of lines that are read from one file. */
   static final int MAX_LINES = 4_096;
 
@@ -27,7 +27,7 @@ final class ListeningSockets {
   /** The address of the engine's DNS server, which listens in every container. */
   private static final String ENGINE_DNS = "127.0.0.11";
 
-  private ListeningSockets() {}
+  private TaskListeners() {}
 
   /**
    * Returns the local addresses of the sockets, or empty if they cannot be determined.
