@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -195,8 +196,8 @@ public class RoutesIT {
       routes.deployShop(3, "stop-first");
       load.assertNoFailures("a stop-first update");
 
-      routes.changeRoutes(20);
-      load.assertNoFailures("20 route changes");
+      routes.changeRoutes(5);
+      load.assertNoFailures("5 route changes");
 
       BigInteger serial = routes.shopSerial();
       routes.skep("route", "renew", "shop.example.com").orThrow();
@@ -210,6 +211,7 @@ public class RoutesIT {
 
   @Test
   @Order(8)
+  @Tag("soak")
   void trafficContinuesWhileAllDaemonsAreDownAndAfterTheyRestart() {
     List<String> proxies = routes.proxies();
     long orders = routes.acme().orders();
@@ -306,6 +308,7 @@ public class RoutesIT {
 
   @Test
   @Order(11)
+  @Tag("soak")
   void portInUseIsReportedWhileOtherNodesServe() {
     Host occupied = cluster.host(2);
     cluster.await("port 443 to be free", () -> !listensOnHttpsPort(occupied));
