@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Detects extension fields that are meant for skep, but that skep does not read. */
+/**
+ * Detects extension fields that resemble {@code x-skep} or are in a place where skep does not read
+ * them.
+ */
 final class ExtensionKeys {
   private static final String KEY = "x-skep";
   private static final String NAME = "skep";

@@ -194,6 +194,7 @@ class DistributionIT {
   }
 
   @Test
+  @Tag("soak")
   void copyWithoutTimestampsUsesCacheAfterUserWithWriteAccessRunsIt() throws Exception {
     Path copy = copyWithoutTimestamps("copy");
     List<String> asNobody =
@@ -215,6 +216,7 @@ class DistributionIT {
   }
 
   @Test
+  @Tag("soak")
   void modifiedJarOfSameSizeDisablesCache() throws Exception {
     Path copy = copyWithoutTimestamps("patched");
     Path jar = copy.resolve("lib").resolve(API_JAR);

@@ -144,7 +144,7 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
     try {
       return PasswordFile.parse(decryptor.decrypt(version));
     } catch (IllegalArgumentException | IllegalStateException e) {
-      // The route then admits nobody, and its status reports the reason.
+      // The route then rejects all requests, and its status reports the reason.
       return PasswordFile.EMPTY;
     }
   }

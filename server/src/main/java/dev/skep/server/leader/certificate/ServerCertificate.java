@@ -223,7 +223,7 @@ record ServerCertificate(List<X509Certificate> chain, PrivateKey key) {
             .filter(name -> name.getFirst().equals(GeneralName.dNSName))
             .map(name -> String.valueOf(name.get(1)).toLowerCase(Locale.ROOT))
             .toList();
-    // A wildcard stands for exactly one label.
+    // A wildcard matches exactly one label.
     String wildcard = host.contains(".") ? "*" + host.substring(host.indexOf('.')) : host;
     require(
         names.contains(host) || names.contains(wildcard),
