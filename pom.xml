@@ -63,6 +63,7 @@
     <networknt.version>3.0.9</networknt.version>
     <logback.version>1.6.6</logback.version>
     <netty.version>4.2.20.Final</netty.version>
+    <cron-utils.version>9.2.1</cron-utils.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -148,6 +149,7 @@
       <dependency><groupId>dev.skep</groupId><artifactId>skep-testbed</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
 
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
+      <dependency><groupId>com.cronutils</groupId><artifactId>cron-utils</artifactId><version>${cron-utils.version}</version></dependency>
       <dependency><groupId>io.vavr</groupId><artifactId>vavr</artifactId><version>${vavr.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>

@@ -43,6 +43,8 @@ tags:
     description: Manage this node's cluster membership. Available on every node.
   - name: stacks
   - name: services
+  - name: jobs
+    description: Manage the jobs that run on a schedule or on request.
   - name: containers
     description: Access the containers of tasks on any node. Every access is recorded in the manager's daemon log.
   - name: nodes
@@ -696,6 +698,56 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ServiceViewScaleResponse" }
+        default: { $ref: "#/components/responses/Error" }
+  /services/{ref}/rebalance:
+    get:
+      tags: [services]
+      operationId: getRebalance
+      summary: Get the status of a service's latest rebalance
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The status and the moves that have not started yet.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/RebalanceView" }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      tags: [services]
+      operationId: rebalanceService
+      summary: Spread the tasks of a service evenly across the nodes
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/RebalanceViewStartRequest" }
+      responses:
+        "200":
+          description: The planned moves. Unless this is a dry run, the services that have moves are being rebalanced.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/RebalanceViewStartResponse" }
+        default: { $ref: "#/components/responses/Error" }
+  /rebalance:
+    post:
+      tags: [services]
+      operationId: rebalanceAllServices
+      summary: Rebalance all replicated services
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/RebalanceViewStartRequest" }
+      responses:
+        "200":
+          description: The planned moves. Unless this is a dry run, the services that have moves are being rebalanced.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/RebalanceViewStartResponse" }
         default: { $ref: "#/components/responses/Error" }
   /services/{ref}/rollback:
     post:
@@ -1452,6 +1504,86 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/IngressView" }
         default: { $ref: "#/components/responses/Error" }
+  /jobs:
+    get:
+      tags: [jobs]
+      operationId: listJobs
+      summary: List jobs
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+        - $ref: "#/components/parameters/Change"
+        - name: stack
+          in: query
+          description: Returns only the jobs of the stack with this name.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The jobs, sorted by name.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/JobView" } }
+        default: { $ref: "#/components/responses/Error" }
+  /jobs/{ref}:
+    get:
+      tags: [jobs]
+      operationId: getJob
+      summary: Get a job and its runs
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+        - $ref: "#/components/parameters/Fresh"
+        - $ref: "#/components/parameters/Change"
+      responses:
+        "200":
+          description: The job.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/JobView" }
+        default: { $ref: "#/components/responses/Error" }
+  /jobs/{ref}/run:
+    post:
+      tags: [jobs]
+      operationId: runJob
+      summary: Start a run of a job
+      description: Queues a run, unless the job's concurrency policy forbids it. The response does not wait for the run.
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+      responses:
+        "200":
+          description: The job. Its first run is the new one.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/JobView" }
+        default: { $ref: "#/components/responses/Error" }
+  /jobs/{ref}/suspend:
+    post:
+      tags: [jobs]
+      operationId: suspendJob
+      summary: Suspend the schedule of a job
+      description: A run that is queued or in progress continues.
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+      responses:
+        "200":
+          description: The job.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/JobView" }
+        default: { $ref: "#/components/responses/Error" }
+  /jobs/{ref}/resume:
+    post:
+      tags: [jobs]
+      operationId: resumeJob
+      summary: Resume the schedule of a job
+      description: Due times that passed during the suspension do not run.
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+      responses:
+        "200":
+          description: The job.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/JobView" }
+        default: { $ref: "#/components/responses/Error" }
   /routes:
     get:
       tags: [routes]
@@ -2004,6 +2136,42 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/TaskUsageView" }
+        default: { $ref: "#/components/responses/Error" }
+  /services/{ref}/autoscale:
+    get:
+      tags: [usage]
+      operationId: getServiceAutoscale
+      summary: Get the autoscaling status and history of a service
+      description: The leader keeps the last hour in memory, so the history is empty after an election.
+      parameters:
+        - name: ref
+          in: path
+          required: true
+          description: The name, ID, or unique ID prefix of the service.
+          schema: { type: string }
+        - name: local
+          in: query
+          description: Whether to read this manager's memory instead of the leader's.
+          schema: { type: boolean, default: false }
+      responses:
+        "200":
+          description: The status. Its bounds are 0 if the service is not autoscaled.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/AutoscaleView" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/requests:
+    get:
+      tags: [usage]
+      operationId: getLocalRequests
+      summary: Get the request counters of this node's proxy
+      description: Also available on workers.
+      responses:
+        "200":
+          description: The counters, which are empty if the node has no proxy.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/RequestCountsView" }
         default: { $ref: "#/components/responses/Error" }
   /node/usage:
     get:
@@ -2728,6 +2896,66 @@ components:
       properties:
         role:
           type: string
+    RebalanceView:
+      description: The latest rebalance of a service, and the moves that have not started yet.
+      type: object
+      required: [id, service, state, moved, message, moves, skipped]
+      properties:
+        id:
+          type: string
+          description: The service ID.
+        service:
+          type: string
+          description: The service name.
+        state:
+          type: string
+          enum: [none, in_progress, completed, failed]
+          description: The state of the latest rebalance.
+        moved:
+          type: integer
+          format: int32
+          description: The number of tasks that the latest rebalance has moved.
+        message:
+          type: string
+          description: The outcome of the latest rebalance. Empty until it has ended.
+        moves:
+          type: array
+          items: { $ref: "#/components/schemas/RebalanceViewPlannedMove" }
+          description: The moves that would spread the tasks more evenly, in order. At most 1,000 are listed.
+        skipped:
+          type: array
+          items: { type: string }
+          description: The reasons why the service, or some of its tasks or nodes, are left out. At most 20 are listed.
+    RebalanceViewPlannedMove:
+      description: The replacement of a task with an identical task on another node.
+      type: object
+      required: [task, from, to]
+      properties:
+        task:
+          type: string
+          description: The task name, for example `web.3`.
+        from:
+          type: string
+          description: The hostname of the task's current node.
+        to:
+          type: string
+          description: The hostname of the node that receives the task.
+    RebalanceViewStartRequest:
+      description: A request to rebalance.
+      type: object
+      properties:
+        dryRun:
+          type: boolean
+          description: Whether to return the moves without starting them.
+    RebalanceViewStartResponse:
+      description: The response to a request to rebalance.
+      type: object
+      required: [services]
+      properties:
+        services:
+          type: array
+          items: { $ref: "#/components/schemas/RebalanceView" }
+          description: The selected services, sorted by name.
     SwarmUpdateRequest:
       description: A request to change the cluster's settings. An omitted field leaves the setting unchanged.
       type: object
@@ -2735,6 +2963,9 @@ components:
         encryptNetworks:
           type: boolean
           description: Whether to encrypt all networks, regardless of their options.
+        autoRebalance:
+          type: boolean
+          description: Whether to rebalance services after a node has joined or returned.
     UnlockKeyView:
       description: The cluster's unlock key.
       type: object
@@ -3263,7 +3494,7 @@ components:
           description: The stack that the service belongs to, or empty if none.
         mode:
           type: string
-          description: "The service mode: `replicated`, `global`, `replicated-job`, or `global-job`."
+          description: "The service mode: `replicated`, `global`, `replicated-job`, `global-job`, or `triggered-job`."
         running:
           type: integer
           format: int64
@@ -4399,6 +4630,65 @@ components:
         spec:
           type: object
           description: The effective settings, in the format of a manifest.
+    JobView:
+      type: object
+      description: A job that runs on a schedule or on request.
+      required: [name, stack, schedule, timezone, suspended, runs]
+      properties:
+        name:
+          type: string
+          description: The name of the job's service.
+        stack:
+          type: string
+          description: The name of the job's stack.
+        schedule:
+          type: string
+          description: The cron expression, or empty if the job runs only on request.
+        timezone:
+          type: string
+          description: The time zone of the schedule.
+        suspended:
+          type: boolean
+          description: Whether the schedule is suspended.
+        nextRunAt:
+          type: [string, "null"]
+          format: date-time
+          description: The next due time, unless there is no schedule or it is suspended.
+        runs:
+          type: array
+          items: { $ref: "#/components/schemas/JobViewRunView" }
+          description: The retained runs, newest first.
+    JobViewRunView:
+      type: object
+      description: One run of a job.
+      required: [number, state, message, tasks]
+      properties:
+        number:
+          type: integer
+          format: int32
+          description: The run's number, which is also the slot of its tasks.
+        state:
+          type: string
+          description: One of `queued`, `running`, `succeeded`, `failed`, and `timed-out`.
+        dueAt:
+          type: [string, "null"]
+          format: date-time
+          description: The due time, unless the run was requested.
+        startedAt:
+          type: [string, "null"]
+          format: date-time
+          description: The start time, unless the run is queued.
+        finishedAt:
+          type: [string, "null"]
+          format: date-time
+          description: The end time of a run that has finished.
+        message:
+          type: string
+          description: The cause of a failure, or empty.
+        tasks:
+          type: array
+          items: { type: string }
+          description: The IDs of the run's tasks, oldest first.
     RouteView:
       type: object
       description: A route and its status.
@@ -4769,7 +5059,7 @@ components:
     ClusterView:
       description: The cluster's settings.
       type: object
-      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptNetworks, autolock, certificateExpiry, rootRotationInProgress, version, createdAt, updatedAt]
+      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptNetworks, autoRebalance, autolock, certificateExpiry, rootRotationInProgress, version, createdAt, updatedAt]
       properties:
         id:
           type: string
@@ -4809,6 +5099,9 @@ components:
         encryptNetworks:
           type: boolean
           description: Whether all networks are encrypted, regardless of their options.
+        autoRebalance:
+          type: boolean
+          description: Whether services are rebalanced after a node has joined or returned.
         autolock:
           type: boolean
           description: Whether a manager needs the unlock key after a restart.
@@ -5061,6 +5354,59 @@ components:
         reason:
           description: A human-readable explanation.
           type: string
+    AutoscaleView:
+      type: object
+      description: The autoscaler's status for a service.
+      required: [min, max, load, message, samples]
+      properties:
+        min:
+          description: The minimum number of replicas, or 0 if the service is not autoscaled.
+          type: integer
+          format: int32
+        max:
+          description: The maximum number of replicas, or 0 if the service is not autoscaled.
+          type: integer
+          format: int32
+        load:
+          description: The latest measurements and their targets; empty if there are none.
+          type: string
+        message:
+          description: The explanation of the latest decision.
+          type: string
+        samples:
+          description: The rounds of the last hour, oldest first.
+          type: array
+          items: { $ref: "#/components/schemas/AutoscaleViewSample" }
+    AutoscaleViewSample:
+      type: object
+      description: One autoscaling round.
+      required: [at, replicas]
+      properties:
+        at:
+          description: The time of the round.
+          type: string
+          format: date-time
+        replicas:
+          description: The number of replicas at the start of the round.
+          type: integer
+          format: int64
+        loadPercent:
+          description: The highest metric as a percentage of its target; absent if it is unknown.
+          type: integer
+          format: int64
+    RequestCountsView:
+      type: object
+      description: The number of requests that a node's proxy has served since the node's daemon started.
+      required: [at, services]
+      properties:
+        at:
+          description: The time of the response, according to the node's clock.
+          type: string
+          format: date-time
+        services:
+          description: The number of requests over all routes, by service name.
+          type: object
+          additionalProperties: { type: integer, format: int64 }
     TaskUsageView:
       type: object
       description: A task's resource usage over the last hour.

@@ -26,13 +26,15 @@
  *       should not run on it.
  *   <li>A task is <em>evicted</em> if its node no longer meets its requirements. Its wait reason
  *       reports this until the eviction is complete.
+ *   <li>A <em>move</em> starts a second task in a slot to rebalance a service, and ends when one of
+ *       the two is stopped. Admission requests a rebalance by resetting its status.
  * </ul>
  *
  * <p>Allocating addresses also moves a task to {@code pending}, and assigning a node moves it to
  * {@code assigned} and binds its volumes. Admission writes the members of an apply set; controllers
- * only remove members that no longer exist. Any controller can record events. The writer {@code
- * Eviction} means the controllers that use that class, and {@code gc} means the controllers in that
- * package.
+ * only remove members that no longer exist. Admission also queues manual runs and suspends
+ * schedules in a job's history. Any controller can record events. The writer {@code Eviction} means
+ * the controllers that use that class, and {@code gc} means the controllers in that package.
  *
  * <table>
  * <caption>Writers of system-managed state</caption>
@@ -45,6 +47,7 @@
  * <tr><td>Task</td><td>the spec changed</td><td>Put</td><td>RollingUpdateController</td></tr>
  * <tr><td>Task</td><td>replaces a dead task</td><td>Put</td><td>RestartController</td></tr>
  * <tr><td>Task</td><td>replaces an evicted task</td><td>Put</td><td>Eviction</td></tr>
+ * <tr><td>Task</td><td>moves a task</td><td>Put</td><td>RebalanceController</td></tr>
  * <tr><td>Task.node</td><td>always</td><td>AssignTask</td><td>SchedulerController</td></tr>
  * <tr><td>Task.revision</td><td>always</td><td>SetTaskRevision</td><td>RollingUpdateController</td></tr>
  * <tr><td>Task.addresses</td><td>always</td><td>AllocateTask</td><td>AllocationController</td></tr>
@@ -56,17 +59,23 @@
  * <tr><td>Task.desired</td><td>shutdown: dead</td><td>SetDesiredState</td><td>RestartController</td></tr>
  * <tr><td>Task.desired</td><td>shutdown: outdated</td><td>SetDesiredState</td><td>RollingUpdateController</td></tr>
  * <tr><td>Task.desired</td><td>shutdown: evicted</td><td>SetDesiredState</td><td>Eviction</td></tr>
+ * <tr><td>Task.desired</td><td>shutdown: a move ended</td><td>SetDesiredState</td><td>RebalanceController</td></tr>
  * <tr><td>Task.desired</td><td>shutdown: node ineligible</td><td>SetDesiredState</td><td>GlobalServiceController</td></tr>
  * <tr><td>Task.desired</td><td>shutdown: job node ineligible</td><td>SetDesiredState</td><td>JobController</td></tr>
  * <tr><td>Task.desired</td><td>remove</td><td>SetDesiredState</td><td>ReplicatedServiceController</td></tr>
  * <tr><td>Task.desired</td><td>remove: global service</td><td>SetDesiredState</td><td>GlobalServiceController</td></tr>
  * <tr><td>Task.desired</td><td>remove: job</td><td>SetDesiredState</td><td>JobController</td></tr>
+ * <tr><td>Task</td><td>a triggered job</td><td>Put</td><td>TriggeredJobController</td></tr>
+ * <tr><td>Task.desired</td><td>shutdown: the run finished</td><td>SetDesiredState</td><td>TriggeredJobController</td></tr>
+ * <tr><td>Task.desired</td><td>remove: triggered job</td><td>SetDesiredState</td><td>TriggeredJobController</td></tr>
+ * <tr><td>Service.jobHistory</td><td>always</td><td>Put</td><td>TriggeredJobController</td></tr>
  * <tr><td>Service</td><td>the update failed</td><td>Put</td><td>RollbackController</td></tr>
  * <tr><td>ServiceRevision</td><td>the update failed</td><td>Put</td><td>RollbackController</td></tr>
  * <tr><td>Service</td><td>the proxy</td><td>Put</td><td>ProxyController</td></tr>
  * <tr><td>ServiceRevision</td><td>the proxy</td><td>Put</td><td>ProxyController</td></tr>
  * <tr><td>Service.update</td><td>the update has not failed</td><td>ReportUpdate</td><td>RollingUpdateController</td></tr>
  * <tr><td>Service.update</td><td>the update failed</td><td>ReportUpdate</td><td>RollbackController</td></tr>
+ * <tr><td>Service.rebalance</td><td>always</td><td>ReportRebalance</td><td>RebalanceController</td></tr>
  * <tr><td>Service.endpoint</td><td>always</td><td>AllocateService</td><td>AllocationController</td></tr>
  * <tr><td>Service.waitingOn</td><td>always</td><td>SetWaitReason</td><td>RollingUpdateController</td></tr>
  * <tr><td>Service.waitingOn</td><td>job</td><td>SetWaitReason</td><td>JobController</td></tr>

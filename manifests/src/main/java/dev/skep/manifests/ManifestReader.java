@@ -10,6 +10,7 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.composespec.ComposeLoader;
+import dev.skep.manifests.composespec.JobSection;
 import dev.skep.manifests.composespec.PreStartJobs;
 import dev.skep.manifests.composespec.Profiles;
 import dev.skep.manifests.composespec.StackName;
@@ -109,6 +110,7 @@ public final class ManifestReader {
         merged()
             .map(files::restoreInlineContent)
             .map(this::toCanonicalForm)
+            .map(JobSection::fromServices)
             .map(normal -> dialect.hasSpecInterpolation() ? Interpolation.escaped(normal) : normal);
     return result(file);
   }
@@ -137,6 +139,7 @@ public final class ManifestReader {
   private NormalizeResult requests() {
     Optional<Mapping> requests =
         merged()
+            .map(file -> JobSection.expand(file, problems))
             .map(this::toCanonicalForm)
             .map(file ->
                 StackRequests.of(
@@ -160,7 +163,7 @@ public final class ManifestReader {
     if (declared.isEmpty()) {
       return rejected();
     }
-    Mapping file = PreStartJobs.expand(declared.get(), problems);
+    Mapping file = PreStartJobs.expand(JobSection.expand(declared.get(), problems), problems);
     DesiredStack stack = convert(declared.get(), file);
     SupportCheck.check(file, stack, options.features(), dialect, problems);
     return problems.hasErrors()
@@ -294,7 +297,7 @@ public final class ManifestReader {
    */
   private static String storedManifest(Mapping file) {
     LinkedHashMap<String, Entry> entries =
-        new LinkedHashMap<>(withoutServiceKey(file, "env_file").entries());
+        new LinkedHashMap<>(JobSection.fromServices(withoutServiceKey(file, "env_file")).entries());
     entries
         .keySet()
         .removeIf(key -> key.startsWith("x-") || key.equals("version") || key.equals("name"));

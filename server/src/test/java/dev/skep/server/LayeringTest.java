@@ -53,6 +53,7 @@ class LayeringTest {
               "rollback",
               "network",
               "certificate",
+              "autoscale",
               "gitsync",
               "gc")
           .map(name -> "dev.skep.controllers." + name)
@@ -85,12 +86,13 @@ class LayeringTest {
   }
 
   @Test
-  void apiDependsOnlyOnJacksonAndVavr() {
+  void apiDependsOnlyOnJacksonVavrAndCronUtils() {
     assertDependsOnlyOn(
         "dev.skep.api",
         "com.fasterxml.jackson.annotation..",
         "tools.jackson..",
         "io.vavr..",
+        "com.cronutils..",
         "javax.security.auth.x500..");
   }
 

@@ -36,7 +36,8 @@ final class JobInvariant implements Invariant {
   }
 
   private static void checkCreation(Task task, Commit commit) {
-    Optional<ServiceSpec> spec = commit.before().spec(task.service()).filter(ServiceSpec::isJob);
+    Optional<ServiceSpec> spec =
+        commit.before().spec(task.service()).filter(job -> job.isJob() && !job.isTriggeredJob());
     if (spec.isEmpty() || !task.shouldRun() || replacesAnother(task, commit.after())) {
       return;
     }

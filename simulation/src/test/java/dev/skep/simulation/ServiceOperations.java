@@ -81,7 +81,7 @@ final class ServiceOperations {
                         .replaceFirst("totalCompletions=\\d+", "totalCompletions=" + replicas)));
   }
 
-  private Operation create(ServiceSpec spec) {
+  Operation create(ServiceSpec spec) {
     return Operation.of(
         "create service " + spec.name(),
         (state, request) -> ServiceAdmission.create(state, request, spec),
@@ -122,7 +122,7 @@ final class ServiceOperations {
     return update != null && update.isRollback();
   }
 
-  private Operation update(String service, ServiceEdit edit) {
+  Operation update(String service, ServiceEdit edit) {
     generator.recent().recordEdit(service, edit);
     return Operation.stateDependent(
         "update service " + service,
@@ -149,7 +149,7 @@ final class ServiceOperations {
     return PreviousSpec.of(state, ObjectLookup.service(state, service)).orElseThrow();
   }
 
-  private Operation remove(String service) {
+  Operation remove(String service) {
     return Operation.of(
         "remove service " + service,
         (state, request) -> ServiceAdmission.remove(state, request, service),

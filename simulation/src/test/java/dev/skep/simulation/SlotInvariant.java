@@ -221,7 +221,7 @@ final class SlotInvariant implements Invariant {
                     .id()
                     .equals(task.id()))
             .findFirst()
-            .filter(other -> exitedOnItsOwn(other, task))
+            .filter(other -> exitedOnItsOwn(other, task) && !other.isAbandonedMove())
             .filter(other -> !isRetriedByNewRollout(other, state))
             .filter(other -> wasTerminalWhenPlanned(other, commit))
             .filter(other -> state.node(nodeOf(other)).filter(n -> !n.evictsTasks()).isPresent());

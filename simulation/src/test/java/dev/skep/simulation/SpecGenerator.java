@@ -228,7 +228,9 @@ final class SpecGenerator {
         endpoint(),
         dependencies,
         routes(mode, secrets),
-        List.of());
+        null,
+        List.of(),
+        null);
   }
 
   /** Generates at most one route, from so few names that services compete for them. */

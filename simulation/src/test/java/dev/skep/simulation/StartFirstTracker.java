@@ -22,7 +22,7 @@ final class StartFirstTracker {
 
   /** Records a task that was created or allowed to start. */
   void track(Task task, ClusterState before, ClusterState after) {
-    if (startsFirst(task, before) || startsFirst(task, after)) {
+    if (task.moveTarget() != null || startsFirst(task, before) || startsFirst(task, after)) {
       allowed.add(task.id());
     }
   }

@@ -172,6 +172,8 @@ public final class AccessReview {
       case Mutation.Delete(Kind kind, Id id) when kind == Kind.SET -> checkMembers(id, List.of());
       case Mutation.Delete(Kind kind, Id id) ->
           checkObject(state.resource(kind, id).orElseThrow(() -> reserved(kind)));
+      case Mutation.ReportRebalance report ->
+          checkObject(state.service(report.service()).orElseThrow(() -> reserved(Kind.SERVICE)));
       case Mutation.EmitEvent _ -> {}
       default -> throw Rejection.denied("this change requires the admin role");
     }

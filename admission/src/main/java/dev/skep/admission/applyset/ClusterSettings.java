@@ -47,7 +47,9 @@ final class ClusterSettings {
             .withCertificateExpiry(
                 requireNonNullElse(desired.certificateExpiry(), current.certificateExpiry()))
             .withEncryptNetworks(
-                requireNonNullElse(desired.encryptNetworks(), current.encryptNetworks()));
+                requireNonNullElse(desired.encryptNetworks(), current.encryptNetworks()))
+            .withAutoRebalance(
+                requireNonNullElse(desired.autoRebalance(), current.autoRebalance()));
     EncryptionRules.checkSettings(state, spec);
     change(cluster, desired.labels(), specifiedFields(desired), spec);
   }
@@ -70,6 +72,7 @@ final class ClusterSettings {
     put(fields, "subnetSize", desired.subnetSize());
     put(fields, "certificateExpiry", desired.certificateExpiry());
     put(fields, "encryptNetworks", desired.encryptNetworks());
+    put(fields, "autoRebalance", desired.autoRebalance());
     return fields;
   }
 
@@ -139,6 +142,8 @@ final class ClusterSettings {
             "certificateExpiry",
             format(spec.certificateExpiry()),
             "encryptNetworks",
-            "" + spec.encryptNetworks()));
+            "" + spec.encryptNetworks(),
+            "autoRebalance",
+            "" + spec.autoRebalance()));
   }
 }

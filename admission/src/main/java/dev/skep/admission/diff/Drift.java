@@ -25,7 +25,12 @@ record Drift(ClusterState state, Service service, List<FlattenedRevision> versio
    * commit can contain events from several controllers for the same service.
    */
   private static final Set<String> SPEC_CHANGE_REASONS =
-      Set.of("ServiceScaled", "ServiceUpdated", "ServiceRolledBack", "UpdateRolledBack");
+      Set.of(
+          "ServiceScaled",
+          "ServiceAutoscaled",
+          "ServiceUpdated",
+          "ServiceRolledBack",
+          "UpdateRolledBack");
 
   /** A service revision and its flattened Compose fields. */
   private record FlattenedRevision(ServiceRevision revision, SortedMap<String, String> fields) {}

@@ -75,6 +75,7 @@ public final class ServiceAdmission {
       throw Rejection.unsupported("renaming services is not supported");
     }
     checkMode(current, desired);
+    AutoscaleAdmission.checkBounds(desired);
     TransactionBuilder tx = new TransactionBuilder(request, "service update");
     ServiceSpec spec = references(state, tx).resolve(desired);
     if (spec.equals(current)) {
@@ -92,7 +93,8 @@ public final class ServiceAdmission {
 
   /** Rejects a change of the service mode. */
   public static void checkMode(ServiceSpec current, ServiceSpec desired) {
-    if (desired.mode().getClass() != current.mode().getClass()) {
+    if (desired.mode().getClass() != current.mode().getClass()
+        || desired.isTriggeredJob() != current.isTriggeredJob()) {
       throw Rejection.unsupported("service mode change is not allowed");
     }
   }
@@ -152,6 +154,7 @@ public final class ServiceAdmission {
     ServiceSpec spec = state.spec(service.id()).orElseThrow();
     ServiceSpec scaled = spec.withMode(scaled(spec.mode(), replicas));
     Rejection.check("service " + scaled.name(), ServiceRules.checkCount(scaled));
+    AutoscaleAdmission.checkBounds(scaled);
     TransactionBuilder tx = new TransactionBuilder(request, "scale");
     if (scaled.equals(spec)) {
       tx.reportUnchanged(service);

@@ -85,12 +85,19 @@ public final class ServiceWriter {
    * Returns whether the rollback target stays the same after this change. This is the case if the
    * change only forces an update, or if it leaves the task template unchanged while a rollout is
    * incomplete. Otherwise a rollback could return to the spec that caused the rollout to stall.
+   * Scaling an autoscaled service also keeps the target.
    */
   private static boolean keepsRollbackTarget(
       ClusterState state, Service service, ServiceSpec current, ServiceSpec spec) {
     ServiceSpec unforced = spec.withTask(spec.task().withForceUpdate(current.task().forceUpdate()));
     return unforced.equals(current)
+        || isAutoscaledCountChange(current, spec)
         || (unforced.hasSameTaskConfig(current) && isRolloutIncomplete(state, service));
+  }
+
+  /** Returns whether two specs are autoscaled and differ at most in the number of replicas. */
+  public static boolean isAutoscaledCountChange(ServiceSpec before, ServiceSpec after) {
+    return after.autoscale() != null && after.withMode(before.mode()).equals(before);
   }
 
   /** Returns whether a rollout of the current spec is in progress, paused or about to start. */

@@ -11,6 +11,7 @@ import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceWriter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
@@ -67,7 +68,9 @@ final class StackServices {
 
   /** Creates, updates and removes services to match the given specs. */
   void apply(List<ServiceSpec> specs) {
-    List<ServiceSpec> desired = ForcedUpdates.withCounters(state, specs);
+    List<ServiceSpec> desired =
+        ForcedUpdates.withCounters(
+            state, specs.stream().map(this::keepAutoscaledReplicas).toList());
     Set<String> names = desired.stream().map(ServiceSpec::name).collect(Collectors.toSet());
     List<Service> obsolete =
         of(state, stack).stream()
@@ -76,6 +79,25 @@ final class StackServices {
     desired.forEach(spec -> attributeTo(Kind.SERVICE, spec.name(), () -> check(spec)));
     obsolete.forEach(prune ? service -> tx.remove(service, service.markRemoving()) : this::keep);
     desired.forEach(this::apply);
+  }
+
+  /** The file's number of replicas is only the initial value of an autoscaled service. */
+  private ServiceSpec keepAutoscaledReplicas(ServiceSpec spec) {
+    return spec.keepAutoscaledReplicas(
+        state.serviceByName(spec.name()).flatMap(live -> state.spec(live.id())).orElse(spec));
+  }
+
+  /**
+   * Returns the revision to record for an unchanged service. It stays the same after autoscaling,
+   * so that the stack gets no new revision and keeps its rollback target.
+   */
+  private Id unchangedRevision(Service service, ServiceSpec live) {
+    return Optional.ofNullable(applied.get(live.name()))
+        .flatMap(state::serviceRevision)
+        .filter(last -> last.service().equals(service.id()))
+        .filter(last -> ServiceWriter.isAutoscaledCountChange(last.spec(), live))
+        .map(ServiceRevision::id)
+        .orElse(service.revision());
   }
 
   private void keep(Service service) {
@@ -103,7 +125,7 @@ final class StackServices {
     ServiceSpec live = state.spec(service.id()).orElseThrow();
     if (live.equals(spec)) {
       tx.keepUnchanged(service);
-      revisions.put(spec.name(), service.revision());
+      revisions.put(spec.name(), unchangedRevision(service, live));
     } else {
       List<FieldChange> fields = FieldDiff.changed(state, service, spec, applied.get(spec.name()));
       revisions.put(spec.name(), ServiceWriter.revise(state, tx, service, spec, fields).id());

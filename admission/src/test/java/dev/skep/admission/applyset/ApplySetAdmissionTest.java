@@ -61,7 +61,7 @@ class ApplySetAdmissionTest {
    */
   private @Nullable DesiredCluster cluster =
       new DesiredCluster(
-          Map.of("site", "north"), Duration.ofSeconds(2), 3, null, null, null, null, null);
+          Map.of("site", "north"), Duration.ofSeconds(2), 3, null, null, null, null, null, null);
 
   private final List<DesiredNode> nodes =
       new ArrayList<>(
@@ -398,7 +398,8 @@ class ApplySetAdmissionTest {
   @Test
   void rejectsAddressPoolChange() {
     cluster =
-        new DesiredCluster(Map.of(), null, null, null, List.of("192.168.0.0/16"), null, null, null);
+        new DesiredCluster(
+            Map.of(), null, null, null, List.of("192.168.0.0/16"), null, null, null, null);
     assertThat(rejection(PROD, false).message())
         .startsWith("addressPools cannot be changed after the cluster is initialized");
   }

@@ -19,7 +19,8 @@ public record DesiredCluster(
     @Nullable List<String> addressPools,
     @Nullable Integer subnetSize,
     @Nullable Duration certificateExpiry,
-    @Nullable Boolean encryptNetworks) {
+    @Nullable Boolean encryptNetworks,
+    @Nullable Boolean autoRebalance) {
   public DesiredCluster {
     labels = Map.copyOf(labels);
   }

@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Cidr;
@@ -78,6 +79,7 @@ public record Cluster(
    *     spec, for example {@code Raft.SnapshotInterval}. They are stored because Docker clients
    *     compare them with the values that they sent.
    * @param encryptNetworks whether all networks are encrypted, regardless of their options
+   * @param autoRebalance whether services are rebalanced after a node has joined or returned
    */
   @Withers
   public record Spec(
@@ -90,7 +92,8 @@ public record Cluster(
       @Nullable Duration orphanedAfter,
       int dataPathPort,
       Map<String, Long> swarmSettings,
-      boolean encryptNetworks)
+      boolean encryptNetworks,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean autoRebalance)
       implements ClusterSpecBuilder.With {
     /** Returns the UDP port for encrypted traffic between nodes, given the data path port. */
     public static int encryptionPort(int dataPathPort) {
@@ -140,6 +143,7 @@ public record Cluster(
           null,
           0,
           Map.of(),
+          false,
           false);
     }
 

@@ -114,6 +114,8 @@ public record Node(
    *     most {@link #MAX_DOWN_TIMES}; they are assigned at commit
    * @param reconnectBy the time until which the node is not marked down although it has no session,
    *     because the cluster was restored from a backup; null if the node is not awaited
+   * @param arrivedAt the commit time at which the node joined or returned after being down; null if
+   *     it is down or {@linkplain Cluster.Spec#autoRebalance automatic rebalancing} was off
    */
   @Withers
   public record Status(
@@ -122,7 +124,8 @@ public record Node(
       String address,
       @Nullable Instant heldUntil,
       List<Instant> downTimes,
-      @Nullable Instant reconnectBy)
+      @Nullable Instant reconnectBy,
+      @Nullable Instant arrivedAt)
       implements NodeStatusBuilder.With {
     /**
      * Maximum number of outages recorded per node. A node that reaches this number is excluded from
@@ -134,6 +137,17 @@ public record Node(
 
     public Status {
       downTimes = Immutable.list(downTimes);
+    }
+
+    /** Creates a status without an arrival time, which is assigned at commit. */
+    public Status(
+        State state,
+        String message,
+        String address,
+        @Nullable Instant heldUntil,
+        List<Instant> downTimes,
+        @Nullable Instant reconnectBy) {
+      this(state, message, address, heldUntil, downTimes, reconnectBy, null);
     }
 
     /** Creates the status of a node that is not awaited after a restore. */
@@ -186,6 +200,18 @@ public record Node(
       }
       int excess = Math.max(0, times.size() - MAX_DOWN_TIMES);
       return withDownTimes(times.subList(excess, times.size()));
+    }
+
+    /**
+     * Returns this status with the arrival time of the previous status, or with the commit time if
+     * the node has just joined or returned.
+     */
+    public Status withArrivalFrom(Status previous, Instant commitTime) {
+      if (state == State.DOWN) {
+        return withArrivedAt(null);
+      }
+      boolean arrived = previous.state == State.DOWN || previous.address.isEmpty();
+      return withArrivedAt(arrived ? commitTime : previous.arrivedAt);
     }
 
     /**

@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  *     has never changed
  * @param logins the registry credentials that nodes use to pull the service's images, newest last;
  *     changing them does not replace tasks
+ * @param jobHistory the runs of a triggered job; null for other services
+ * @param rebalance the status of the latest rebalance, or null if there has been none; updating it
+ *     does not change the version
  */
 @Withers
 public record Service(
@@ -47,7 +50,9 @@ public record Service(
     @Nullable UpdateStatus update,
     @Nullable ServiceEndpoint endpoint,
     List<SpecChange> changes,
-    List<RegistryLogin> logins)
+    List<RegistryLogin> logins,
+    @Nullable JobHistory jobHistory,
+    @Nullable RebalanceStatus rebalance)
     implements Resource, ServiceBuilder.With {
   public Service {
     changes = Immutable.list(changes);
@@ -56,7 +61,8 @@ public record Service(
 
   /** Creates a service at its first revision. */
   public static Service create(Metadata meta, Id revision) {
-    return new Service(meta, revision, null, 1, 0, null, null, null, List.of(), List.of());
+    return new Service(
+        meta, revision, null, 1, 0, null, null, null, List.of(), List.of(), null, null);
   }
 
   /**
@@ -103,6 +109,11 @@ public record Service(
    */
   public Service markRemoving() {
     return withRemovingSince(Instant.EPOCH);
+  }
+
+  /** Returns the runs of a triggered job, or an empty history for other services. */
+  public JobHistory jobHistoryOrEmpty() {
+    return jobHistory == null ? JobHistory.EMPTY : jobHistory;
   }
 
   /** Returns whether the service is being removed. */

@@ -38,6 +38,11 @@ public record ServiceRevision(Metadata meta, Id service, long number, ServiceSpe
       return new Cause(false, user + ": " + operation);
     }
 
+    /** Returns whether a cause is the autoscaler, which changes only the number of replicas. */
+    public static boolean isAutoscaler(Cause cause) {
+      return cause.equals(request(Autoscale.ACTOR, Autoscale.OPERATION));
+    }
+
     /** Returns the cause for an automatic rollback after a failed update. */
     public static Cause failure(String description) {
       return new Cause(true, description);

@@ -38,8 +38,11 @@ import org.jspecify.annotations.Nullable;
  *     them does not restart tasks
  * @param routes the HTTP routes. Changing them restarts tasks only if the service joins or leaves
  *     the ingress network as a result.
+ * @param job the triggers and limits of a job that runs on a schedule or on request; otherwise null
  * @param swarmSyntax the optional forms of Swarm's JSON that the client used. They affect only the
  *     Docker API's responses.
+ * @param autoscale the autoscaling settings, or null if only users change the number of replicas.
+ *     Changing them does not restart tasks.
  */
 @Withers
 public record ServiceSpec(
@@ -52,7 +55,9 @@ public record ServiceSpec(
     Endpoint endpoint,
     List<Dependency> dependencies,
     List<Route> routes,
-    List<SwarmSyntax> swarmSyntax)
+    @Nullable JobSpec job,
+    List<SwarmSyntax> swarmSyntax,
+    @Nullable Autoscale autoscale)
     implements ServiceSpecBuilder.With {
   public ServiceSpec {
     labels = Immutable.map(labels);
@@ -71,7 +76,19 @@ public record ServiceSpec(
       UpdatePolicy rollback,
       Endpoint endpoint,
       List<Dependency> dependencies) {
-    this(name, labels, task, mode, update, rollback, endpoint, dependencies, List.of(), List.of());
+    this(
+        name,
+        labels,
+        task,
+        mode,
+        update,
+        rollback,
+        endpoint,
+        dependencies,
+        List.of(),
+        null,
+        List.of(),
+        null);
   }
 
   /**
@@ -90,12 +107,31 @@ public record ServiceSpec(
         : OptionalLong.empty();
   }
 
+  /**
+   * Returns this spec with the number of replicas that it gets when it replaces the given spec. An
+   * autoscaled service keeps its current number, limited to the new bounds, and stays suspended if
+   * it was scaled to 0. Any other spec is returned unchanged.
+   */
+  public ServiceSpec keepAutoscaledReplicas(ServiceSpec current) {
+    if (autoscale == null || current.replicas().isEmpty()) {
+      return this;
+    }
+    long replicas = current.replicas().getAsLong();
+    boolean suspended = replicas == 0 && (current.autoscale != null || mode.equals(current.mode));
+    return withMode(new Mode.Replicated(suspended ? 0 : autoscale.clamp(replicas)));
+  }
+
   /** Returns whether the service is a job, whose tasks run to completion. */
   public boolean isJob() {
     return switch (mode) {
       case Mode.Replicated _, Mode.Global _ -> false;
       case Mode.ReplicatedJob _, Mode.GlobalJob _ -> true;
     };
+  }
+
+  /** Returns whether the service is a job that runs only on a schedule or on request. */
+  public boolean isTriggeredJob() {
+    return job != null;
   }
 
   /** Returns the state that tasks must reach: complete for a job, and running otherwise. */

@@ -45,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * @param eviction why the task was evicted from its node, or null if it was not evicted
  * @param precedingFailures the number of consecutive failures in the slot immediately before this
  *     task, which determines the restart back-off
+ * @param moveTarget the node that a rebalance chose for this task, or null if the task was not
+ *     created by a rebalance. The task can be assigned only to that node while its predecessor is
+ *     still meant to run.
  */
 @Withers
 public record Task(
@@ -61,7 +64,8 @@ public record Task(
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean partOfRollout,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) long abandonedInRevision,
     @Nullable EvictionCause eviction,
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) int precedingFailures)
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) int precedingFailures,
+    @Nullable Id moveTarget)
     implements Resource, TaskBuilder.With {
   /** The reasons for which a controller moves a task off a node that is still available. */
   public enum EvictionCause {
@@ -70,7 +74,11 @@ public record Task(
     /** The node is drained, and the service starts replacements first. */
     NODE_DRAINED,
     /** The task did not start in time. */
-    START_DEADLINE_EXCEEDED
+    START_DEADLINE_EXCEEDED,
+    /** A rebalance has started the task's replacement on another node. */
+    REBALANCED,
+    /** A rebalance created the task, and then kept its predecessor instead. */
+    MOVE_ABANDONED
   }
 
   public Task {
@@ -101,7 +109,8 @@ public record Task(
         false,
         0,
         null,
-        0);
+        0,
+        null);
   }
 
   /** Returns an equal task that reuses the given ID instances, to save memory. */
@@ -128,6 +137,14 @@ public record Task(
   /** Returns whether the task is waiting for address allocation. */
   public boolean isNew() {
     return state() == TaskState.NEW && shouldRun();
+  }
+
+  /**
+   * Returns whether a rebalance created this task and then kept its predecessor. Such a task does
+   * not count as an attempt to run its slot.
+   */
+  public boolean isAbandonedMove() {
+    return eviction == EvictionCause.MOVE_ABANDONED;
   }
 
   /** Returns the observed state. */

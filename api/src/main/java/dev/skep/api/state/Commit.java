@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Task;
@@ -96,6 +97,7 @@ final class Commit {
       case Mutation.ReportNode report -> report(report);
       case Mutation.DescribeNode describe -> describe(describe);
       case Mutation.ReportUpdate report -> report(report);
+      case Mutation.ReportRebalance report -> report(report);
       case Mutation.AllocateNetwork allocate -> new Allocations(draft).apply(allocate);
       case Mutation.AllocateLoadBalancers allocate -> new Allocations(draft).apply(allocate);
       case Mutation.AllocateService allocate -> new Allocations(draft).apply(allocate);
@@ -262,9 +264,7 @@ final class Commit {
         .findNode(report.node())
         .filter(node -> !node.status().equalsIgnoringHistory(report.status()))
         .ifPresent(node ->
-            draft.replace(
-                node,
-                node.withStatus(report.status().withHistoryFrom(node.status(), draft.time()))));
+            draft.replace(node, node.withStatus(withHistory(report.status(), node.status()))));
     return null;
   }
 
@@ -287,6 +287,22 @@ final class Commit {
         .filter(service -> service.revision().equals(update.revision()))
         .filter(service -> !update.equals(service.update()))
         .ifPresent(service -> draft.replace(service, service.withUpdate(update)));
+    return null;
+  }
+
+  private Node.Status withHistory(Node.Status reported, Node.Status previous) {
+    Node.Status status = reported.withHistoryFrom(previous, draft.time());
+    return before.settings().autoRebalance()
+        ? status.withArrivalFrom(previous, draft.time())
+        : status;
+  }
+
+  private @Nullable String report(Mutation.ReportRebalance report) {
+    RebalanceStatus status = report.rebalance().stamped(draft.time());
+    draft
+        .findService(report.service())
+        .filter(service -> !status.equals(service.rebalance()))
+        .ifPresent(service -> draft.replace(service, service.withRebalance(status)));
     return null;
   }
 }

@@ -3,6 +3,8 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -94,12 +96,30 @@ record CommitStamp(
     Service desired =
         requested
             .withEndpoint(retained.equals(ServiceEndpoint.NONE) ? null : retained)
-            .withLogins(RegistryLogin.committed(requested.logins(), time));
+            .withRebalance(existing.map(Service::rebalance).orElse(null))
+            .withLogins(RegistryLogin.committed(requested.logins(), time))
+            .withJobHistory(jobHistory(requested, existing, revision.spec().job()));
     Service stamped =
         existing
             .map(before -> applyUpdate(before, desired, revision))
             .orElseGet(() -> initialize(desired));
     return stamped.isRemoving() ? stamped.withRemovingSince(time) : stamped;
+  }
+
+  /** Starts a job's schedule at this commit if it is new, changed or resumed. */
+  private @Nullable JobHistory jobHistory(
+      Service requested, Optional<Service> existing, @Nullable JobSpec job) {
+    if (job == null) {
+      return null;
+    }
+    JobHistory history = requested.jobHistoryOrEmpty();
+    boolean continues =
+        existing
+            .filter(before -> !before.jobHistoryOrEmpty().suspended())
+            .map(before -> revisions.apply(before.revision()).spec().job())
+            .filter(job::hasSameSchedule)
+            .isPresent();
+    return continues ? history : history.withHandledUntil(time);
   }
 
   /**
@@ -123,6 +143,10 @@ record CommitStamp(
     }
     boolean startsRollout = desired.rollout() == 0;
     Service stamped = startsRollout ? initialize(desired) : updateInPlace(before, desired, next);
+    if (ServiceRevision.Cause.isAutoscaler(next.cause())) {
+      // The autoscaler carries out the current spec, so it supersedes no change of a user.
+      return stamped;
+    }
     @Nullable UpdateStatus update = before.update();
     return stamped.recordChange(
         new SpecChange(

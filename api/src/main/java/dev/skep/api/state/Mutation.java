@@ -7,6 +7,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.Task;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = Mutation.ReportNode.class, name = "report-node"),
   @Type(value = Mutation.DescribeNode.class, name = "describe-node"),
   @Type(value = Mutation.ReportUpdate.class, name = "report-update"),
+  @Type(value = Mutation.ReportRebalance.class, name = "report-rebalance"),
   @Type(value = Mutation.AllocateNetwork.class, name = "allocate-network"),
   @Type(value = Mutation.AllocateLoadBalancers.class, name = "allocate-load-balancers"),
   @Type(value = Mutation.AllocateService.class, name = "allocate-service"),
@@ -122,6 +124,9 @@ public sealed interface Mutation {
    * different revision.
    */
   record ReportUpdate(Id service, UpdateStatus update) implements Mutation {}
+
+  /** Sets a service's rebalance status. It has no effect if the service was deleted. */
+  record ReportRebalance(Id service, RebalanceStatus rebalance) implements Mutation {}
 
   /**
    * Allocates a VNI and subnets to a network. It has no effect if the network was deleted or is

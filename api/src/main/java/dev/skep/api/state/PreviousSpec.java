@@ -17,12 +17,15 @@ public final class PreviousSpec {
    * <p>If the service was scaled after that rollout, it keeps its current replica count, because
    * scaling is independent of the update. This does not apply if the previous spec is a singleton.
    * If only the replica count changed, the rollback reverts it without replacing tasks, even after
-   * a forced update.
+   * a forced update. An autoscaled service always keeps its count, within the previous bounds.
    */
   public static Optional<ServiceSpec> of(ClusterState state, Service service) {
     return Optional.ofNullable(service.previousRevision())
         .flatMap(state::serviceRevision)
-        .map(previous -> rollbackTarget(service, state.spec(service.id()).orElseThrow(), previous));
+        .map(previous -> {
+          ServiceSpec current = state.spec(service.id()).orElseThrow();
+          return rollbackTarget(service, current, previous).keepAutoscaledReplicas(current);
+        });
   }
 
   private static ServiceSpec rollbackTarget(
@@ -35,6 +38,7 @@ public final class PreviousSpec {
     boolean keepsCount =
         !spec.hasSameTaskConfig(current)
             && spec.task().isolation().lease() == null
+            && current.autoscale() == null
             && wasScaledSince(service, previous.number());
     return keepsCount ? spec.withMode(current.mode()) : spec;
   }

@@ -162,6 +162,7 @@ public final class InMemoryStore implements Store {
           Mutation.ReportNode _ ->
           true;
       case Mutation.ReportUpdate _,
+          Mutation.ReportRebalance _,
           Mutation.AllocateNetwork _,
           Mutation.AllocateLoadBalancers _,
           Mutation.AllocateService _ ->

@@ -65,7 +65,13 @@ final class DescribeCommand extends ClientCommand {
     parts.put("kind", Tree.of(singular));
     parts.put("object", get(path));
     switch (singular) {
-      case "service" -> parts.put("tasks", get(path + "/tasks"));
+      case "service" -> {
+        parts.put("tasks", get(path + "/tasks"));
+        Tree autoscale = daemon().get(path + "/autoscale");
+        if (autoscale.at("max").number() > 0) {
+          parts.put("autoscale", autoscale);
+        }
+      }
       case "node" -> parts.put("tasks", get("/tasks?node=" + DaemonClient.encode(name)));
       case "stack" -> {
         parts.put("services", get(path + "/services"));

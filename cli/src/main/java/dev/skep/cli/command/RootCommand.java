@@ -32,6 +32,7 @@ import dev.skep.cli.command.manifest.DiffCommand;
 import dev.skep.cli.command.manifest.ValidateCommand;
 import dev.skep.cli.command.migration.ImportCommands;
 import dev.skep.cli.command.registry.RegistryCommands;
+import dev.skep.cli.command.service.JobCommands;
 import dev.skep.cli.command.service.ServiceCommands;
 import dev.skep.cli.command.stack.DeleteCommand;
 import dev.skep.cli.command.stack.RollbackCommands;
@@ -96,6 +97,7 @@ public final class RootCommand extends CommandGroup {
     add("stack", StackCommands::new);
     add("service", ServiceCommands::new);
     add("route", RouteCommands::new);
+    add("job", JobCommands::new);
     add("network", NetworkCommands::new);
     add("volume", VolumeCommands::new);
     add("secret", SecretCommands::new);

@@ -248,9 +248,13 @@ public record ServiceProgress(
   /** Computes the progress of a service from the daemon's view of the service and its tasks. */
   public static ServiceProgress of(ServiceView service, List<TaskView> tasks) {
     boolean job = service.mode().endsWith("-job");
+    // The runs of a triggered job are not part of a deployment.
+    boolean ignoresTasks = service.mode().equals(ServiceView.TRIGGERED_JOB);
     Map<String, List<TaskView>> bySlot = new TreeMap<>(NaturalOrder.ORDER);
     for (TaskView task : tasks) {
-      if (task.serviceId().equals(service.id()) && !task.desired().equals("remove")) {
+      if (!ignoresTasks
+          && task.serviceId().equals(service.id())
+          && !task.desired().equals("remove")) {
         bySlot.computeIfAbsent(slotOf(service, task), name -> new ArrayList<>()).add(task);
       }
     }
@@ -277,7 +281,7 @@ public record ServiceProgress(
     ChangeOutcome outcome = ChangeOutcome.of(service.name(), service.outcome());
     return new ServiceProgress(
         service.name(),
-        job,
+        job && !ignoresTasks,
         done,
         total,
         slots,
@@ -377,7 +381,7 @@ public record ServiceProgress(
 
   private static long total(ServiceView service, int slots) {
     return switch (service.mode()) {
-      case "replicated-job" -> service.total();
+      case "replicated-job", ServiceView.TRIGGERED_JOB -> service.total();
       case "global-job" -> service.desired() + service.completed();
       case "global" -> Math.max(service.desired(), slots);
       default -> service.desired();

@@ -4,6 +4,7 @@ import dev.skep.api.value.Strings;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
+import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
@@ -76,6 +77,9 @@ public final class DescribeFormatter {
       default -> throw new IllegalArgumentException("unsupported object kind");
     }
     health(object.at(description.at("kind").text()).at("health"));
+    if (description.at("autoscale").isPresent()) {
+      autoscale(RecordMapper.read(description.at("autoscale"), AutoscaleView.class));
+    }
     services(RecordMapper.readAll(description.at("services"), ServiceView.class));
     tasks(RecordMapper.readAll(description.at("tasks"), TaskView.class));
     for (Failure failure : RecordMapper.readAll(description.at("failures"), Failure.class)) {
@@ -99,6 +103,12 @@ public final class DescribeFormatter {
           "Health:\t\t"
               + HealthFormatter.describe(RecordMapper.read(health, HealthView.class), now));
     }
+  }
+
+  private void autoscale(AutoscaleView status) {
+    out.add("Autoscale:\t" + status.min() + " to " + status.max() + " replicas");
+    out.addIf(!status.load().isEmpty(), " Load:\t\t" + status.load());
+    out.add(" Decision:\t" + status.message());
   }
 
   private void stack(StackView stack) {

@@ -54,6 +54,7 @@ public final class ServiceTable {
     String count = service.running() + "/" + service.desired();
     return switch (service.mode()) {
       case "replicated-job" -> count + completed(service, service.total());
+      case ServiceView.TRIGGERED_JOB -> service.running() == 0 ? "idle" : "running";
       case "global-job" -> count + completed(service, service.desired() + service.completed());
       default ->
           service.maxPerNode() == 0

@@ -3,6 +3,7 @@ package dev.skep.controllers.gc;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.Change;
@@ -92,6 +93,13 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
     int limit =
         state
             .spec(slot.service())
+            // A run of a triggered job keeps the restart policy with which it started.
+            .flatMap(spec ->
+                spec.isTriggeredJob()
+                    ? state
+                        .serviceRevision(tasks.getLast().task().revision())
+                        .map(ServiceRevision::spec)
+                    : Optional.of(spec))
             .map(spec -> spec.task().restart())
             .map(RestartPolicy::maxAttempts)
             .filter(attempts -> attempts > 0)

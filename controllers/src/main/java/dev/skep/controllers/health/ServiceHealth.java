@@ -122,6 +122,9 @@ final class ServiceHealth {
     if (since != null) {
       return progressing("Removing", "the service is being removed", since);
     }
+    if (spec.isTriggeredJob()) {
+      return TriggeredJobHealth.of(state, service);
+    }
     return failedUpdate()
         .or(() -> worstSlot(HealthView.DEGRADED))
         .or(this::unavailablePort)

@@ -37,9 +37,11 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   /**
    * Returns the slot's condition, or empty if the slot is not in use.
    *
-   * @param tasks the slot's tasks, newest first
+   * @param all the slot's tasks, newest first
    */
-  Optional<HealthView> evaluate(List<Task> tasks) {
+  Optional<HealthView> evaluate(List<Task> all) {
+    List<Task> tasks =
+        all.size() == 1 ? all : all.stream().filter(task -> !task.isAbandonedMove()).toList();
     for (int i = 0; i < tasks.size(); i++) {
       Task task = tasks.get(i);
       if (task.shouldRun() || task.isCompletion() || (i == 0 && isFinalAttempt(tasks))) {

@@ -69,7 +69,8 @@ public record SyncProgress(GitSync.Outcome outcome, String message) {
         HealthView view = health.of(service);
         boolean failed =
             view.is(HealthView.DEGRADED) && (overdue || FINAL_REASONS.contains(view.reason()));
-        yield view.is(HealthView.HEALTHY)
+        // The runs of a triggered job are not part of a commit's rollout.
+        yield view.is(HealthView.HEALTHY) || service.jobHistory() != null
             ? DONE
             : new SyncProgress(failed ? FAILED : PROGRESSING, prefix + view.message());
       }

@@ -47,12 +47,15 @@ public record EvictionReason(EvictionCause cause, String message) {
   }
 
   /**
-   * Returns the reason why a task was evicted, or empty if it was not evicted or its node was
-   * drained.
+   * Returns the reason why a task was evicted, or empty if it was not evicted, its node was
+   * drained, or a rebalance stopped it.
    */
   public static Optional<EvictionReason> of(Task task, ClusterState state) {
     EvictionCause cause = task.eviction();
-    if (cause == null || cause == EvictionCause.NODE_DRAINED || task.node() == null) {
+    if (cause == null
+        || (cause != EvictionCause.CONSTRAINTS_NOT_MET
+            && cause != EvictionCause.START_DEADLINE_EXCEEDED)
+        || task.node() == null) {
       return Optional.empty();
     }
     Optional<String> message =

@@ -188,8 +188,8 @@ public record Placement(
     private void placeGroup(List<Task> pending, ServiceSpec spec) {
       TaskRequirements requirements = TaskRequirements.of(spec, state);
       placePreassigned(
-          pending.stream().filter(task -> task.slotNode() != null).toList(), requirements);
-      List<Task> tasks = pending.stream().filter(task -> task.slotNode() == null).toList();
+          pending.stream().filter(task -> requiredNode(task) != null).toList(), requirements);
+      List<Task> tasks = pending.stream().filter(task -> requiredNode(task) == null).toList();
       if (PreviousNode.isPreferredBy(spec)) {
         tasks = placeWithData(tasks, requirements);
       }
@@ -289,8 +289,21 @@ public record Placement(
     }
 
     /**
-     * Schedules tasks of global services and global jobs, which can run only on their own node.
-     * They must pass the same filters as other tasks.
+     * Returns the only node on which a task can run, or null if there is none. The target of a move
+     * no longer applies once the slot has lost its previous task.
+     */
+    private @Nullable Id requiredNode(Task task) {
+      boolean moving =
+          task.moveTarget() != null
+              && state
+                  .tasksInSlot(task.service(), task.slotKey())
+                  .anyMatch(other -> other.shouldRun() && !other.id().equals(task.id()));
+      return moving ? task.moveTarget() : task.slotNode();
+    }
+
+    /**
+     * Schedules the tasks that have a required node: those of global services, global jobs and
+     * moves. They must pass the same filters as other tasks.
      */
     private void placePreassigned(List<Task> tasks, TaskRequirements requirements) {
       Map<String, List<Task>> pending = new LinkedHashMap<>();
@@ -298,7 +311,7 @@ public record Placement(
         if (assignments.size() >= limit) {
           break;
         }
-        @Nullable CandidateNode node = candidates.get(task.slotNode());
+        @Nullable CandidateNode node = candidates.get(requiredNode(task));
         if (node != null && node.firstFailedFilter(requirements) == null) {
           node.assign(requirements);
           assignments.add(new Assignment(task, node.node()));

@@ -19,7 +19,8 @@ final class PreviousNode {
     return spec.task().container().mounts().stream().anyMatch(PreviousNode::outlivesContainer);
   }
 
-  private static boolean outlivesContainer(Mount mount) {
+  /** Returns whether a mount is a bind mount or a named volume that is stored on the node. */
+  static boolean outlivesContainer(Mount mount) {
     return mount.type() == Mount.Type.BIND
         || (mount.type() == Mount.Type.VOLUME
             && !mount.source().isEmpty()
@@ -33,7 +34,7 @@ final class PreviousNode {
   static Optional<Id> of(Task task, ClusterState state) {
     return state
         .tasksInSlot(task.service(), task.slotKey())
-        .filter(other -> other.node() != null)
+        .filter(other -> other.node() != null && !other.isAbandonedMove())
         .max(Comparator.comparingLong(other -> other.meta().version()))
         .filter(other -> other.state() != TaskState.REJECTED)
         .map(Task::node);

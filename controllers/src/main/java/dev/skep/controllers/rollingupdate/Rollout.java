@@ -122,7 +122,7 @@ record Rollout(
 
   private Stream<PlacedTask> supersededTasks(Slot slot) {
     List<PlacedTask> desiredTasks = slot.desiredTasks();
-    if (desiredTasks.size() < 2) {
+    if (desiredTasks.size() < 2 || slot.isMoving()) {
       return Stream.empty();
     }
     PlacedTask newest = desiredTasks.getLast();

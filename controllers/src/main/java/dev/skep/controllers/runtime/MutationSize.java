@@ -47,6 +47,7 @@ final class MutationSize {
           EVENT
               + report.update().message().length()
               + ID * (report.update().failed().size() + report.update().pullingNodes().size());
+      case Mutation.ReportRebalance report -> EVENT + report.rebalance().message().length();
       case Mutation.ReportTask report ->
           EVENT + report.status().message().length() + report.status().error().length();
       case Mutation.ReportNode report -> SMALL + report.status().message().length();

@@ -20,7 +20,9 @@ import dev.skep.controllers.rollingupdate.RollingUpdateController;
 import dev.skep.controllers.service.GlobalServiceController;
 import dev.skep.controllers.service.JobController;
 import dev.skep.controllers.service.ReplicatedServiceController;
+import dev.skep.controllers.service.TriggeredJobController;
 import dev.skep.controllers.task.ConstraintEnforcementController;
+import dev.skep.controllers.task.RebalanceController;
 import dev.skep.controllers.task.RestartController;
 import dev.skep.controllers.task.SchedulerController;
 import dev.skep.controllers.task.StartDeadlineController;
@@ -46,6 +48,7 @@ public final class StandardControllers {
         new ReplicatedServiceController(),
         new GlobalServiceController(),
         new JobController(),
+        new TriggeredJobController(),
         new RollingUpdateController(),
         new RollbackController(),
         new GitSyncController(),
@@ -54,6 +57,7 @@ public final class StandardControllers {
         new SchedulerController(),
         new ConstraintEnforcementController(),
         new StartDeadlineController(timeouts),
+        new RebalanceController(timeouts),
         new VolumeAdoptionController(),
         new VolumeTakeoverController(),
         new TaskGcController(),

@@ -3,7 +3,6 @@ package dev.skep.controllers.service;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
-import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -38,7 +37,7 @@ public final class JobController implements Controller<Id, ServiceSlots> {
   }
 
   private static boolean isJob(ClusterState state, Id service) {
-    return state.spec(service).filter(ServiceSpec::isJob).isPresent();
+    return state.spec(service).filter(spec -> spec.isJob() && !spec.isTriggeredJob()).isPresent();
   }
 
   @Override

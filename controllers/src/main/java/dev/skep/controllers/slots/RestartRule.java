@@ -45,13 +45,16 @@ public final class RestartRule {
 
   /**
    * Returns whether restart attempts remain. Every task in the history except the first counts as a
-   * restart.
+   * restart, unless a rebalance created it.
    */
   private static boolean hasAttemptsLeft(RestartPolicy policy, List<Task> history) {
     if (policy.maxAttempts() == 0) {
       return true;
     }
-    List<Task> restarts = history.subList(firstAttempt(history) + 1, history.size());
+    List<Task> restarts =
+        history.subList(firstAttempt(history) + 1, history.size()).stream()
+            .filter(task -> task.moveTarget() == null)
+            .toList();
     return countInWindow(policy.window(), history.getLast(), restarts) < policy.maxAttempts();
   }
 

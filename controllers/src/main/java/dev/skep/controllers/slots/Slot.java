@@ -94,9 +94,24 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
     return Task.pending(ids.after(newest), newest.service(), revision, newest.slotKey(), desired);
   }
 
-  /** Returns the tasks that are not marked for removal. */
+  /** Returns the tasks that are not marked for removal, except those of abandoned moves. */
   public List<PlacedTask> retainedTasks() {
+    return filterTasks(
+        candidate -> !candidate.isMarkedForRemoval() && !candidate.task().isAbandonedMove());
+  }
+
+  /** Returns all tasks that are not marked for removal. */
+  List<PlacedTask> removableTasks() {
     return filterTasks(candidate -> !candidate.isMarkedForRemoval());
+  }
+
+  /**
+   * Returns whether a rebalance is moving the slot: its newest desired task was created for another
+   * node, and the previous task is still desired. The rebalance decides which of them is kept.
+   */
+  public boolean isMoving() {
+    List<PlacedTask> desiredTasks = desiredTasks();
+    return desiredTasks.size() > 1 && desiredTasks.getLast().task().moveTarget() != null;
   }
 
   /** Returns the desired tasks, oldest first. There are two during a start-first update. */

@@ -57,7 +57,7 @@ public final class SlotChanges {
   public void remove(Collection<Slot> slots, String reason, String message) {
     emitSlotEvent(
         slots.stream()
-            .filter(slot -> setDesiredState(slot.retainedTasks(), TaskState.REMOVE))
+            .filter(slot -> setDesiredState(slot.removableTasks(), TaskState.REMOVE))
             .toList(),
         reason,
         message);
@@ -71,6 +71,16 @@ public final class SlotChanges {
             .toList(),
         reason,
         message);
+  }
+
+  /** Marks all tasks in a slot for removal, without recording an event. */
+  public void removeWithoutEvent(Slot slot) {
+    setDesiredState(slot.retainedTasks(), TaskState.REMOVE);
+  }
+
+  /** Shuts down the desired tasks in a slot, without recording an event. */
+  public void shutDownWithoutEvent(Slot slot) {
+    setDesiredState(slot.desiredTasks(), TaskState.SHUTDOWN);
   }
 
   /**

@@ -169,6 +169,9 @@ public final class ConstraintEnforcementController
    */
   private static boolean isObsoleteReplacement(
       Task pending, ClusterState state, ConstraintViolations violations) {
+    if (pending.moveTarget() != null) {
+      return false;
+    }
     return state
         .tasksInSlot(pending.service(), pending.slotKey())
         .filter(task -> task.shouldRun() && task.state() == TaskState.RUNNING)
@@ -188,6 +191,10 @@ public final class ConstraintEnforcementController
       PlacedTask placed,
       EvictionReason reason) {
     boolean isNewest = slot.desiredTasks().getLast().equals(placed);
+    if (isNewest && slot.isMoving()) {
+      // The rebalance abandons the move.
+      return Optional.empty();
+    }
     if (isNewest && slot.isRunning() && slot.desiredTasks().size() > 1) {
       // The task's predecessor is about to be stopped. Evicting the task now would stop both.
       return Optional.empty();

@@ -27,8 +27,11 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
   static ReplacementSpec forRestart(ClusterState state, Service service, Slot slot) {
     ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
     DependencyGate gate = DependencyGate.of(state, service, current);
+    // A run of a triggered job keeps the spec with which it started.
     if (slot.retainedTasks().isEmpty()
-        || (gate.isOpen() && canUpdate(state, service, current, slot))) {
+        || (!current.spec().isTriggeredJob()
+            && gate.isOpen()
+            && canUpdate(state, service, current, slot))) {
       return new ReplacementSpec(current, gate);
     }
     Optional<ServiceRevision> newest =

@@ -107,7 +107,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return needsNoAction(state, slot)
         ? Optional.empty()
         : SlotView.forRestart(state, observations, slot)
-            .filter(view -> view.newestDesired().isPresent())
+            .filter(view -> view.newestDesired().isPresent() && !view.slot().isMoving())
             .filter(view -> isNodeEligible(state, slot))
             .filter(view -> !awaitsSingletonScaleDown(state, slot.service()));
   }
@@ -282,7 +282,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       // A delay applies only if the previous task has the same task template.
       String reason =
           now.isBefore(delayEnd)
-              ? view.backoffReason(predecessors(view, waiting).getLast().task(), earliest)
+              ? view.backoffReason(earlierAttempts(view, waiting).getLast().task(), earliest)
               : "";
       return withWaitReason(view, task, reason, Plan.requeueAt(earliest));
     }
@@ -356,7 +356,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
   /** Returns the time at which the restart delay of a waiting task elapses. */
   private static Instant delayEnd(SlotView view, PlacedTask waiting) {
     Instant created = waiting.task().meta().createdAt();
-    List<PlacedTask> predecessors = predecessors(view, waiting);
+    List<PlacedTask> predecessors = earlierAttempts(view, waiting);
     boolean delayed =
         !predecessors.isEmpty()
             && delayApplies(view, predecessors.getLast())
@@ -366,6 +366,12 @@ public final class RestartController implements Controller<SlotId, SlotView> {
 
   private static List<PlacedTask> predecessors(SlotView view, PlacedTask placed) {
     return view.tasks().subList(0, view.tasks().indexOf(placed));
+  }
+
+  private static List<PlacedTask> earlierAttempts(SlotView view, PlacedTask placed) {
+    return predecessors(view, placed).stream()
+        .filter(earlier -> !earlier.task().isAbandonedMove())
+        .toList();
   }
 
   private static Instant latest(Instant first, Instant second) {

@@ -70,7 +70,9 @@ public final class SchedulerController
           case Change.Updated(Node before, Node after) -> !before.equals(after);
           // Reduced capacity cannot make a task schedulable, but it can change the wait reasons.
           case Change.Updated(Task before, Task after) ->
-              before.occupiesNode() != after.occupiesNode() || before.isNew() != after.isNew();
+              before.occupiesNode() != after.occupiesNode()
+                  || before.isNew() != after.isNew()
+                  || (before.shouldRun() && !after.shouldRun() && hasUnassignedMove(after, state));
           case Change.Updated(Service before, Service after) ->
               !before.revision().equals(after.revision());
           case Change.Deleted(Task task) -> task.node() != null;
@@ -81,6 +83,13 @@ public final class SchedulerController
           default -> change.resource() instanceof Volume;
         };
     return relevant ? Set.of(Scope.CLUSTER) : Set.of();
+  }
+
+  /** Returns whether a task's slot has a task that waits for the target node of a move. */
+  private static boolean hasUnassignedMove(Task task, ClusterState state) {
+    return state
+        .tasksInSlot(task.service(), task.slotKey())
+        .anyMatch(other -> other.moveTarget() != null && other.node() == null && other.shouldRun());
   }
 
   @Override

@@ -76,7 +76,7 @@ public final class StartDeadlineController
           Duration.ofMinutes(10));
     }
 
-    private Optional<Duration> forState(TaskState state, ServiceSpec spec) {
+    Optional<Duration> forState(TaskState state, ServiceSpec spec) {
       return switch (state) {
         case ASSIGNED -> Optional.of(assigned);
         case ACCEPTED -> Optional.of(accepted);
@@ -214,6 +214,7 @@ public final class StartDeadlineController
     return nodeReady
         && nodeEligible
         && !placed.needsReplacement()
+        && !view.slot().slot().isMoving()
         && !view.slot().isOfEarlierRun(placed.task());
   }
 

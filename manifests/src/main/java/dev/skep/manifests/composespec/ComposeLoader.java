@@ -133,7 +133,8 @@ public final class ComposeLoader {
   private Mapping resolved(Mapping file, Overrides overrides, FileContext context) {
     IncludeResolver inclusion = new IncludeResolver(this::load, problems);
     Optional<Mapping> included = inclusion.of(file, context);
-    Mapping longForm = longForm(file.without("include"), overrides, context);
+    Mapping longForm =
+        longForm(JobSection.toServices(file.without("include"), problems), overrides, context);
     return included.map(base -> inclusion.combine(base, longForm)).orElse(longForm);
   }
 

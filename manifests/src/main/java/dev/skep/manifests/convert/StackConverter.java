@@ -111,7 +111,10 @@ public final class StackConverter {
     Fields extension = definition.within("x-skep");
     return dialect.appliesAllKeys()
         ? spec.withTask(spec.task().withIsolation(new IsolationConverter(extension).convert()))
+            .withJob(new JobConverter(definition).convert())
             .withRoutes(extension.mappings("routes").stream().map(routes::convert).toList())
+            .withAutoscale(
+                extension.inner("autoscale").map(AutoscaleConverter::convert).orElse(null))
         : spec;
   }
 

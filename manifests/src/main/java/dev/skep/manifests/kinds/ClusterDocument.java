@@ -43,7 +43,8 @@ final class ClusterDocument {
         pools.isEmpty() ? null : pools,
         subnetSize,
         duration(spec, "certificateExpiry", MIN_EXPIRY, MAX_EXPIRY),
-        spec.flag("encryptNetworks").orElse(null));
+        spec.flag("encryptNetworks").orElse(null),
+        spec.flag("autoRebalance").orElse(null));
   }
 
   private static @Nullable Duration duration(Fields spec, String key, Duration min, Duration max) {

@@ -39,7 +39,7 @@ final class StackCollector {
 
   /** Top-level keys that identify a Compose file. A document must have at least one of them. */
   private static final Set<String> SECTIONS =
-      Set.of("services", "networks", "volumes", "secrets", "configs", "version", "include");
+      Set.of("services", "jobs", "networks", "volumes", "secrets", "configs", "version", "include");
 
   private final ReadOptions options;
   private final ReadScope scope;

@@ -83,6 +83,7 @@ public final class ImportDirectory {
       String key = fullName.startsWith(prefix) ? fullName.substring(prefix.length()) : fullName;
       reader
           .read(service)
+          .map(spec -> CronJobLabels.convert(spec, report))
           .ifPresent(spec -> {
             file.add(key, spec);
             expected.put(prefix + key, spec);

@@ -28,6 +28,7 @@ final class StackFile {
   private final Section secrets;
   private final Section configs;
   private final Map<String, Mapping> services = new TreeMap<>();
+  private final Map<String, Mapping> jobs = new TreeMap<>();
   private final Map<String, Bytes> contents = new TreeMap<>();
 
   StackFile(String stack, SwarmSnapshot swarm, ImportReport report) {
@@ -51,10 +52,14 @@ final class StackFile {
     container.mounts().stream()
         .filter(mount -> mount.type() == Mount.Type.VOLUME && !mount.source().isEmpty())
         .forEach(mount -> mounted.put(mount.source(), volume(mount)));
-    services.put(
-        key,
+    Mapping definition =
         new ServiceSection(key, this::network, mounted::get, secrets::declareExternal, this::config)
-            .of(spec));
+            .of(spec);
+    if (spec.job() == null) {
+      services.put(key, definition);
+    } else {
+      jobs.put(key, CronJobLabels.definition(definition, spec.job()));
+    }
   }
 
   private String volume(Mount mount) {
@@ -112,6 +117,7 @@ final class StackFile {
             .putIfNotEmpty(
                 "name", Tree.of(matchesDirectoryName(stack.stack()) ? "" : stack.stack()))
             .put("services", Tree.of(services))
+            .putIfNotEmpty("jobs", Tree.of(jobs))
             .putIfNotEmpty(
                 "networks", networks.mapping().withoutMatching(StackFile::isImplicitDefault))
             .putIfNotEmpty("volumes", volumes.mapping())

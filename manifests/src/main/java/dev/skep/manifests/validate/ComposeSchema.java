@@ -94,6 +94,7 @@ final class ComposeSchema {
           .since(1, new MapSchema(NAME, SECRET), "secrets")
           .since(3, new MapSchema(NAME, CONFIG), "configs")
           .composeSpec(text(), "name")
+          .composeSpec(new MapSchema(NAME, JobSchema.JOB), "jobs")
           .composeSpec(INCLUDE, "include")
           .composeSpec(new AnySchema(), "models")
           .extensionsSince(4);

@@ -42,7 +42,7 @@ final class DeploySchema {
           .since(5, listOf(GENERIC_RESOURCE), "generic_resources")
           .composeSpec(listOf(DEVICE_REQUEST), "devices");
 
-  private static final ValueSchema RESOURCES =
+  static final ValueSchema RESOURCES =
       objectSchema()
           .with(CPU_AND_MEMORY.since(9, integer(), "pids"), "limits")
           .with(RESERVATIONS, "reservations");
@@ -54,7 +54,7 @@ final class DeploySchema {
           .with(integer(), "max_attempts")
           .with(text(Format.DURATION), "window");
 
-  private static final ValueSchema PLACEMENT =
+  static final ValueSchema PLACEMENT =
       objectSchema()
           .with(listOf(text()), "constraints")
           .since(3, listOf(objectSchema().with(text(), "spread")), "preferences")

@@ -229,10 +229,18 @@ final class ServiceSchema {
               .with(text(), "tls_certificate", "tls_key")
               .requiring("host"));
 
+  private static final ValueSchema AUTOSCALE =
+      objectSchema()
+          .with(integer(), "min", "max", "requests_per_second")
+          .with(textOrNumber(Format.ANY), "cpu", "memory")
+          .with(text(Format.DURATION), "scale_up_window", "scale_down_window")
+          .requiring("max");
+
   /** The skep-specific settings of a service, under {@code x-skep}. */
   static final ValueSchema.ObjectSchema SKEP =
       objectSchema()
           .with(listOf(ROUTE), "routes")
+          .with(AUTOSCALE, "autoscale")
           .with(text(), "disconnect")
           .with(text(Format.DURATION), "disconnect_after")
           .with(flag(), "singleton")
@@ -240,7 +248,7 @@ final class ServiceSchema {
           .with(new EnumSchema(List.of("raw", "compose")), "env_file_format");
 
   /** The schema of a complete service. */
-  static final ValueSchema SERVICE =
+  static final ValueSchema.ObjectSchema SERVICE =
       objectSchema()
           .with(nullable(DeploySchema.DEPLOY), "deploy")
           .with(BUILD, "build")

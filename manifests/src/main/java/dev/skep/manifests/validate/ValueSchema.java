@@ -184,6 +184,13 @@ sealed interface ValueSchema {
       return since(COMPOSE_SPEC, value, names);
     }
 
+    /** Returns a copy without the given keys. */
+    ObjectSchema without(String... names) {
+      LinkedHashMap<String, Key> reduced = new LinkedHashMap<>(keys);
+      List.of(names).forEach(reduced::remove);
+      return new ObjectSchema(reduced, required, openSince, extensionsSince);
+    }
+
     /** Returns a copy that requires exactly the given keys. */
     ObjectSchema requiring(String... names) {
       return new ObjectSchema(keys, Set.of(names), openSince, extensionsSince);

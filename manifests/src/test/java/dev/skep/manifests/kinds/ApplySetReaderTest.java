@@ -101,6 +101,7 @@ class ApplySetReaderTest {
                   subnetSize: 22
                   certificateExpiry: 720h
                   encryptNetworks: true
+                  autoRebalance: true
                 """);
     assertThat(state.cluster())
         .isEqualTo(
@@ -112,6 +113,7 @@ class ApplySetReaderTest {
                 List.of("10.64.0.0/12"),
                 22,
                 Duration.ofDays(30),
+                true,
                 true));
   }
 

@@ -40,6 +40,40 @@ class ImportDirectoryTest {
     return read(swarm.importDirectory(), ImportDirectory.REPORT);
   }
 
+  private static final String CRON =
+      """
+      services:
+        prune:
+          image: tools
+          deploy:
+            replicas: 0
+            labels:
+              swarm.cronjob.enable: "true"
+              swarm.cronjob.schedule: "%s"
+              swarm.cronjob.skip-running: "true"
+            restart_policy: {condition: on-failure, max_attempts: 3}
+            placement: {constraints: [node.labels.disk == ssd]}
+      """;
+
+  @Test
+  void convertsSwarmCronjobLabelsToAJob() {
+    FakeSwarm swarm =
+        new FakeSwarm().deploy("ops", CRON.formatted("CRON_TZ=Asia/Tokyo 0 30 4 * * ?"));
+
+    assertThat(read(swarm.importDirectory(), "ops/stack.yml"))
+        .contains("jobs:", "30 4 * * *", "Asia/Tokyo", "forbid", "retries: 3", "disk == ssd")
+        .doesNotContain("swarm.cronjob", "deploy:");
+    assertThat(report(swarm)).contains("Everything was imported", "ops_prune runs at");
+  }
+
+  @Test
+  void keepsAServiceWhoseSwarmCronjobScheduleHasNoEquivalent() {
+    FakeSwarm swarm = new FakeSwarm().deploy("ops", CRON.formatted("@every 10s"));
+
+    assertThat(read(swarm.importDirectory(), "ops/stack.yml")).contains("swarm.cronjob.enable");
+    assertThat(report(swarm)).contains("labels were not converted: invalid schedule");
+  }
+
   @Test
   void writesStackAsIdiomaticComposeFile() {
     Map<String, Bytes> directory = new FakeSwarm().deploy("shop", SHOP).importDirectory();

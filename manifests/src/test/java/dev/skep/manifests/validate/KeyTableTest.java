@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -102,7 +103,14 @@ class KeyTableTest {
   void tableListsEveryKeyWithItsStatus() throws IOException {
     Map<String, String> documented = documented();
     Map<String, String> expected = new TreeMap<>();
-    for (String path : KeyPaths.all().keySet()) {
+    Set<String> paths = KeyPaths.all().keySet();
+    for (String path : paths) {
+      // The table lists only the keys in which a job differs from a service.
+      if (path.startsWith("jobs.*.")
+          && (paths.contains(path.replace("jobs.*.", "services.*."))
+              || path.matches("jobs.*x-skep\\.(placement|resources).*"))) {
+        continue;
+      }
       status(path)
           .or(() -> Optional.ofNullable(documented.get(path)))
           .ifPresent(status -> expected.put(path, status));

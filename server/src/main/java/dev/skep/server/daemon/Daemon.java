@@ -22,7 +22,9 @@ import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.containers.HostTunnelTarget;
+import dev.skep.server.ops.daemons.NodeApiClient;
 import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.usage.NodeLoadSource;
 import dev.skep.server.prometheus.MetricsHandler;
 import dev.skep.server.prometheus.NodeMetrics;
 import dev.skep.server.prometheus.ScrapeTargets;
@@ -130,6 +132,7 @@ final class Daemon implements AutoCloseable {
                   new HostTunnelTarget(runtime.engineAddress(), daemonAddress),
                   this::volumesOf,
                   cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),
+                  new NodeLoadSource(() -> daemonClient(vertx)),
                   this::serve,
                   rejections,
                   auditLog,
@@ -230,6 +233,10 @@ final class Daemon implements AutoCloseable {
 
   private VolumeStore volumesOf(Id node) {
     return endpoints.volumes().connect(node);
+  }
+
+  private NodeApiClient daemonClient(Vertx vertx) {
+    return new NodeApiClient(vertx, endpoints.daemons());
   }
 
   private static void resume(NodeDaemon node) throws StartupException {

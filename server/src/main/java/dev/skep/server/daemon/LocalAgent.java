@@ -8,6 +8,7 @@ import dev.skep.agent.Timers;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.proxy.ProxyDataPlane;
 import dev.skep.agent.proxy.ProxyManager;
+import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.proxy.RoutedPortMonitor;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.usage.CgroupUsageSource;
@@ -151,7 +152,7 @@ final class LocalAgent implements NodeAgent {
     this.usage = new UsageMeter(new CgroupUsageSource(), agent::statuses, clock);
     metrics.attach(agent, usage, network.connections());
     metrics.attachProbes(dataPlane::status);
-    metrics.attachProxy(() -> proxy.flatMap(ProxyManager::traffic));
+    metrics.attachProxy(this::traffic);
     long period = UsageMeter.SAMPLE_INTERVAL.toMillis();
     timers.scheduleAtFixedRate(
         () -> executor.execute(usage::tick), 0, period, TimeUnit.MILLISECONDS);
@@ -162,6 +163,11 @@ final class LocalAgent implements NodeAgent {
   @Override
   public UsageMeter usage() {
     return usage;
+  }
+
+  @Override
+  public Optional<ProxyTraffic> traffic() {
+    return proxy.flatMap(ProxyManager::traffic);
   }
 
   @Override

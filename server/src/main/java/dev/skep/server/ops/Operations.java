@@ -22,17 +22,20 @@ public record Operations(
     CaOperations ca,
     NodeOperations nodes,
     ServiceOperations services,
+    RebalanceOperations rebalancing,
     StackOperations stacks,
     ResourceOperations resources,
     VolumeOperations volumes,
     ContainerOperations containers,
     UsageOperations usage,
+    AutoscaleOperations autoscale,
     StatusOperations status,
     AuditOperations audit,
     TokenOperations tokens,
     GitSourceOperations git,
     KeyOperations keys,
     RouteOperations routes,
+    JobOperations jobs,
     NetworkCheckOperations networkCheck) {
 
   /** Provides the operations of a node to its clients. */
@@ -68,17 +71,20 @@ public record Operations(
           new CaOperations(authorizer),
           new NodeOperations(authorizer),
           new ServiceOperations(authorizer, images),
+          new RebalanceOperations(authorizer),
           new StackOperations(authorizer, images),
           new ResourceOperations(authorizer),
           new VolumeOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),
           new UsageOperations(authorizer, usage),
+          new AutoscaleOperations(authorizer, daemons, clock),
           new StatusOperations(authorizer, nodeChecker, clock),
           new AuditOperations(authorizer, daemons),
           new TokenOperations(authorizer),
           new GitSourceOperations(authorizer, git, images),
           new KeyOperations(authorizer),
           new RouteOperations(authorizer),
+          new JobOperations(authorizer),
           new NetworkCheckOperations(authorizer, networkChecker));
     };
   }

@@ -71,6 +71,7 @@ public final class NativeApi implements AutoCloseable {
     routes.addAll(ApplySetRoutes.all());
     routes.addAll(GitSourceRoutes.all());
     routes.addAll(ProxyRoutes.all());
+    routes.addAll(JobRoutes.all());
     routes.addAll(ObjectRoutes.all());
     routes.addAll(VolumeRoutes.all());
     routes.addAll(ContainerRoutes.all());

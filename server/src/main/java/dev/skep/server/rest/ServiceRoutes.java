@@ -10,8 +10,10 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.RebalanceView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.view.RebalanceViews;
 import dev.skep.server.ops.view.RouteViews;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.StackViews;
@@ -61,6 +63,17 @@ final class ServiceRoutes {
             context -> context.ops().services().rollback(context.ref(), context.force())),
         new Command(
             DELETE, "/services/{ref}", context -> context.ops().services().remove(context.ref())),
+        new Read(
+            "/services/{ref}/rebalance",
+            (state, context) -> RebalanceViews.of(state, service(state, context))),
+        new Command(
+            POST,
+            "/services/{ref}/rebalance",
+            context -> context.ops().rebalancing().rebalance(context.ref(), isDryRun(context))),
+        new Command(
+            POST,
+            "/rebalance",
+            context -> context.ops().rebalancing().rebalanceAll(isDryRun(context))),
         new Read("/tasks", ServiceRoutes::tasks),
         new Read(
             "/tasks/{ref}",
@@ -76,6 +89,10 @@ final class ServiceRoutes {
   private static CompletionStage<?> update(RequestContext context) {
     ServiceView.UpdateRequest body = context.body(ServiceView.UpdateRequest.class);
     return context.ops().services().update(context.ref(), body, context.force());
+  }
+
+  private static boolean isDryRun(RequestContext context) {
+    return context.body(RebalanceView.StartRequest.class).dryRun();
   }
 
   private static CompletionStage<?> scale(RequestContext context) {

@@ -139,7 +139,9 @@ final class SwarmRoutes {
         .swarm()
         .update(spec ->
             spec.withEncryptNetworks(
-                Objects.requireNonNullElse(body.encryptNetworks(), spec.encryptNetworks())))
+                    Objects.requireNonNullElse(body.encryptNetworks(), spec.encryptNetworks()))
+                .withAutoRebalance(
+                    Objects.requireNonNullElse(body.autoRebalance(), spec.autoRebalance())))
         .thenApply(_ -> Map.of());
   }
 

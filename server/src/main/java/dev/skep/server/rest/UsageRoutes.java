@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** API routes for the resource usage of nodes and tasks. */
+/** API routes for the resource usage of nodes and tasks, and for the autoscaler. */
 final class UsageRoutes {
   private UsageRoutes() {}
 
@@ -17,6 +17,11 @@ final class UsageRoutes {
         new Command(GET, "/usage", UsageRoutes::clusterUsage),
         new Command(
             GET, "/tasks/{ref}/usage", context -> context.ops().usage().ofTask(context.ref())),
+        new Command(GET, "/services/{ref}/autoscale", UsageRoutes::autoscale),
+        new Command(
+            GET,
+            "/node/requests",
+            context -> CompletableFuture.completedStage(context.ops().autoscale().localRequests())),
         new Command(
             GET,
             "/node/usage",
@@ -27,6 +32,11 @@ final class UsageRoutes {
             context ->
                 CompletableFuture.completedStage(
                     context.ops().usage().ofLocalTask(context.pathParam("task")))));
+  }
+
+  private static CompletionStage<?> autoscale(RequestContext context) {
+    boolean local = context.queryParam("local").equals(Optional.of("true"));
+    return context.ops().autoscale().status(context.ref(), local);
   }
 
   private static CompletionStage<?> clusterUsage(RequestContext context) {

@@ -1,5 +1,6 @@
 import { patch, path, post } from './api.js';
 import { ActionButtons, command, DialogButton } from './actions.js';
+import { Autoscale } from './autoscale.js';
 import { Timeline } from './events.js';
 import { manages } from './identity.js';
 import { Logs } from './logs.js';
@@ -50,6 +51,7 @@ export function ServiceView({ feed, cluster, name }) {
     <${RouteLinks} cluster=${cluster} kind="service" name=${service.id} version=${service.version} />
     ${failed && html`<${Failure} key=${failed.id} title="Last failure" task=${failed} expanded=${isRelevant(failed, service.health)} />`}
     <${Rollout} service=${service} tasks=${tasks} />
+    ${service.mode === 'replicated' && html`<${Autoscale} key=${service.id} service=${service} />`}
     <${Configuration} service=${service} />
     <${Logs} kind="service" objectId=${service.id} stack=${service.stack} />
     <${Timeline} feed=${feed} kind="service" objectRef=${service.name} />

@@ -62,6 +62,8 @@ class RouteAccessTest {
           secrets: [key]
           configs: [settings]
           volumes: ["data:/data"]
+      jobs:
+        report: {image: report:1, triggers: {manual: true}}
       volumes: {data: {}}
       secrets: {key: {environment: SECRET}}
       configs: {settings: {content: canary-config}}

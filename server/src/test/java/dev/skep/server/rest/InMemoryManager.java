@@ -2,11 +2,13 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
+import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Backup;
@@ -20,6 +22,7 @@ import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.controllers.Observations;
@@ -400,7 +403,10 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   }
 
   private Optional<Mutation> simulateAgent(Task task) {
-    if (task.desired().isAfter(TaskState.RUNNING)) {
+    if (task.desired() == TaskState.COMPLETE
+        && store.state().spec(task.service()).filter(ServiceSpec::isTriggeredJob).isPresent()) {
+      return Optional.of(report(task, TaskState.COMPLETE, "finished", ""));
+    } else if (task.desired().isAfter(TaskState.RUNNING)) {
       return Optional.of(report(task, TaskState.SHUTDOWN, "shutdown", ""));
     } else if (task.desired() != TaskState.RUNNING || task.state() == TaskState.RUNNING) {
       return Optional.empty();
@@ -548,6 +554,16 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   @Override
   public void acceptExpiredCertificates(Duration duration) {
     // This manager has no TLS connections.
+  }
+
+  @Override
+  public Optional<ProxyTraffic> traffic() {
+    return Optional.empty();
+  }
+
+  @Override
+  public Optional<AutoscaleView> autoscaleStatus(Id service) {
+    return Optional.empty();
   }
 
   @Override

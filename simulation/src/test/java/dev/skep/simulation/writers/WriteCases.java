@@ -15,6 +15,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Slot;
@@ -52,6 +53,8 @@ final class WriteCases {
       case Mutation.Put(ServiceRevision revision)
           when ProxyService.isProxy(revision.spec().name()) ->
           writeCase("ServiceRevision", "the proxy", mutation);
+      case Mutation.Put(Service service) when service.jobHistory() != null ->
+          writeCase("Service.jobHistory", ALWAYS, mutation);
       case Mutation.Put(Service ignored) -> writeCase("Service", UPDATE_FAILED, mutation);
       case Mutation.Put(ServiceRevision ignored) ->
           writeCase("ServiceRevision", UPDATE_FAILED, mutation);
@@ -82,6 +85,7 @@ final class WriteCases {
       case Mutation.DescribeNode ignored -> writeCase("Node.description", ALWAYS, mutation);
       case Mutation.ReportUpdate report ->
           writeCase("Service.update", updateCondition(report, state), mutation);
+      case Mutation.ReportRebalance _ -> writeCase("Service.rebalance", ALWAYS, mutation);
       case Mutation.AllocateNetwork ignored -> writeCase("Network.status", "unallocated", mutation);
       case Mutation.AllocateLoadBalancers ignored ->
           writeCase("Network.status", "node set changed", mutation);
@@ -119,12 +123,22 @@ final class WriteCases {
   }
 
   private static String creationCondition(Task task, ClusterState state) {
+    if (task.moveTarget() != null) {
+      return "moves a task";
+    }
     return newestDesiredTask(state, SlotId.of(task))
         .map(current -> replacementCondition(current, state))
         .orElseGet(() -> emptySlotCondition(task, state));
   }
 
+  private static boolean isTriggeredJob(Id service, ClusterState state) {
+    return state.spec(service).filter(ServiceSpec::isTriggeredJob).isPresent();
+  }
+
   private static String emptySlotCondition(Task task, ClusterState state) {
+    if (isTriggeredJob(task.service(), state)) {
+      return "a triggered job";
+    }
     if (isJob(task.service(), state)) {
       return "the job is incomplete";
     }
@@ -174,6 +188,11 @@ final class WriteCases {
   private static String desiredStateCondition(Mutation.SetDesiredState change, ClusterState state) {
     Task task = state.task(change.task()).orElseThrow();
     boolean job = isJob(task.service(), state);
+    if (isTriggeredJob(task.service(), state) && !isDead(task.id(), state)) {
+      return change.desired() == TaskState.REMOVE
+          ? "remove: triggered job"
+          : "shutdown: the run finished";
+    }
     return switch (change.desired()) {
       case SHUTDOWN -> shutdownCondition(task, job, state);
       case REMOVE ->
@@ -183,6 +202,9 @@ final class WriteCases {
   }
 
   private static String shutdownCondition(Task task, boolean job, ClusterState state) {
+    if (Slot.of(state, SlotId.of(task)).isMoving()) {
+      return "shutdown: a move ended";
+    }
     if (isOnIneligibleNode(task, state)) {
       return job ? "shutdown: job node ineligible" : "shutdown: node ineligible";
     }

@@ -10,6 +10,8 @@ import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.JobAdmission;
+import dev.skep.admission.service.RebalanceAdmission;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.Bytes;
@@ -24,6 +26,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -166,6 +169,7 @@ class WritersTest {
           "Task.slot",
           "Task.slotNode",
           "Task.partOfRollout",
+          "Task.moveTarget",
           "Task.precedingFailures",
           "Task.abandonedInRevision",
           // Written together with the desired state when the task is evicted.
@@ -276,6 +280,8 @@ class WritersTest {
     adoptAndTakeOverVolume(cluster);
     concludeSync(cluster);
     addAndRemoveRoute(cluster);
+    runTriggeredJob(cluster);
+    rebalanceOntoNewNode(cluster);
     cluster.request((state, request) -> StackAdmission.remove(state, request, SHOP));
     cluster.commit(
         List.of(
@@ -425,6 +431,21 @@ class WritersTest {
     cluster.settle();
   }
 
+  private static void runTriggeredJob(RecordingCluster cluster) {
+    ServiceSpec spec =
+        SpecModifier.constraints("node.hostname == none")
+            .apply(Samples.spec("report", 1))
+            .withMode(new ServiceSpec.Mode.ReplicatedJob(0, 0))
+            .withJob(JobSpec.DEFAULTS.withTimeout(Duration.ofSeconds(1)));
+    cluster.request((state, request) -> ServiceAdmission.create(state, request, spec));
+    cluster.request((state, request) -> JobAdmission.run(state, request, "report"));
+    cluster.settle();
+    cluster.advanceTime(Duration.ofSeconds(1));
+    cluster.settle();
+    cluster.request((state, request) -> ServiceAdmission.remove(state, request, "report"));
+    cluster.settle();
+  }
+
   private static void addAndRemoveRoute(RecordingCluster cluster) {
     ServiceSpec spec = Samples.spec("site", 1).withRoutes(List.of(Route.of("site.test", 80)));
     cluster.request((state, request) -> ServiceAdmission.create(state, request, spec));
@@ -432,6 +453,20 @@ class WritersTest {
     Metadata meta = Metadata.of(Samples.id("certificate"), "site.test", Map.of());
     cluster.commit(List.of(new Mutation.Put(new RouteCertificate(meta, null, null, null))));
     cluster.request((state, request) -> ServiceAdmission.remove(state, request, "site"));
+    cluster.settle();
+  }
+
+  private static void rebalanceOntoNewNode(RecordingCluster cluster) {
+    cluster.request(
+        (state, request) -> ServiceAdmission.create(state, request, Samples.spec("wide", 4)));
+    cluster.settle();
+    Node added = Samples.node("n3");
+    cluster.commit(List.of(new Mutation.Put(added)));
+    cluster.observeNode(added, Duration.ofDays(30));
+    cluster.request((state, request) ->
+        RebalanceAdmission.start(request, List.of(ObjectLookup.service(state, "wide"))));
+    cluster.settle();
+    cluster.request((state, request) -> ServiceAdmission.remove(state, request, "wide"));
     cluster.settle();
   }
 

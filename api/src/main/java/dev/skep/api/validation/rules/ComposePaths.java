@@ -62,6 +62,13 @@ public final class ComposePaths {
           Map.entry(CONTAINER + "log.name", "logging.driver"),
           Map.entry("dependencies", "depends_on"),
           Map.entry("routes", "x-skep.routes"),
+          Map.entry("job", "triggers.schedule"),
+          Map.entry("job.manual", "triggers.manual"),
+          Map.entry("job.timeout", "x-skep.timeout"),
+          Map.entry("job.history", "x-skep.history"),
+          Map.entry("autoscale", "x-skep.autoscale"),
+          Map.entry("autoscale.cpuPercent", "x-skep.autoscale.cpu"),
+          Map.entry("autoscale.memoryPercent", "x-skep.autoscale.memory"),
           Map.entry(CONTAINER + "engine", ""),
           Map.entry(ENGINE + "deviceRequests", "deploy.resources.reservations.devices"),
           Map.entry(ENGINE + "deviceRules", "device_cgroup_rules"),
@@ -96,7 +103,12 @@ public final class ComposePaths {
 
   /** Prefixes of the model paths at which zero and false are the defaults. */
   private static final List<String> OPTIONAL_PATHS =
-      List.of(ENGINE, CONTAINER + "mounts.", CONTAINER + "healthCheck.", "dependencies.restart");
+      List.of(
+          "autoscale.",
+          ENGINE,
+          CONTAINER + "mounts.",
+          CONTAINER + "healthCheck.",
+          "dependencies.restart");
 
   private ComposePaths() {}
 
@@ -123,7 +135,7 @@ public final class ComposePaths {
 
   /**
    * Returns whether a value only means that the user did not set an option of the engine, a mount,
-   * the health check, or a dependency.
+   * the health check, a dependency, or the autoscaler.
    */
   public static boolean isUnset(String modelPath, Object value) {
     boolean empty = value instanceof Number number ? number.longValue() == 0 : value.equals(false);

@@ -89,9 +89,28 @@ public enum Rule {
   ROUTE_TLS_CONFLICT(
       "all routes for %s must have the same 'tls', 'tls_certificate' and 'tls_key', because a host"
           + " has one certificate"),
+  TRIGGERED_JOB_REPLICAS(
+      "a job with triggers has no replicas or completions; start a run with 'skep job run'"),
   ROUTE_ON_JOB("'routes' apply only to long-running services, not to jobs"),
   ROUTE_WITHOUT_NETWORK(
       "the proxy cannot reach a service on network %s; remove the routes or use an overlay network"),
+  AUTOSCALE_MODE("'autoscale' applies only to replicated services, not to global services or jobs"),
+  AUTOSCALE_SINGLETON("a singleton has at most one replica; remove 'autoscale' or 'singleton'"),
+  AUTOSCALE_PINNED(
+      "cannot autoscale a service with a pinned volume, because its replicas would not share the"
+          + " data; remove 'autoscale', or set the volume label dev.skep.pin to \"false\" if each"
+          + " node can have its own copy"),
+  AUTOSCALE_MIN("'min' must be at least 1; to stop an autoscaled service, scale it to 0"),
+  AUTOSCALE_BOUNDS("'min' (%s) must not be greater than 'max' (%s)"),
+  AUTOSCALE_TARGET("'autoscale' needs a target: set 'cpu', 'memory' or 'requests_per_second'"),
+  AUTOSCALE_RESOURCE(
+      "the '%1$s' target is a percentage of a reservation or limit; set"
+          + " deploy.resources.reservations.%2$s or deploy.resources.limits.%2$s"),
+  AUTOSCALE_UNREACHABLE(
+      "the '%s' target of %s%% is not below the limit in deploy.resources.limits, so the service"
+          + " would never scale up; lower the target or raise the limit"),
+  AUTOSCALE_ROUTE("'requests_per_second' counts the requests of routes; add one to x-skep.routes"),
+  AUTOSCALE_WINDOW("'%s' must be between 0s and 1h"),
   REPLICAS("Number of replicas must be non-negative", "'replicas' must not be negative"),
   MAX_TASKS("%s %s exceed the limit of " + ServiceRules.MAX_REPLICAS),
   CONCURRENT_TASKS(

@@ -77,6 +77,7 @@ public final class ServiceRules {
         Rule.INGRESS_ATTACHMENT);
     PredefinedNetworkRules.check(spec, violations);
     RouteRules.check(spec, violations);
+    AutoscaleRules.check(spec, violations);
     checkTaskCount();
   }
 
@@ -164,6 +165,10 @@ public final class ServiceRules {
       }
       case Mode.Global _, Mode.GlobalJob _ -> {}
     }
+    violations.require(
+        !spec.isTriggeredJob() || spec.mode().equals(new Mode.ReplicatedJob(0, 0)),
+        "mode.replicas",
+        Rule.TRIGGERED_JOB_REPLICAS);
     IsolationRules.check(spec, violations);
   }
 

@@ -23,9 +23,20 @@ public final class ComposeValues {
           "startInterval",
           "stopGracePeriod",
           "stopAfter",
+          "scaleUpWindow",
+          "scaleDownWindow",
           "lease");
   private static final Set<String> ENUM_COMPONENTS =
-      Set.of("onFailure", "order", "condition", "type", "mode", "protocol", "pull");
+      Set.of(
+          "onFailure",
+          "order",
+          "condition",
+          "type",
+          "mode",
+          "protocol",
+          "pull",
+          "concurrency",
+          "missedFires");
 
   private ComposeValues() {}
 

@@ -79,7 +79,14 @@ public final class ServiceCodec {
             DEFAULTS
                 .withTask(DEFAULTS.task().withContainer(container).withIsolation(task.isolation()))
                 .withDependencies(current.dependencies())
-                .withRoutes(current.routes()));
+                .withRoutes(current.routes())
+                .withJob(current.job())
+                .withAutoscale(current.autoscale()));
+    // Clients that edit the spec that they have read, such as 'docker service scale', send back its
+    // runtime. 'docker stack deploy' builds the spec from a file, and must not reset the count.
+    if (tree.at("TaskTemplate").at("Runtime").text().isEmpty() && read.replicas().isPresent()) {
+      read = read.keepAutoscaledReplicas(current);
+    }
     ContainerSpec updated = read.task().container().withLocalBuild(task.container().localBuild());
     return read.withTask(read.task().withContainer(updated))
         .withPorts(withCurrentOptions(read.endpoint().ports(), current.endpoint().ports()));
@@ -132,7 +139,9 @@ public final class ServiceCodec {
             all -> Tree.of(all.stream().map(RecordMapper::write).toList()),
             list -> RecordMapper.readAll(list, Dependency.class)),
         value.routes(),
-        List.of());
+        value.job(),
+        List.of(),
+        value.autoscale());
   }
 
   private static Mode mode(FieldCodec codec, Mode value) {

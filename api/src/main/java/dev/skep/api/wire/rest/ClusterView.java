@@ -18,6 +18,7 @@ import java.util.Map;
  * @param subnetSize the prefix length of allocated subnets
  * @param dataPathPort the UDP port for container traffic between nodes
  * @param encryptNetworks whether all networks are encrypted, regardless of their options
+ * @param autoRebalance whether services are rebalanced after a node has joined or returned
  * @param autolock whether a manager needs the unlock key after a restart
  * @param certificateExpiry the validity period of node certificates, for example {@code 2160h}
  * @param rootRotationInProgress whether the root CA is being rotated
@@ -36,6 +37,7 @@ public record ClusterView(
     int subnetSize,
     int dataPathPort,
     boolean encryptNetworks,
+    boolean autoRebalance,
     boolean autolock,
     String certificateExpiry,
     boolean rootRotationInProgress,

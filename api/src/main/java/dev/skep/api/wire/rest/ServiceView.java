@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param id the service ID
  * @param name the service name
  * @param stack the stack that the service belongs to, or empty if none
- * @param mode {@code replicated}, {@code global}, {@code replicated-job}, or {@code global-job}
+ * @param mode {@code replicated}, {@code global}, {@code replicated-job}, {@code global-job}, or
+ *     {@code triggered-job}
  * @param running the number of running tasks on nodes that are not down
  * @param desired the desired number of running tasks. For a replicated job, this is the number of
  *     concurrent tasks. For a global service or job, it is the number of nodes that have or should
@@ -66,6 +67,9 @@ public record ServiceView(
     Instant updatedAt) {
   /** The phrase in {@code waitingOn} that identifies a published port that no node can open. */
   public static final String PORT_UNAVAILABLE = " is unavailable on every node";
+
+  /** The mode of a job that runs on a schedule or on request. */
+  public static final String TRIGGERED_JOB = "triggered-job";
 
   public ServiceView {
     ports = Immutable.list(ports);

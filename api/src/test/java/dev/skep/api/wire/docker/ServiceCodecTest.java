@@ -59,8 +59,10 @@ class ServiceCodecTest {
                             placement.spread(),
                             placement.maxReplicasPerNode(),
                             List.of("linux/arm64"))))
-            // Swarm's JSON has no routes. An update keeps the current ones.
+            // Swarm's JSON lacks these settings. An update keeps the current ones.
             .withRoutes(List.of())
+            .withJob(null)
+            .withAutoscale(null)
             .withSwarmSyntax(List.of());
     assertThat(ServiceCodec.read(roundTripJson(spec), InvalidFieldListener.THROW)).isEqualTo(spec);
   }

@@ -12,6 +12,7 @@ import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.KeyValues;
+import dev.skep.cli.command.base.RebalanceCommand;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
@@ -42,6 +43,7 @@ public final class NodeCommands extends CommandGroup {
     commands.put("update", Update::new);
     commands.put("promote", Promote::new);
     commands.put("demote", Demote::new);
+    commands.put("rebalance", Rebalance::new);
     commands.put("rm", Rm::new);
   }
 
@@ -270,6 +272,17 @@ public final class NodeCommands extends CommandGroup {
             printWarnings(this, daemon().delete(ForceOption.addTo(path(node), force)));
             println(node);
           });
+    }
+  }
+
+  @Command(
+      name = "rebalance",
+      description = "Spread the tasks of all replicated services evenly across the nodes")
+  static final class Rebalance extends RebalanceCommand {
+    @Override
+    public Integer call() throws InterruptedException {
+      start("/rebalance");
+      return awaitOutcomes();
     }
   }
 }

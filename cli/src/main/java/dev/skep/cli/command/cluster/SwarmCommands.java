@@ -252,6 +252,12 @@ public final class SwarmCommands extends CommandGroup {
     private @Nullable Boolean encryptNetworks;
 
     @Option(
+        names = "--auto-rebalance",
+        description =
+            "Rebalance services after a node joins or returns. To turn it off, use --auto-rebalance=false")
+    private @Nullable Boolean autoRebalance;
+
+    @Option(
         names = "--autolock",
         description =
             "Encrypt the managers' keys, so that a restarted manager needs an unlock key. To turn it off, use --autolock=false")
@@ -259,11 +265,11 @@ public final class SwarmCommands extends CommandGroup {
 
     @Override
     public Integer call() {
-      if (encryptNetworks == null && autolock == null) {
+      if (encryptNetworks == null && autoRebalance == null && autolock == null) {
         throw CliException.usage("specify a setting to change, such as --encrypt-networks");
       }
-      if (encryptNetworks != null) {
-        daemon().post("/swarm/update", new SwarmUpdateRequest(encryptNetworks));
+      if (encryptNetworks != null || autoRebalance != null) {
+        daemon().post("/swarm/update", new SwarmUpdateRequest(encryptNetworks, autoRebalance));
       }
       String instructions =
           autolock == null ? "" : AutolockCommands.update(daemon(), invocation(), autolock);

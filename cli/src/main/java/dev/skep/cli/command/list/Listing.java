@@ -8,6 +8,7 @@ import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.DecryptionKeyView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.IngressView;
+import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.NotificationView;
@@ -24,6 +25,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.text.GitSourceFormatter;
 import dev.skep.cli.text.HistoryTable;
 import dev.skep.cli.text.IngressFormatter;
+import dev.skep.cli.text.JobTables;
 import dev.skep.cli.text.ListFields;
 import dev.skep.cli.text.NodeTable;
 import dev.skep.cli.text.ObjectTables;
@@ -206,6 +208,22 @@ public record Listing<T extends Record>(
           (sets, wide, now) -> ObjectTables.sets(sets, now),
           ApplySetView::name,
           ApplySetView::name);
+
+  public static final Listing<JobView> JOBS =
+      ofTable(
+          "job",
+          JobView.class,
+          (jobs, wide, now) -> JobTables.jobs(jobs, now),
+          JobView::name,
+          JobView::name);
+
+  public static final Listing<JobView.RunView> JOB_RUNS =
+      ofTable(
+          "run",
+          JobView.RunView.class,
+          (runs, wide, now) -> JobTables.runs(runs, now),
+          run -> String.valueOf(run.number()),
+          run -> String.valueOf(run.number()));
 
   public static final Listing<ClusterView> CLUSTERS =
       ofTable(

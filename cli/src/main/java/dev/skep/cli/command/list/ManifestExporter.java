@@ -139,7 +139,8 @@ public final class ManifestExporter {
         "addressPools",
         "subnetSize",
         "certificateExpiry",
-        "encryptNetworks");
+        "encryptNetworks",
+        "autoRebalance");
   }
 
   /** Returns the spec of a network, omitting default values. */

@@ -12,6 +12,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.RebalanceCommand;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.logs.ServiceLogsCommand;
 import dev.skep.cli.command.manifest.ProblemFormatter;
@@ -35,6 +36,7 @@ public final class ServiceCommands extends CommandGroup {
     commands.put("logs", ServiceLogsCommand::new);
     commands.put("scale", Scale::new);
     commands.put("rollback", Rollback::new);
+    commands.put("rebalance", Rebalance::new);
     commands.put("rm", Rm::new);
   }
 
@@ -167,6 +169,19 @@ public final class ServiceCommands extends CommandGroup {
       println(service);
       return convergeOptions.awaitConvergence(
           invocation(), daemon, List.of(WaitOptions.CommittedChange.of(service, report)));
+    }
+  }
+
+  @Command(name = "rebalance", description = "Spread the tasks of services evenly across the nodes")
+  static final class Rebalance extends RebalanceCommand {
+    @Parameters(paramLabel = "SERVICE", arity = "1..*", description = "Service name or ID")
+    private List<String> services = new ArrayList<>();
+
+    @Override
+    public Integer call() throws InterruptedException {
+      int code =
+          forEachArgument(services, name -> start(DaemonClient.servicePath(name) + "/rebalance"));
+      return Math.max(code, awaitOutcomes());
     }
   }
 

@@ -3,6 +3,7 @@ package dev.skep.server.cluster.membership;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.tunnel.TunnelTarget;
+import dev.skep.server.leader.autoscale.LoadSource;
 import dev.skep.server.leader.git.SourceSynchronizer;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.store.atomix.transport.RejectionLogger;
@@ -26,6 +27,7 @@ import java.time.InstantSource;
  * @param tunnelTarget the local endpoints that managers can reach through tunnels
  * @param volumes connects a manager to the volumes of any node
  * @param gitSync applies the commits of Git sources while this node is the leader
+ * @param load measures the load of autoscaled services while this node is the leader
  * @param api the handler that serves the API to other managers, and authenticates users
  * @param rejections logs rejected connections on all ports
  * @param auditLog records changes and rejected requests
@@ -43,6 +45,7 @@ public record NodeEnvironment(
     TunnelTarget tunnelTarget,
     NodeVolumes.Connector volumes,
     SourceSynchronizer.Factory gitSync,
+    LoadSource load,
     Handler<HttpServerRequest> api,
     RejectionLogger rejections,
     AuditLog auditLog,

@@ -1,16 +1,19 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Backup;
 import dev.skep.api.value.UnlockKey;
+import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -99,6 +102,12 @@ public interface NodeLifecycle {
    *     cluster
    */
   UsageMeter usage();
+
+  /** Returns the traffic of this node's proxy, or empty if it has none. */
+  Optional<ProxyTraffic> traffic();
+
+  /** Returns this manager's autoscaling status for a service, which only the leader has. */
+  Optional<AutoscaleView> autoscaleStatus(Id service);
 
   /**
    * Returns this node's disk usage and certificates. May block briefly.

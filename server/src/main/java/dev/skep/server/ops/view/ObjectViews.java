@@ -217,6 +217,7 @@ public final class ObjectViews {
         spec.subnetSize(),
         spec.dataPathPort(),
         spec.encryptNetworks(),
+        spec.autoRebalance(),
         cluster.unlockKey() != null,
         formatDuration(spec.certificateExpiry()),
         cluster.trust().rotation() != null,

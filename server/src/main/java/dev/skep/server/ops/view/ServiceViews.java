@@ -143,7 +143,7 @@ public final class ServiceViews {
         service.id().toString(),
         service.meta().name(),
         ObjectViews.stackOf(service),
-        mode(spec.mode()),
+        spec.isTriggeredJob() ? ServiceView.TRIGGERED_JOB : mode(spec.mode()),
         count.running,
         count.desired,
         count.completed,
@@ -277,11 +277,13 @@ public final class ServiceViews {
         state
             .tasksOfService(service.id())
             .filter(task -> task.state() == TaskState.RUNNING && !isOnDownNode(state, task))
-            .filter(task -> !spec.isJob() || runRevisions.contains(task.revision()))
+            .filter(task ->
+                !spec.isJob() || spec.isTriggeredJob() || runRevisions.contains(task.revision()))
             .count();
     return switch (spec.mode()) {
       case Mode.Replicated replicated -> new TaskCounts(running, replicated.replicas(), 0);
       case Mode.Global _ -> new TaskCounts(running, globalSlots(state, service, spec).size(), 0);
+      case Mode.ReplicatedJob _ when spec.isTriggeredJob() -> new TaskCounts(running, running, 0);
       case Mode.ReplicatedJob job ->
           new TaskCounts(
               running, job.maxConcurrent(), completed(state, service, runRevisions).size());

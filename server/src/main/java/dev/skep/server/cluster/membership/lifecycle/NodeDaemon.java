@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -9,6 +10,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.audit.AuditLog;
@@ -439,6 +441,16 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public UsageMeter usage() {
     return currentMember().agent().usage();
+  }
+
+  @Override
+  public Optional<ProxyTraffic> traffic() {
+    return currentMember().agent().traffic();
+  }
+
+  @Override
+  public Optional<AutoscaleView> autoscaleStatus(Id service) {
+    return manager().autoscaler().status(service);
   }
 
   @Override

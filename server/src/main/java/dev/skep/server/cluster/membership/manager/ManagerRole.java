@@ -19,6 +19,7 @@ import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.server.leader.autoscale.AutoscaleWorker;
 import dev.skep.server.leader.certificate.CertificateWorker;
 import dev.skep.server.leader.git.GitSyncWorker;
 import dev.skep.server.leader.git.PushWebhook;
@@ -176,6 +177,7 @@ public final class ManagerRole implements AutoCloseable {
     GitSyncWorker git = register(new GitSyncWorker(access, environment.gitSync(), clock));
     CertificateWorker certificates =
         register(new CertificateWorker(access, clock, environment.random()));
+    AutoscaleWorker autoscaler = register(new AutoscaleWorker(access, environment.load(), clock));
     ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
     KeyFileUpdater keyFiles =
         register(new KeyFileUpdater(store::state, startup::isReady, files, key, executor));
@@ -188,6 +190,7 @@ public final class ManagerRole implements AutoCloseable {
               mover.committed(committed);
               git.committed(committed);
               certificates.committed(committed);
+              autoscaler.committed(committed);
               keyFiles.committed(committed);
             },
             () -> {
@@ -195,11 +198,13 @@ public final class ManagerRole implements AutoCloseable {
               mover.reconcile();
               git.reconcile();
               certificates.reconcile();
+              autoscaler.reconcile();
               keyFiles.request();
             }));
     register(store.leadership().listen(_ -> mover.reconcile()));
     register(store.leadership().listen(_ -> git.reconcile()));
     register(store.leadership().listen(_ -> certificates.reconcile()));
+    register(store.leadership().listen(_ -> autoscaler.reconcile()));
     Notifier notifier =
         register(
             new Notifier(
@@ -225,7 +230,7 @@ public final class ManagerRole implements AutoCloseable {
                 environment.auditLog()));
     server.listen(HostPort.parse(record.get().listenAddress(), 0));
     driver.start();
-    manager = Optional.of(new RunningManager(store, access, cipher, startup, keyFiles));
+    manager = Optional.of(new RunningManager(store, access, cipher, startup, keyFiles, autoscaler));
     error = "";
     LOG.atInfo()
         .addKeyValue("listen", record.get().listenAddress())

@@ -3,6 +3,7 @@ package dev.skep.server.cluster.membership.manager;
 import dev.skep.api.store.Store;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.leader.autoscale.AutoscaleWorker;
 import dev.skep.store.atomix.AtomixStore;
 import dev.skep.store.atomix.ManagerAlarms;
 
@@ -14,13 +15,15 @@ import dev.skep.store.atomix.ManagerAlarms;
  * @param cipher encrypts and decrypts the secrets in the cluster state
  * @param startup the manager's startup progress
  * @param keyFiles applies the autolock setting to this manager's key files
+ * @param autoscaler scales services while this manager is the leader
  */
 public record RunningManager(
     AtomixStore atomix,
     ClusterAccess access,
     EnvelopeCipher cipher,
     ManagerStartup startup,
-    KeyFileUpdater keyFiles) {
+    KeyFileUpdater keyFiles,
+    AutoscaleWorker autoscaler) {
   /** Returns the store, which provides the cluster state and the current leader. */
   public Store store() {
     return atomix;

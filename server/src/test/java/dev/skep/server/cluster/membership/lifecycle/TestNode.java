@@ -19,6 +19,7 @@ import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.ops.usage.NodeLoadSource;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
@@ -75,6 +76,9 @@ final class TestNode implements AutoCloseable {
                 _ -> {
                   throw new IllegalStateException("test nodes have no Git sources");
                 },
+                new NodeLoadSource(() -> {
+                  throw new IllegalStateException("test nodes have no autoscaled services");
+                }),
                 request -> request.response().end("api"),
                 rejections,
                 new InMemoryAuditLog(),

@@ -1,0 +1,76 @@
+package dev.skep.admission.service;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.JobSpec;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.ClusterState;
+import java.util.List;
+import java.util.Optional;
+
+/** Admits the requests that start, suspend and resume {@linkplain JobSpec triggered jobs}. */
+public final class JobAdmission {
+  private JobAdmission() {}
+
+  /** Returns the service of a triggered job, or rejects a reference to another service. */
+  public static Service find(ClusterState state, String reference) {
+    Service service = ObjectLookup.service(state, reference);
+    specOf(state, service);
+    return service;
+  }
+
+  private static JobSpec specOf(ClusterState state, Service service) {
+    return state
+        .spec(service.id())
+        .map(ServiceSpec::job)
+        .orElseThrow(() ->
+            Rejection.invalid(
+                "service %s is not a job with triggers; list the jobs with 'skep job ls'"
+                    .formatted(service.meta().name())));
+  }
+
+  /** Queues a run. The job's concurrency policy applies, but its suspension does not. */
+  public static AdmittedRequest run(ClusterState state, Request request, String reference) {
+    Service service = ObjectLookup.service(state, reference);
+    JobSpec job = specOf(state, service);
+    String name = service.meta().name();
+    if (!job.manual()) {
+      throw Rejection.failedPrecondition(
+          "job " + name + " runs only on its schedule; remove 'manual: false' from its triggers");
+    }
+    JobHistory history = service.jobHistoryOrEmpty();
+    Optional<JobHistory.Run> blocking = history.blockingRun(job.concurrency());
+    if (blocking.isPresent()) {
+      throw Rejection.failedPrecondition(
+          "run %d of job %s is %s; wait until it has finished"
+              .formatted(blocking.get().number(), name, blocking.get().state().wireName()));
+    }
+    JobHistory queued = history.enqueue(null);
+    TransactionBuilder tx = new TransactionBuilder(request, "job run");
+    tx.update(service, service.withJobHistory(queued), false, List.of());
+    return tx.event(service, "JobRunRequested", "requested run " + queued.runs().getLast().number())
+        .build();
+  }
+
+  /** Suspends or resumes a schedule. Due times that pass during a suspension never run. */
+  public static AdmittedRequest setSuspended(
+      ClusterState state, Request request, String reference, boolean suspended) {
+    Service service = find(state, reference);
+    JobHistory history = service.jobHistoryOrEmpty();
+    TransactionBuilder tx =
+        new TransactionBuilder(request, suspended ? "job suspend" : "job resume");
+    if (history.suspended() == suspended) {
+      tx.reportUnchanged(service);
+      return tx.build();
+    }
+    tx.update(service, service.withJobHistory(history.withSuspended(suspended)), false, List.of());
+    return suspended
+        ? tx.event(service, "JobSuspended", "suspended the schedule").build()
+        : tx.event(service, "JobResumed", "resumed the schedule").build();
+  }
+}

@@ -1,0 +1,137 @@
+package dev.skep.cli.command.service;
+
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.JobView;
+import dev.skep.api.wire.rest.JobView.RunView;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.list.ListCommand;
+import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.command.logs.JobLogsCommand;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements the {@code skep job} commands. */
+@Command(name = "job", description = "Manage scheduled and manual jobs")
+public final class JobCommands extends CommandGroup {
+  public JobCommands() {
+    commands.put("history", History::new);
+    commands.put("logs", JobLogsCommand::new);
+    commands.put("ls", Ls::new);
+    commands.put("resume", Resume::new);
+    commands.put("run", Run::new);
+    commands.put("suspend", Suspend::new);
+  }
+
+  @Command(name = "ls", aliases = "list", description = "List jobs with their next and last runs")
+  static final class Ls extends ListCommand {
+    @Option(names = "--stack", paramLabel = "STACK", description = "Only list a stack's jobs")
+    private String stack = "";
+
+    @Override
+    public Integer call() {
+      String path = Listing.JOBS.path() + "?stack=" + DaemonClient.encode(stack);
+      return list(Listing.JOBS, path, _ -> true);
+    }
+  }
+
+  @Command(name = "history", description = "List the runs of a job")
+  static final class History extends ListCommand {
+    @Parameters(paramLabel = "JOB", description = "Name of the job")
+    private String name = "";
+
+    @Override
+    public Integer call() {
+      print(Listing.JOB_RUNS, read(Listing.JOBS.path(name)).at("runs"));
+      return ok();
+    }
+  }
+
+  @Command(name = "run", description = "Start a run of a job now")
+  static final class Run extends ClientCommand {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+    @Parameters(paramLabel = "JOB", description = "Name of the job")
+    private String name = "";
+
+    @Option(names = "--wait", description = "Wait for the run, and exit with an error if it fails")
+    private boolean waits;
+
+    @Override
+    public Integer call() throws InterruptedException {
+      String path = Listing.JOBS.path(name);
+      RunView run =
+          RecordMapper.read(daemon().post(path + "/run"), JobView.class).runs().getFirst();
+      String label = "run " + run.number() + " of job " + name;
+      println("Requested " + label + ".");
+      if (!waits) {
+        return ok();
+      }
+      DaemonClient cluster = clusterClient();
+      while (run.finishedAt() == null) {
+        invocation().sleeper().sleep(POLL_INTERVAL);
+        run = find(cluster.get(path, JobView.class), run);
+      }
+      if (!run.state().equals("succeeded")) {
+        throw CliException.failed(
+            "%s failed: %s; see 'skep job logs %s --run %d'"
+                .formatted(label, run.message(), name, run.number()));
+      }
+      println("Run " + run.number() + " succeeded.");
+      return ok();
+    }
+
+    /** Returns the new status of a run. A manager that lags behind might not have the run yet. */
+    private RunView find(JobView job, RunView known) {
+      if (!job.runs().isEmpty() && job.runs().getLast().number() > known.number()) {
+        throw CliException.failed(
+            "run %d is no longer in the history of job %s".formatted(known.number(), name));
+      }
+      return job.runs().stream()
+          .filter(run -> run.number() == known.number())
+          .findFirst()
+          .orElse(known);
+    }
+  }
+
+  @Command(name = "suspend", description = "Stop starting the scheduled runs of jobs")
+  static final class Suspend extends ScheduleCommand {
+    Suspend() {
+      super("/suspend");
+    }
+  }
+
+  @Command(name = "resume", description = "Resume the schedules of suspended jobs")
+  static final class Resume extends ScheduleCommand {
+    Resume() {
+      super("/resume");
+    }
+  }
+
+  abstract static class ScheduleCommand extends ClientCommand {
+    @Parameters(paramLabel = "JOB", arity = "1..*", description = "Names of the jobs")
+    private List<String> names = new ArrayList<>();
+
+    private final String action;
+
+    ScheduleCommand(String action) {
+      this.action = action;
+    }
+
+    @Override
+    public Integer call() {
+      return forEachArgument(
+          names,
+          name -> {
+            daemon().post(Listing.JOBS.path(name) + action);
+            println(name);
+          });
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package dev.skep.cli.text;
+
+import dev.skep.api.wire.rest.JobView;
+import dev.skep.api.wire.rest.JobView.RunView;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** Formats triggered jobs and their runs. */
+public final class JobTables {
+  private static final DateTimeFormatter LOCAL_TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm", Locale.ROOT);
+
+  private JobTables() {}
+
+  /** Builds the table of jobs. The next run is shown in the time zone of the schedule. */
+  public static TextTable jobs(List<JobView> jobs, Instant now) {
+    TextTable table = TextTable.of("NAME", "SCHEDULE", "TIME ZONE", "NEXT RUN", "LAST RUN");
+    for (JobView job : jobs) {
+      boolean scheduled = !job.schedule().isEmpty();
+      table.addRow(
+          job.name(),
+          scheduled ? job.schedule() : "manual",
+          scheduled ? job.timezone() : "",
+          nextRun(job),
+          job.runs().isEmpty() ? "never" : lastRun(job.runs().getFirst(), now));
+    }
+    return table;
+  }
+
+  private static String nextRun(JobView job) {
+    @Nullable Instant next = job.nextRunAt();
+    if (next == null) {
+      return job.suspended() ? "suspended" : "";
+    }
+    return LOCAL_TIME.format(next.atZone(ZoneId.of(job.timezone())));
+  }
+
+  private static String lastRun(RunView run, Instant now) {
+    return (run.state() + " " + ago(run.finishedAt(), now)).strip();
+  }
+
+  /** Builds the table of a job's runs. */
+  public static TextTable runs(List<RunView> runs, Instant now) {
+    TextTable table = TextTable.of("RUN", "DUE", "STARTED", "DURATION", "STATE", "MESSAGE");
+    for (RunView run : runs) {
+      table.addRow(
+          String.valueOf(run.number()),
+          run.dueAt() == null ? "manual" : run.dueAt().toString(),
+          ago(run.startedAt(), now),
+          duration(run),
+          run.state(),
+          run.message());
+    }
+    return table;
+  }
+
+  private static String ago(@Nullable Instant time, Instant now) {
+    return time == null ? "" : HumanDuration.since(time, now) + " ago";
+  }
+
+  private static String duration(RunView run) {
+    @Nullable Instant start = run.startedAt();
+    @Nullable Instant end = run.finishedAt();
+    return start == null || end == null ? "" : Duration.between(start, end).toSeconds() + "s";
+  }
+}

@@ -1,0 +1,68 @@
+package dev.skep.controllers.health;
+
+import static dev.skep.api.wire.rest.HealthView.degraded;
+import static dev.skep.api.wire.rest.HealthView.healthy;
+
+import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.JobHistory.Run;
+import dev.skep.api.model.JobHistory.State;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.WaitPhrases;
+import dev.skep.api.wire.rest.HealthView;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Computes the condition of a triggered job. It is never progressing, because runs are independent
+ * of deployments.
+ */
+final class TriggeredJobHealth {
+  private TriggeredJobHealth() {}
+
+  static HealthView of(ClusterState state, Service service) {
+    JobHistory history = service.jobHistoryOrEmpty();
+    return unschedulable(state, service)
+        .or(() -> history.lastFinished().flatMap(TriggeredJobHealth::failure))
+        .or(() -> history.find(State.RUNNING).map(TriggeredJobHealth::running))
+        .orElseGet(() -> idle(history, service.meta().createdAt()));
+  }
+
+  private static Optional<HealthView> unschedulable(ClusterState state, Service service) {
+    return state
+        .tasksOfService(service.id())
+        .filter(Task::shouldRun)
+        .flatMap(task ->
+            state
+                .waitReason(task.id())
+                .filter(reason -> reason.startsWith(WaitPhrases.NO_SUITABLE_NODE))
+                .map(reason -> degraded("Unschedulable", reason, task.meta().createdAt()))
+                .stream())
+        .findFirst();
+  }
+
+  private static Optional<HealthView> failure(Run run) {
+    String message = "run " + run.number() + ": " + run.message();
+    Instant since = Objects.requireNonNull(run.finishedAt());
+    return switch (run.state()) {
+      case FAILED -> Optional.of(degraded("JobRunFailed", message, since));
+      case TIMED_OUT -> Optional.of(degraded("JobRunTimedOut", message, since));
+      case QUEUED, RUNNING, SUCCEEDED -> Optional.empty();
+    };
+  }
+
+  private static HealthView running(Run run) {
+    String message = "run " + run.number() + " is in progress";
+    return healthy("Running", message, Objects.requireNonNull(run.startedAt()));
+  }
+
+  private static HealthView idle(JobHistory history, Instant created) {
+    Optional<Run> last = history.lastFinished();
+    return healthy(
+        history.suspended() ? "Suspended" : "Idle",
+        last.map(run -> "run " + run.number() + " succeeded").orElse("the job has not run yet"),
+        last.map(Run::finishedAt).orElse(created));
+  }
+}

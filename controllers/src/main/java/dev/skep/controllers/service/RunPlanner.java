@@ -1,0 +1,161 @@
+package dev.skep.controllers.service;
+
+import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.JobHistory.Run;
+import dev.skep.api.model.JobHistory.State;
+import dev.skep.api.model.JobSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.CronSchedule;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.compose.ComposeValues;
+import dev.skep.controllers.Plan;
+import dev.skep.controllers.slots.ServiceSlots;
+import dev.skep.controllers.slots.Slot;
+import dev.skep.controllers.slots.SlotChanges;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Computes one plan for a triggered job. */
+final class RunPlanner {
+  /** Maximum delay after which a due time does not yet count as missed. */
+  static final Duration MAX_START_DELAY = Duration.ofMinutes(1);
+
+  private final ServiceSlots view;
+  private final JobSpec job;
+  private final SlotChanges changes;
+  private final Instant now;
+  private JobHistory history;
+
+  RunPlanner(ServiceSlots view, JobSpec job, SlotChanges changes, Instant now) {
+    this.view = view;
+    this.job = job;
+    this.changes = changes;
+    this.now = now;
+    history = view.service().jobHistoryOrEmpty();
+  }
+
+  Plan plan() {
+    history.find(State.RUNNING).ifPresent(this::finishIfOver);
+    // Starting first frees the queue for a run that is due now.
+    startQueuedRun();
+    Optional<Instant> nextDue =
+        history.suspended() ? Optional.empty() : job.schedule().map(this::handleDueTime);
+    startQueuedRun();
+    history = history.trim(job.history());
+    view.slots().forEach(this::cleanUp);
+    if (!history.equals(view.service().jobHistoryOrEmpty())) {
+      changes.add(new Mutation.Put(view.service().withJobHistory(history)));
+    }
+    Optional<Instant> deadline = history.find(State.RUNNING).flatMap(this::deadline);
+    return changes
+        .toPlan()
+        .withRequeueAt(
+            Stream.concat(nextDue.stream(), deadline.stream())
+                .filter(Instant.MAX::isAfter)
+                .min(Comparator.naturalOrder()));
+  }
+
+  private void finishIfOver(Run run) {
+    Slot slot = slotOf(run);
+    if (slot.tasks().stream().anyMatch(placed -> placed.task().state() == TaskState.COMPLETE)) {
+      history = history.replace(run.finish(State.SUCCEEDED, now, ""));
+      changes.event("JobRunSucceeded", "run " + run.number() + " succeeded");
+    } else if (slot.desiredTasks().isEmpty()) {
+      // The restart controller abandons a task and creates its replacement in one transaction.
+      String cause = describeFailure(slot);
+      history = history.replace(run.finish(State.FAILED, now, cause));
+      changes.event("JobRunFailed", "run " + run.number() + " failed: " + cause);
+    } else if (deadline(run).filter(deadline -> !deadline.isAfter(now)).isPresent()) {
+      String cause = "not finished within " + ComposeValues.of("timeout", timeout().orElseThrow());
+      history = history.replace(run.finish(State.TIMED_OUT, now, cause));
+      changes.event("JobRunTimedOut", "run " + run.number() + " timed out: " + cause);
+    }
+  }
+
+  private static String describeFailure(Slot slot) {
+    if (slot.tasks().isEmpty()) {
+      return "its node left the cluster";
+    }
+    Task.Status last = slot.tasks().getLast().task().status();
+    return last.error().isEmpty() ? "its task was stopped or lost its node" : last.error();
+  }
+
+  private Optional<Duration> timeout() {
+    return Optional.ofNullable(job.timeout());
+  }
+
+  private Optional<Instant> deadline(Run run) {
+    return Optional.ofNullable(run.startedAt()).flatMap(start -> timeout().map(start::plus));
+  }
+
+  /** Queues or skips a run for the latest due time that has passed, and returns the next one. */
+  private Instant handleDueTime(CronSchedule schedule) {
+    Instant first = schedule.next(history.handledUntil());
+    if (first.isAfter(now)) {
+      return first;
+    }
+    Instant due = schedule.latest(history.handledUntil(), now).orElse(first);
+    history = history.withHandledUntil(now);
+    Optional<Run> blocking = history.blockingRun(job.concurrency());
+    if (history.hasRunFor(due)) {
+      skip(due, "it has already run, before the cluster's time was set back");
+    } else if (job.missedFires() == JobSpec.MissedFires.SKIP
+        && now.isAfter(due.plus(MAX_START_DELAY))) {
+      skip(due, "it was missed, and 'missed_fires' is 'skip'");
+    } else if (blocking.isPresent()) {
+      skip(due, "run " + blocking.get().number() + " is " + blocking.get().state().wireName());
+    } else {
+      history = history.enqueue(due);
+    }
+    return schedule.next(now);
+  }
+
+  private void skip(Instant due, String cause) {
+    changes.event("JobRunSkipped", "skipped the run for " + due + ": " + cause);
+  }
+
+  private void startQueuedRun() {
+    // The task of a run that timed out can still be stopping.
+    if (history.find(State.RUNNING).isPresent()
+        || view.slots().stream().anyMatch(RunPlanner::isBusy)) {
+      return;
+    }
+    history
+        .find(State.QUEUED)
+        .ifPresent(run -> {
+          history = history.replace(run.start(now));
+          String trigger = run.due().map(due -> "for " + due).orElse("on request");
+          changes.fill(
+              List.of(Slot.unused(run.number())),
+              "JobRunStarted",
+              "started run " + run.number() + " " + trigger);
+        });
+  }
+
+  private static boolean isBusy(Slot slot) {
+    return slot.hasPossiblyRunningTask() || !slot.desiredTasks().isEmpty();
+  }
+
+  /** Stops the tasks of a finished run, and removes those of a run that has left the history. */
+  private void cleanUp(Slot slot) {
+    Optional<Run> run =
+        history.runs().stream().filter(each -> each.number() == slot.key().number()).findFirst();
+    if (run.isEmpty()) {
+      changes.removeWithoutEvent(slot);
+    } else if (run.get().isFinished()) {
+      changes.shutDownWithoutEvent(slot);
+    }
+  }
+
+  private Slot slotOf(Run run) {
+    return view.slots().stream()
+        .filter(slot -> slot.key().number() == run.number())
+        .findFirst()
+        .orElseGet(() -> Slot.unused(run.number()));
+  }
+}

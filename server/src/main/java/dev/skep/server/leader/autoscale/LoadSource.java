@@ -1,0 +1,15 @@
+package dev.skep.server.leader.autoscale;
+
+import dev.skep.api.Id;
+import dev.skep.api.wire.rest.RequestCountsView;
+import dev.skep.api.wire.rest.UsageView;
+import java.util.concurrent.CompletionStage;
+
+/** Reads measurements from the nodes. Each stage completes or fails within a few seconds. */
+public interface LoadSource {
+  /** Returns the resource usage of a node's tasks. */
+  CompletionStage<UsageView.Node> usage(Id node);
+
+  /** Returns the request counters of a node's proxy. */
+  CompletionStage<RequestCountsView> requests(Id node);
+}

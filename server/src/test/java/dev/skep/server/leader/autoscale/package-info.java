@@ -1,0 +1,5 @@
+/** Tests for autoscaling. */
+@NullMarked
+package dev.skep.server.leader.autoscale;
+
+import org.jspecify.annotations.NullMarked;
