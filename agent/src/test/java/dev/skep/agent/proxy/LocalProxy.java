@@ -23,6 +23,7 @@ import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,6 +83,7 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
       HttpServer server = HttpServer.create(new InetSocketAddress(host, task == 1 ? 0 : port()), 0);
       int number = task;
       server.createContext("/", exchange -> respond(number, exchange));
+      server.createContext("/events", this::stream);
       server.setExecutor(threads);
       server.start();
       tasks.add(server);
@@ -104,6 +106,16 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
       headers.add("uri", exchange.getRequestURI().toString());
       headers.add("peer", exchange.getRemoteAddress().toString());
       exchange.sendResponseHeaders(200, -1);
+    }
+  }
+
+  /** Sends one event, and ends the response only when {@link #slowMayFinish} is released. */
+  private void stream(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      exchange.sendResponseHeaders(200, 0);
+      exchange.getResponseBody().write("data: first\n".getBytes(StandardCharsets.US_ASCII));
+      exchange.getResponseBody().flush();
+      slowMayFinish.acquireUninterruptibly();
     }
   }
 

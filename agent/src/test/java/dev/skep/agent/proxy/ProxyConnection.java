@@ -61,7 +61,7 @@ final class ProxyConnection implements AutoCloseable {
     return new Reply(status, headers, body.toString());
   }
 
-  private String readLine() throws IOException {
+  String readLine() throws IOException {
     String line = input.readLine();
     if (line == null) {
       throw new EOFException("the proxy closed the connection");

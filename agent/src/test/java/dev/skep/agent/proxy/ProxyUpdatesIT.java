@@ -81,6 +81,22 @@ class ProxyUpdatesIT {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
+  void forwardsAnEventBeforeTheResponseHasEnded(HaproxyBuild build) throws IOException {
+    try (LocalProxy proxy = new LocalProxy(build, directory)) {
+      proxy.start(new ProxyUpdate(routes(proxy, 0), List.of()), SERVING);
+      try (ProxyConnection connection = connect(proxy)) {
+        assertThat(connection.get(HOST, "/events").header("transfer-encoding"))
+            .isEqualTo("chunked");
+        assertThat(connection.readLine()).as("chunk size").isNotEqualTo("0");
+        assertThat(connection.readLine()).isEqualTo("data: first");
+      } finally {
+        proxy.slowMayFinish.release();
+      }
+    }
+  }
+
   private static void assertAddedServerReusesConnections(LocalProxy proxy) throws IOException {
     Set<String> peers = new HashSet<>();
     try (ProxyConnection connection = connect(proxy)) {
