@@ -4,6 +4,8 @@ SHELL := /bin/bash
 
 SEEDS ?= 200
 FROM ?= 0
+# Each feature simulation runs 5% of the seeds, unless TEST selects it.
+FEATURE_SEEDS ?= $(if $(TEST),$(SEEDS),$(shell echo $$(( ($(SEEDS) + 19) / 20 ))))
 BUGS ?=
 ROUNDS ?= 200
 FUZZ_SECONDS ?= 90
@@ -70,8 +72,9 @@ coverage: ## Run `make test` with JaCoCo, print each module's coverage, and writ
 lint-workflows: ## Check the GitHub workflows (needs actionlint)
 	actionlint .github/workflows/*.yml
 
-simulate: ## Run the control plane and disk failure simulations (SEEDS=200 FROM=0; SEEDS=1 prints traces)
-	@$(UNIT_TESTS) -q --fail-at-end -pl store-atomix,simulation -am '-Dtest=DiskSimulationTest,SimulationTest' \
+simulate: ## Run the simulations (SEEDS=200 FROM=0; TEST=NAME selects one; SEEDS=1 prints traces)
+	@$(UNIT_TESTS) -q --fail-at-end -pl store-atomix,simulation -am '-Dtest=$(or $(TEST),*SimulationTest)' \
+	  -Dskep.sim.feature.seeds=$(FEATURE_SEEDS) \
 	  $(if $(shell [ $(SEEDS) -lt 500 ] || echo long),$(LONG_SIMULATION)) -Dskep.sim.seeds=$(SEEDS) -Dskep.sim.from=$(FROM)
 
 mutations: ## Check that the simulation detects each injected bug (BUGS=a,b selects bugs; RECORD=1 saves the seeds)

@@ -33,13 +33,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Autoscales a service while its load and its spec change, and while faults are injected. {@code
- * -Dskep.sim.autoscale.seeds} and {@code -Dskep.sim.autoscale.from} select other seeds.
- */
-class AutoscaleSimulationTest {
-  private static final long FROM = Long.getLong("skep.sim.autoscale.from", 0);
-  private static final long SEEDS = Long.getLong("skep.sim.autoscale.seeds", 3);
+/** Autoscales a service while its load and its spec change, and while faults are injected. */
+class AutoscaleSimulationTest implements FeatureSimulation {
   private static final long FAULT_PHASE_DURATION = 420_000;
   private static final long SETTLE_TIME = 300_000;
   private static final long STEADY_STATE_DURATION = 90_000;
@@ -54,19 +49,14 @@ class AutoscaleSimulationTest {
 
   @Test
   void replicasFollowTheLoadWithinBoundsAndDoNotOscillate() {
+    checkSeeds(0, 3, "up", "down");
+  }
+
+  @Override
+  public Set<String> run(SimWorld world) {
     Set<String> observed = new TreeSet<>();
-    for (long seed = FROM; seed < FROM + SEEDS; seed++) {
-      Scenario scenario = new Scenario(seed, observed);
-      try {
-        scenario.run();
-      } catch (InvariantViolation | AssertionError e) {
-        throw new AssertionError(
-            "seed " + seed + ": " + e.getMessage() + "\n" + scenario.world.trace().text(), e);
-      }
-    }
-    if (SEEDS > 1) {
-      assertThat(observed).contains("up", "down");
-    }
+    new Scenario(world, observed).run();
+    return observed;
   }
 
   /** Checks the bounds, and that the autoscaler changes nothing but the number of replicas. */
@@ -82,7 +72,7 @@ class AutoscaleSimulationTest {
               before.rollout() == after.rollout()
                   && before.changes().equals(after.changes())
                   && Objects.equals(before.previousRevision(), after.previousRevision());
-          if (SETTINGS.clamp(to) != to) {
+          if (to < SETTINGS.min() || to > SETTINGS.max()) {
             throw new InvariantViolation("replicas stay within the bounds", after.toString());
           } else if (from != to && !keepsUpdate) {
             throw new InvariantViolation("autoscaling does not affect updates", after.toString());
@@ -112,8 +102,8 @@ class AutoscaleSimulationTest {
     private long term;
     private int slotWithoutMetrics;
 
-    Scenario(long seed, Set<String> observed) {
-      world = new SimWorld(seed, Trace.DEFAULT_LIMIT);
+    Scenario(SimWorld world, Set<String> observed) {
+      this.world = world;
       world.invariants().add(new BoundsInvariant(observed));
     }
 
@@ -160,7 +150,7 @@ class AutoscaleSimulationTest {
     }
 
     private long ideal() {
-      return SETTINGS.clamp((long) Math.ceil(demand));
+      return Math.clamp((long) Math.ceil(demand), SETTINGS.min(), SETTINGS.max());
     }
 
     /** Changes the load or starts a rolling update, and selects the reports that are lost. */
@@ -212,6 +202,9 @@ class AutoscaleSimulationTest {
       if (desired == decision.current()) {
         return;
       }
+      assertThat(desired)
+          .as("decisions stay within the bounds")
+          .isBetween((long) SETTINGS.min(), (long) SETTINGS.max());
       Instant windowStart = now.minus(SETTINGS.scaleDownWindow());
       if (desired > decision.current()) {
         assertThat(desired).as("scaling up never overshoots").isLessThanOrEqualTo(ideal());

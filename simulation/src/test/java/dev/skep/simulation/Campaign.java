@@ -1,15 +1,21 @@
 package dev.skep.simulation;
 
+import static org.assertj.core.api.Assertions.fail;
+
 import dev.skep.simulation.Simulation.Result;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 
 /**
  * Runs many seeds in parallel, with one worker per processor. Only totals are kept for passing
@@ -24,7 +30,7 @@ final class Campaign {
 
   private final long from;
   private final long end;
-  private final int traceLines;
+  private final LongFunction<Result> simulation;
   private final long startedAt = System.nanoTime();
   private final List<Result> failures = new ArrayList<>();
   private long next;
@@ -82,12 +88,12 @@ final class Campaign {
    * Creates a campaign for a range of seeds.
    *
    * @param from the first seed
-   * @param traceLines the number of trace lines to keep for a failing seed
+   * @param simulation the function that runs one seed
    */
-  Campaign(long from, long seeds, int traceLines) {
+  Campaign(long from, long seeds, LongFunction<Result> simulation) {
     this.from = from;
     this.end = from + seeds;
-    this.traceLines = traceLines;
+    this.simulation = simulation;
     next = from;
   }
 
@@ -111,7 +117,7 @@ final class Campaign {
 
   private void work() {
     for (long seed = nextSeed(); seed < end; seed = nextSeed()) {
-      recordResult(Simulation.run(seed, traceLines));
+      recordResult(simulation.apply(seed));
     }
   }
 
@@ -148,8 +154,48 @@ final class Campaign {
     return totals;
   }
 
-  /** Returns the results of the failed seeds, ordered by seed. */
-  synchronized List<Result> failures() {
-    return failures.stream().sorted(Comparator.comparingLong(Result::seed)).toList();
+  /**
+   * Fails with the trace of the lowest failed seed, and the command that replays it in the given
+   * test.
+   */
+  synchronized void assertPassed(Class<?> test) {
+    if (failures.isEmpty()) {
+      return;
+    }
+    failures.sort(Comparator.comparingLong(Result::seed));
+    Result first = failures.getFirst();
+    Map<String, List<Long>> seedsByInvariant =
+        failures.stream()
+            .collect(
+                Collectors.groupingBy(
+                    result -> result.violation().orElseThrow().invariant(),
+                    TreeMap::new,
+                    Collectors.mapping(Result::seed, Collectors.toList())));
+    StringBuilder overview = new StringBuilder();
+    seedsByInvariant.forEach((invariant, seeds) ->
+        overview
+            .append(invariant)
+            .append(": ")
+            .append(seeds.size())
+            .append(" seeds, for example ")
+            .append(seeds.stream().limit(5).map(String::valueOf).collect(Collectors.joining(", ")))
+            .append('\n'));
+    fail(
+        "seed "
+            + first.seed()
+            + " violated an invariant after "
+            + first.virtualMillis() / 1000
+            + " virtual seconds\n"
+            + first.problem()
+            + "\n\n"
+            + first.trace()
+            + "\n"
+            + overview
+            + "to replay, run: make simulate TEST="
+            + test.getSimpleName()
+            + " FROM="
+            + first.seed()
+            + " SEEDS=1\n",
+        first.violation().orElseThrow());
   }
 }

@@ -14,17 +14,14 @@ import dev.skep.api.store.Leadership;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
 /**
  * Syncs a Git source while users push commits, request syncs and scale services, and while faults
- * are injected. {@code -Dskep.sim.git.seeds} and {@code -Dskep.sim.git.from} select other seeds.
+ * are injected.
  */
-class GitSyncSimulationTest {
-  private static final long FROM = Long.getLong("skep.sim.git.from", 0);
-  private static final long SEEDS = Long.getLong("skep.sim.git.seeds", 10);
+class GitSyncSimulationTest implements FeatureSimulation {
   private static final long FAULT_PHASE_DURATION = 400_000;
 
   /** Time in milliseconds for a slow fetch, a rollout and the source's timeout. */
@@ -41,20 +38,14 @@ class GitSyncSimulationTest {
 
   @Test
   void commitsAreAppliedOnceAndInOrderDespiteFaults() {
-    Set<String> observed = new TreeSet<>();
-    for (long seed = FROM; seed < FROM + SEEDS; seed++) {
-      Scenario scenario = new Scenario(seed);
-      try {
-        scenario.run();
-      } catch (InvariantViolation | AssertionError e) {
-        throw new AssertionError(
-            "seed " + seed + ": " + e.getMessage() + "\n" + scenario.world.trace().text(), e);
-      }
-      observed.addAll(scenario.invariant.observed());
-    }
-    if (SEEDS > 1) {
-      assertThat(observed).contains("Converged", "RolledBack", "Rejected", "self-heal");
-    }
+    checkSeeds(0, 10, "Converged", "RolledBack", "Rejected", "self-heal");
+  }
+
+  @Override
+  public Set<String> run(SimWorld world) {
+    Scenario scenario = new Scenario(world);
+    scenario.run();
+    return scenario.invariant.observed();
   }
 
   private static final class Scenario {
@@ -63,8 +54,8 @@ class GitSyncSimulationTest {
     private final GitSyncInvariant invariant;
     private long lastTermWithWorker;
 
-    Scenario(long seed) {
-      world = new SimWorld(seed, Trace.DEFAULT_LIMIT);
+    Scenario(SimWorld world) {
+      this.world = world;
       repository = new SimRepository(world.random());
       invariant = new GitSyncInvariant(repository);
       world.invariants().add(invariant);

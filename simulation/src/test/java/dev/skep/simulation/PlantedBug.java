@@ -16,16 +16,24 @@ import java.util.stream.Stream;
  * @param name the file name without its extension
  * @param effect a description of the faulty behavior
  * @param file the name of the source file to modify, which is in one of the {@link #MODULES}
+ * @param simulation the {@link FeatureSimulation} class that detects the bug, or empty for the main
+ *     simulation
  * @param seed the seed that last detected the bug, which is tried first; 0 if none is recorded
  * @param replacements the edits that introduce the bug
  */
 record PlantedBug(
-    String name, String effect, String file, long seed, List<Replacement> replacements) {
+    String name,
+    String effect,
+    String file,
+    String simulation,
+    long seed,
+    List<Replacement> replacements) {
   private static final Path BUGS = Path.of("src", "test", "mutations");
   private static final List<String> MODULES = List.of("controllers", "admission", "api");
   private static final String SUFFIX = ".bug";
   private static final String FILE = "file: ";
-  private static final String SEED = "\nseed: ";
+  private static final String SEED = "seed: ";
+  private static final String SIMULATION = "simulation: ";
   private static final String RIGHT = "--- right\n";
   private static final String WRONG = "\n+++ wrong\n";
 
@@ -48,8 +56,7 @@ record PlantedBug(
   private static PlantedBug read(Path path) {
     String name = path.getFileName().toString();
     String[] parts = text(path).split(RIGHT, -1);
-    String[] header = parts[0].split("\n" + FILE, 2);
-    String[] fileAndSeed = header[1].strip().split(SEED, 2);
+    String header = parts[0];
     List<Replacement> replacements = new ArrayList<>();
     for (String part : List.of(parts).subList(1, parts.length)) {
       String[] sides = part.split(java.util.regex.Pattern.quote(WRONG), 2);
@@ -57,10 +64,19 @@ record PlantedBug(
     }
     return new PlantedBug(
         name.substring(0, name.length() - SUFFIX.length()),
-        header[0].strip(),
-        fileAndSeed[0],
-        fileAndSeed.length == 1 ? 0 : Long.parseLong(fileAndSeed[1]),
+        header.substring(0, header.indexOf("\n\n")),
+        field(header, FILE).orElseThrow(),
+        field(header, SIMULATION).orElse(""),
+        field(header, SEED).map(Long::parseLong).orElse(0L),
         List.copyOf(replacements));
+  }
+
+  private static Optional<String> field(String header, String prefix) {
+    return header
+        .lines()
+        .filter(line -> line.startsWith(prefix))
+        .map(line -> line.substring(prefix.length()))
+        .findFirst();
   }
 
   /** Returns the content of the source file with the bug applied. */
@@ -82,7 +98,7 @@ record PlantedBug(
     Path path = BUGS.resolve(name + SUFFIX);
     Files.writeString(
         path,
-        text(path).replaceFirst("(\n" + FILE + ".*)(" + SEED + ".*)?", "$1" + SEED + detecting));
+        text(path).replaceFirst("(" + SEED + ".*\n)?" + RIGHT, SEED + detecting + "\n" + RIGHT));
   }
 
   private Path sourceFile() {

@@ -40,7 +40,8 @@ class PlantedBugsTest {
   void everyBugCanBePlantedInCurrentSources() {
     assertThat(PlantedBug.all())
         .hasSizeGreaterThan(10)
-        .allSatisfy(bug -> assertThat(bug.source()).isNotEmpty());
+        .allSatisfy(bug -> assertThat(bug.source()).isNotEmpty())
+        .allSatisfy(bug -> assertThat(FailingSeedSearch.scenario(bug.simulation())).isNotNull());
   }
 
   /** Reports every bug that no longer compiles, without waiting for the simulation. */
@@ -99,7 +100,8 @@ class PlantedBugsTest {
                 classes + File.pathSeparator + System.getProperty("java.class.path"),
                 FailingSeedSearch.class.getName(),
                 String.valueOf(SEEDS),
-                String.valueOf(bug.seed()))
+                String.valueOf(bug.seed()),
+                bug.simulation())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .redirectOutput(classes.resolve("found").toFile())
             .start();

@@ -1,7 +1,5 @@
 package dev.skep.simulation;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.service.RebalanceAdmission;
@@ -14,41 +12,28 @@ import dev.skep.api.state.SpecModifier;
 import dev.skep.controllers.task.RebalancePlan;
 import java.util.Comparator;
 import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs the whole simulation while an administrator keeps creating an uneven service and rebalancing
- * all services. {@code -Dskep.sim.rebalance.seeds} and {@code -Dskep.sim.rebalance.from} select
- * other seeds.
+ * all services.
  */
-class RebalanceSimulationTest {
+class RebalanceSimulationTest implements FeatureSimulation {
   private static final String UNEVEN = "uneven";
-  private static final long FROM = Long.getLong("skep.sim.rebalance.from", 0);
-  private static final long SEEDS = Long.getLong("skep.sim.rebalance.seeds", 4);
 
   @Test
   void rebalancingEndsAndKeepsTasksServingDespiteFaults() {
-    Set<String> observed = new TreeSet<>();
-    for (long seed = FROM; seed < FROM + SEEDS; seed++) {
-      RebalanceInvariant invariant = new RebalanceInvariant();
-      Simulation.Result result =
-          Simulation.run(
-              seed,
-              Trace.DEFAULT_LIMIT,
-              world -> {
-                world.invariants().add(invariant);
-                scheduleStep(world);
-              });
-      assertThat(result.violation())
-          .withFailMessage("seed %s: %s%n%s", seed, result.problem(), result.trace())
-          .isEmpty();
-      observed.addAll(invariant.observed());
-    }
-    if (SEEDS > 1) {
-      assertThat(observed).contains("moved", "COMPLETED");
-    }
+    checkSeeds(0, 4, "moved", "COMPLETED");
+  }
+
+  @Override
+  public Set<String> run(SimWorld world) {
+    RebalanceInvariant invariant = new RebalanceInvariant();
+    world.invariants().add(invariant);
+    scheduleStep(world);
+    Simulation.runPhases(world);
+    return invariant.observed();
   }
 
   private static void scheduleStep(SimWorld world) {

@@ -1,7 +1,5 @@
 package dev.skep.simulation;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
@@ -9,43 +7,27 @@ import dev.skep.api.state.Samples;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs the whole simulation while services compete for routes and an administrator changes the
- * proxy's settings. {@code -Dskep.sim.routes.seeds} and {@code -Dskep.sim.routes.from} select other
- * seeds.
+ * proxy's settings.
  */
-class RouteSimulationTest {
-
-  private static final long FROM = Long.getLong("skep.sim.routes.from", 0);
-  private static final long SEEDS = Long.getLong("skep.sim.routes.seeds", 8);
+class RouteSimulationTest implements FeatureSimulation {
 
   @Test
   void routesHaveOneOwnerAndTheProxyFollowsThemDespiteFaults() {
-    Set<String> observed = new TreeSet<>();
-    for (long seed = FROM; seed < FROM + SEEDS; seed++) {
-      RouteInvariant invariant = new RouteInvariant();
-      Simulation.Result result =
-          Simulation.run(
-              seed,
-              Trace.DEFAULT_LIMIT,
-              world -> {
-                world.generator().enableRoutes();
-                world.invariants().add(invariant);
-                scheduleIngressChange(world);
-              });
+    checkSeeds(0, 8, "created", "updated", "removed");
+  }
 
-      assertThat(result.violation())
-          .withFailMessage("seed %s: %s%n%s", seed, result.problem(), result.trace())
-          .isEmpty();
-      observed.addAll(invariant.observed());
-    }
-
-    if (SEEDS > 1) {
-      assertThat(observed).contains("created", "updated", "removed");
-    }
+  @Override
+  public Set<String> run(SimWorld world) {
+    RouteInvariant invariant = new RouteInvariant();
+    world.generator().enableRoutes();
+    world.invariants().add(invariant);
+    scheduleIngressChange(world);
+    Simulation.runPhases(world);
+    return invariant.observed();
   }
 
   private static void scheduleIngressChange(SimWorld world) {

@@ -6,6 +6,7 @@ import dev.skep.api.value.WaitPhrases;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 
 /**
  * Runs one seed through three phases: fault injection, convergence without faults, and a steady
@@ -78,27 +79,48 @@ final class Simulation {
       String trace) {}
 
   static Result run(long seed, int traceLines) {
-    return run(seed, traceLines, _ -> {});
+    return execute(seed, traceLines, Simulation::runPhases);
   }
 
-  /** Runs a seed in a world that the given function has extended. */
-  static Result run(long seed, int traceLines, Consumer<SimWorld> setup) {
+  /** Runs a seed with a scenario that starts the world and advances its time. */
+  static Result run(long seed, int traceLines, Consumer<SimWorld> scenario) {
+    return execute(
+        seed,
+        traceLines,
+        world -> {
+          scenario.accept(world);
+          return 0;
+        });
+  }
+
+  /** Starts the world and runs the three phases. Returns the time to converge, in milliseconds. */
+  static long runPhases(SimWorld world) {
+    world.start();
+    world.runUntil(FAULT_PHASE_DURATION);
+    while (world.operations() < MIN_OPERATIONS) {
+      world.runUntil(world.eventQueue().millis() + FAULT_PHASE_EXTENSION);
+    }
+    world.stopFaults();
+    long convergedAfter = converge(world);
+    checkSteadyState(world);
+    return convergedAfter;
+  }
+
+  private static Result execute(long seed, int traceLines, ToLongFunction<SimWorld> scenario) {
     SimWorld world = new SimWorld(seed, traceLines);
-    setup.accept(world);
     int managers = world.managers().size();
     Optional<InvariantViolation> violation = Optional.empty();
     long convergedAfter = 0;
     try {
-      world.start();
-      world.runUntil(FAULT_PHASE_DURATION);
-      while (world.operations() < MIN_OPERATIONS) {
-        world.runUntil(world.eventQueue().millis() + FAULT_PHASE_EXTENSION);
-      }
-      world.stopFaults();
-      convergedAfter = converge(world);
-      checkSteadyState(world);
+      convergedAfter = scenario.applyAsLong(world);
     } catch (InvariantViolation found) {
       violation = Optional.of(found);
+    } catch (AssertionError failed) {
+      String message = String.valueOf(failed.getMessage()).strip();
+      String summary = message.lines().findFirst().orElse("");
+      violation =
+          Optional.of(
+              new InvariantViolation(summary.strip(), message.substring(summary.length()), failed));
     }
     return new Result(
         seed,

@@ -1,19 +1,13 @@
 package dev.skep.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
 import com.sun.management.OperatingSystemMXBean;
-import dev.skep.simulation.Simulation.Result;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -28,13 +22,11 @@ class SimulationTest {
 
   @Test
   void allSeedsSatisfyInvariantsAndConverge() {
-    Campaign campaign =
-        new Campaign(FROM, SEEDS, SEEDS == 1 ? Integer.MAX_VALUE : Trace.DEFAULT_LIMIT);
+    int traceLines = SEEDS == 1 ? Integer.MAX_VALUE : Trace.DEFAULT_LIMIT;
+    Campaign campaign = new Campaign(FROM, SEEDS, seed -> Simulation.run(seed, traceLines));
     campaign.run();
     printSummary(campaign);
-    if (!campaign.failures().isEmpty()) {
-      reportFailures(campaign.failures());
-    }
+    campaign.assertPassed(getClass());
     if (SEEDS == 1) {
       System.out.println(Replay.trace(FROM));
     }
@@ -72,41 +64,6 @@ class SimulationTest {
   private static double cpuSeconds() {
     return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime()
         / 1e9;
-  }
-
-  private static void reportFailures(List<Result> failures) {
-    Result first = failures.getFirst();
-    Map<String, List<Long>> seedsByInvariant =
-        failures.stream()
-            .collect(
-                Collectors.groupingBy(
-                    result -> result.violation().orElseThrow().invariant(),
-                    TreeMap::new,
-                    Collectors.mapping(Result::seed, Collectors.toList())));
-    StringBuilder overview = new StringBuilder();
-    seedsByInvariant.forEach((invariant, seeds) ->
-        overview
-            .append(invariant)
-            .append(": ")
-            .append(seeds.size())
-            .append(" seeds, for example ")
-            .append(seeds.stream().limit(5).map(String::valueOf).collect(Collectors.joining(", ")))
-            .append('\n'));
-    fail(
-        "seed "
-            + first.seed()
-            + " violated an invariant after "
-            + first.virtualMillis() / 1000
-            + " virtual seconds\n"
-            + first.problem()
-            + "\n\n"
-            + first.trace()
-            + "\n"
-            + overview
-            + "to replay, run: make simulate FROM="
-            + first.seed()
-            + " SEEDS=1\n",
-        first.violation().orElseThrow());
   }
 
   @Test

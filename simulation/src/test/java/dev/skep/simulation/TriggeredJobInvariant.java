@@ -5,6 +5,8 @@ import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.controllers.slots.PlacedTask;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -18,12 +20,13 @@ final class TriggeredJobInvariant implements Invariant {
   private static final String NAME = "a due time starts one run, and runs do not overlap";
 
   private final Map<String, Integer> runByDueTime = new HashMap<>();
+  private final Map<String, Instant> queuedAt = new HashMap<>();
   private final Set<String> started = new HashSet<>();
   private final Set<String> observed = new TreeSet<>();
 
-  /** Returns whether a job has had a run for a due time. */
-  boolean hasRun(String job, Instant due) {
-    return runByDueTime.containsKey(job + " " + due);
+  /** Returns when a job's run for a due time was queued, or {@link Instant#MAX} if it has none. */
+  Instant queuedAt(String job, Instant due) {
+    return queuedAt.getOrDefault(job + " " + due, Instant.MAX);
   }
 
   /** Returns the states of runs that have occurred. */
@@ -56,6 +59,7 @@ final class TriggeredJobInvariant implements Invariant {
     observed.add(run.state().wireName());
     run.due()
         .ifPresent(due -> {
+          queuedAt.putIfAbsent(job + " " + due, commit.after().time());
           int first = runByDueTime.computeIfAbsent(job + " " + due, _ -> run.number());
           require(first == run.number(), job + " has two runs for " + due);
         });
@@ -66,7 +70,17 @@ final class TriggeredJobInvariant implements Invariant {
       require(
           desired.size() == 1 && desired.getFirst().slot() == run.number(),
           job + " started " + run + " with the tasks " + desired);
+      checkPredecessorsStopped(before, commit.planned().orElseThrow().baseState());
     }
+  }
+
+  private static void checkPredecessorsStopped(Service job, ClusterState planned) {
+    planned
+        .tasksOfService(job.id())
+        .forEach(task ->
+            require(
+                !PlacedTask.of(task, planned).mayBeRunning(),
+                "a run started before this task stopped: " + TraceFormatter.describe(task)));
   }
 
   private static void checkTask(Task task, Commit commit) {

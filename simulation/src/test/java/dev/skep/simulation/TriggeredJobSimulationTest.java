@@ -14,16 +14,12 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs scheduled jobs while users change, start and suspend them, and while faults are injected.
- * {@code -Dskep.sim.jobs.seeds} and {@code -Dskep.sim.jobs.from} select other seeds.
  */
-class TriggeredJobSimulationTest {
-  private static final long FROM = Long.getLong("skep.sim.jobs.from", 2);
-  private static final long SEEDS = Long.getLong("skep.sim.jobs.seeds", 2);
+class TriggeredJobSimulationTest implements FeatureSimulation {
   private static final long FAULT_PHASE_DURATION = 400_000;
 
   /** Time in milliseconds for the cluster to recover, and for queued runs to finish. */
@@ -46,28 +42,22 @@ class TriggeredJobSimulationTest {
 
   @Test
   void eachDueTimeStartsOneRunDespiteFaults() {
-    Set<String> observed = new TreeSet<>();
-    for (long seed = FROM; seed < FROM + SEEDS; seed++) {
-      Scenario scenario = new Scenario(seed);
-      try {
-        scenario.run();
-      } catch (InvariantViolation | AssertionError e) {
-        throw new AssertionError(
-            "seed " + seed + ": " + e.getMessage() + "\n" + scenario.world.trace().text(), e);
-      }
-      observed.addAll(scenario.invariant.observed());
-    }
-    if (SEEDS > 1) {
-      assertThat(observed).contains("queued", "succeeded", "failed", "timed-out");
-    }
+    checkSeeds(2, 2, "queued", "succeeded", "failed", "timed-out");
+  }
+
+  @Override
+  public Set<String> run(SimWorld world) {
+    Scenario scenario = new Scenario(world);
+    scenario.run();
+    return scenario.invariant.observed();
   }
 
   private static final class Scenario {
     private final SimWorld world;
     private final TriggeredJobInvariant invariant = new TriggeredJobInvariant();
 
-    Scenario(long seed) {
-      world = new SimWorld(seed, Trace.DEFAULT_LIMIT);
+    Scenario(SimWorld world) {
+      this.world = world;
       world.invariants().add(invariant);
     }
 
@@ -88,9 +78,9 @@ class TriggeredJobSimulationTest {
       runFor(SETTLE_TIME);
       for (ServiceSpec job : JOBS) {
         for (Instant due : List.of(from, from.plusSeconds(60))) {
-          assertThat(invariant.hasRun(job.name(), due))
-              .as("%s ran for %s", job.name(), due)
-              .isTrue();
+          assertThat(invariant.queuedAt(job.name(), due))
+              .as("job %s runs on time without faults", job.name())
+              .isBetween(due, due.plusSeconds(5));
         }
         setSuspended(job.name(), true);
       }
