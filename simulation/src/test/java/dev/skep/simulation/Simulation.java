@@ -3,6 +3,7 @@ package dev.skep.simulation;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.value.WaitPhrases;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -50,6 +51,9 @@ final class Simulation {
    * longer than a process freeze, and than the time after which a blocked update is checked again.
    */
   private static final long QUIET_PERIOD = 12_000;
+
+  /** Maximum restart back-off of a task, in milliseconds. */
+  private static final long MAX_BACK_OFF = 30_000;
 
   private Simulation() {}
 
@@ -152,7 +156,9 @@ final class Simulation {
     while (world.eventQueue().millis() - convergedSince < QUIET_PERIOD) {
       world.runUntil(world.eventQueue().millis() + POLL_INTERVAL);
       List<String> problems = ConvergenceCheck.problems(world);
-      if (!problems.isEmpty() || hasTaskInBackOff(world.consensus().state())) {
+      if (!problems.isEmpty()
+          || hasTaskInBackOff(world.consensus().state())
+          || hasUnassignedTaskInBackOff(world)) {
         convergedSince = world.eventQueue().millis();
       }
       convergedSince = Math.max(convergedSince, world.lastCommitAt());
@@ -180,6 +186,19 @@ final class Simulation {
         .filter(task -> task.desired() == TaskState.READY)
         .flatMap(task -> state.waitReason(task.id()).stream())
         .anyMatch(reason -> reason.contains(WaitPhrases.BACK_OFF));
+  }
+
+  /**
+   * The wait reason of an unassigned task names the missing node or address, and not its back-off.
+   */
+  private static boolean hasUnassignedTaskInBackOff(SimWorld world) {
+    Instant now = world.consensus().time();
+    return world
+        .consensus()
+        .state()
+        .tasks()
+        .filter(task -> task.desired() == TaskState.READY && task.node() == null)
+        .anyMatch(task -> now.isBefore(task.meta().createdAt().plusMillis(MAX_BACK_OFF)));
   }
 
   /**
