@@ -7,6 +7,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.AcmeAccount;
+import dev.skep.api.model.Autoscale;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
@@ -20,10 +21,13 @@ import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.Ingress;
+import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.Service;
@@ -55,7 +59,6 @@ import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,13 +67,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class StoreCodecTest {
-  private static final String GOLDEN = "/golden/log-entry-1.cbor";
+  private static final String GOLDEN = "log-entry-1.cbor";
 
   /**
    * Returns a Raft log entry that covers every type that the log can contain. Do not change it,
@@ -212,13 +214,7 @@ class StoreCodecTest {
    */
   @Test
   void encodingMatchesGoldenFile() throws IOException {
-    if (Boolean.getBoolean("skep.golden.write")) {
-      Files.write(
-          Path.of("src/test/resources" + GOLDEN), StoreCodec.encode(entryWithAllMutations()));
-    }
-    byte[] bytes = read(GOLDEN);
-    assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(entryWithAllMutations());
-    assertThat(StoreCodec.encode(entryWithAllMutations())).isEqualTo(bytes);
+    assertMatchesGoldenFile(entryWithAllMutations(), GOLDEN);
   }
 
   /** Returns a Raft log entry with routes and their resources. It must match its golden file. */
@@ -268,13 +264,90 @@ class StoreCodecTest {
 
   @Test
   void encodingOfRoutesMatchesGoldenFile() throws IOException {
-    String golden = "/golden/routes-1.cbor";
+    assertMatchesGoldenFile(entryWithRoutes(), "routes-1.cbor");
+  }
+
+  @Test
+  void encodingOfAutoscalingMatchesGoldenFile() throws IOException {
+    Autoscale settings =
+        new Autoscale(2, 9, 70, 80, 100, Duration.ofSeconds(30), Duration.ofMinutes(5));
+
+    assertMatchesGoldenFile(
+        entryOf(Samples.create(Samples.spec("web", 3).withAutoscale(settings))),
+        "autoscale-1.cbor");
+  }
+
+  @Test
+  void encodingOfTriggeredJobsMatchesGoldenFile() throws IOException {
+    JobSpec manual =
+        new JobSpec("", "UTC", JobSpec.Concurrency.FORBID, JobSpec.MissedFires.ONE, true, null, 10);
+    JobSpec scheduled =
+        new JobSpec(
+            "15 4 * * *",
+            "Europe/Berlin",
+            JobSpec.Concurrency.QUEUE,
+            JobSpec.MissedFires.SKIP,
+            false,
+            Duration.ofMinutes(5),
+            3);
+    Instant start = Instant.ofEpochSecond(200);
+    Instant end = Instant.ofEpochSecond(300);
+    List<JobHistory.Run> runs =
+        List.of(
+            new JobHistory.Run(1, 60, JobHistory.State.SUCCEEDED, start, end, ""),
+            new JobHistory.Run(2, 120, JobHistory.State.FAILED, start, end, "exit 1"),
+            new JobHistory.Run(3, 0, JobHistory.State.TIMED_OUT, start, end, "too slow"),
+            new JobHistory.Run(4, 0, JobHistory.State.RUNNING, start, null, ""),
+            new JobHistory.Run(5, 0, JobHistory.State.QUEUED, null, null, ""));
+    List<Mutation> all = new ArrayList<>(Samples.create(Samples.spec("flush", 0).withJob(manual)));
+    all.addAll(Samples.create(Samples.spec("report", 0).withJob(scheduled)));
+    all.add(new Mutation.Put(service("flush").withJobHistory(JobHistory.EMPTY)));
+    all.add(
+        new Mutation.Put(
+            service("report").withJobHistory(new JobHistory(end, true, runs, List.of(60L, 120L)))));
+
+    assertMatchesGoldenFile(entryOf(all), "jobs-1.cbor");
+  }
+
+  @Test
+  void encodingOfRebalancingMatchesGoldenFile() throws IOException {
+    Instant time = Instant.ofEpochSecond(9);
+    Cluster cluster = Samples.cluster();
+    Node node = Samples.node("n");
+    Task task = Samples.task("web", 1).withMoveTarget(node.id());
+    var completed = new RebalanceStatus(RebalanceStatus.State.COMPLETED, time, 2, "done");
+    var failed = new RebalanceStatus(RebalanceStatus.State.FAILED, time, 1, "node is down");
+    List<Mutation> all =
+        List.of(
+            new Mutation.Put(cluster.withSpec(cluster.spec().withAutoRebalance(true))),
+            new Mutation.Put(node.withStatus(node.status().withArrivedAt(time))),
+            new Mutation.Put(service("web").withRebalance(completed)),
+            new Mutation.Put(task.withEviction(Task.EvictionCause.MOVE_ABANDONED)),
+            new Mutation.SetDesiredState(
+                task.id(), TaskState.SHUTDOWN, Task.EvictionCause.REBALANCED),
+            new Mutation.ReportRebalance(task.service(), RebalanceStatus.REQUESTED),
+            new Mutation.ReportRebalance(task.service(), failed));
+
+    assertMatchesGoldenFile(entryOf(all), "rebalance-1.cbor");
+  }
+
+  private static Service service(String name) {
+    return Service.create(Metadata.of(Samples.id(name), name, Map.of()), Samples.id(name + "@1"));
+  }
+
+  private static LogEntry entryOf(List<Mutation> mutations) {
+    return new LogEntry(Transaction.of(Samples.id("tx"), mutations), Instant.EPOCH);
+  }
+
+  private static void assertMatchesGoldenFile(LogEntry entry, String golden) throws IOException {
+    Path file = Path.of("src/test/resources/golden", golden);
     if (Boolean.getBoolean("skep.golden.write")) {
-      Files.write(Path.of("src/test/resources" + golden), StoreCodec.encode(entryWithRoutes()));
+      Files.write(file, StoreCodec.encode(entry));
     }
-    byte[] bytes = read(golden);
-    assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(entryWithRoutes());
-    assertThat(StoreCodec.encode(entryWithRoutes())).isEqualTo(bytes);
+    byte[] bytes = Files.readAllBytes(file);
+
+    assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(entry);
+    assertThat(StoreCodec.encode(entry)).isEqualTo(bytes);
   }
 
   @Test
@@ -297,13 +370,6 @@ class StoreCodecTest {
                 new ProxyConfig(8443, List.of("::1"), true, "thumbprint", hosts),
                 List.of(new SessionMessage.Payload("digest", Bytes.utf8("pem")))))) {
       assertThat(SessionCodec.decode(SessionCodec.encode(update))).isEqualTo(update);
-    }
-  }
-
-  private static byte[] read(String file) throws IOException {
-    try (InputStream golden =
-        Objects.requireNonNull(StoreCodecTest.class.getResourceAsStream(file), file)) {
-      return golden.readAllBytes();
     }
   }
 
