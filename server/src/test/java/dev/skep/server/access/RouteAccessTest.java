@@ -292,6 +292,15 @@ class RouteAccessTest {
   }
 
   @Test
+  void nodeErrorWithoutAJsonBodyIsReportedWithItsStatus() {
+    Response response =
+        cluster.send(Access.VIEWER, "GET /skep/v1/tasks/" + restore() + "/usage", "");
+
+    assertThat(response.status()).isEqualTo(503);
+    assertThat(response.body()).contains("the node responded with HTTP status 503");
+  }
+
+  @Test
   void viewerListsVolumesWithoutTheEngine() {
     cluster.reportVolumes("one", "two");
     Awaitility.await()

@@ -83,8 +83,19 @@ public final class NodeApiClient {
 
   private static <T extends Record> T decode(BufferedResponse reply, Class<T> type) {
     if (!reply.isOk()) {
-      throw new UnreachableException(JsonReader.read(reply.body().toString()).at("message").text());
+      throw new UnreachableException(errorMessage(reply));
     }
     return ApiCodec.decodeUntrusted(reply.body().toString(), type);
+  }
+
+  /** Returns the node's error message, or the HTTP status if the response has none. */
+  private static String errorMessage(BufferedResponse reply) {
+    String status = "the node responded with HTTP status " + reply.status();
+    try {
+      String message = JsonReader.read(reply.body().toString()).at("message").text();
+      return message.isEmpty() ? status : message;
+    } catch (IllegalArgumentException notJson) {
+      return status;
+    }
   }
 }
