@@ -10,7 +10,8 @@ import java.util.stream.Collectors;
  *
  * @param current the number of replicas before the decision
  * @param desired the number of replicas after the decision
- * @param recommendations the results of the recent rounds before stabilization, oldest first
+ * @param recommendations the latest occurrence of each recent result before stabilization, oldest
+ *     first
  */
 public record AutoscaleDecision(
     Autoscale settings,

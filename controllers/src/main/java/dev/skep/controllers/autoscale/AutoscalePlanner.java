@@ -85,6 +85,8 @@ public final class AutoscalePlanner {
     long highest = within(history, settings.scaleDownWindow(), now).reduce(recommended, Math::max);
     long limit = Math.max(2 * current, current + SCALE_UP_STEP);
     long desired = settings.clamp(Math.min(Math.clamp(current, lowest, highest), limit));
+    // The new entry outlasts earlier ones with the same value, so steady load needs only one entry.
+    history.removeIf(earlier -> earlier.replicas() == recommended);
     history.add(new Recommendation(now, recommended));
 
     Reason reason;

@@ -39,12 +39,17 @@ final class RunPlanner {
     history = view.service().jobHistoryOrEmpty();
   }
 
-  Plan plan() {
+  Plan plan(DueTimeCache dueTimes) {
     history.find(State.RUNNING).ifPresent(this::finishIfOver);
     // Starting first frees the queue for a run that is due now.
     startQueuedRun();
     Optional<Instant> nextDue =
-        history.suspended() ? Optional.empty() : job.schedule().map(this::handleDueTime);
+        history.suspended()
+            ? Optional.empty()
+            : dueTimes
+                .next(job, history.handledUntil())
+                .filter(now::isBefore)
+                .or(() -> job.schedule().map(this::handleDueTime));
     startQueuedRun();
     history = history.trim(job.history());
     view.slots().forEach(this::cleanUp);

@@ -28,6 +28,8 @@ import java.util.stream.Stream;
  * can happen twice.
  */
 public final class TriggeredJobController implements Controller<Id, ServiceSlots> {
+  private final DueTimeCache dueTimes = new DueTimeCache();
+
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
     return state.services().map(Service::id).filter(id -> isTriggered(state, id));
@@ -64,6 +66,7 @@ public final class TriggeredJobController implements Controller<Id, ServiceSlots
       changes.remove(view.slots(), "ServiceRemoved", "the service is being removed");
       return changes.toPlan();
     }
-    return new RunPlanner(view, Objects.requireNonNull(view.spec().job()), changes, now).plan();
+    return new RunPlanner(view, Objects.requireNonNull(view.spec().job()), changes, now)
+        .plan(dueTimes);
   }
 }

@@ -7,6 +7,8 @@ import dev.skep.agent.fencing.BootClock;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.SimulatedRuntime;
+import dev.skep.agent.usage.CgroupUsageSource;
+import dev.skep.agent.usage.SimulatedUsageSource;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.VolumeInventory;
@@ -71,6 +73,7 @@ record HostRuntime(
               Agent.Settings.defaults().withImageGcThreshold(settings.imageLimit()),
               dockerRuntime(settings, node, network),
               true,
+              new CgroupUsageSource(),
               assignments,
               LeaseManager.withWatchdogIn(settings.dataDir().resolve("watchdog")),
               network,
@@ -108,6 +111,7 @@ record HostRuntime(
                 Agent.Settings.defaults(),
                 runtime,
                 false,
+                new SimulatedUsageSource(),
                 assignments,
                 LeaseManager.withoutWatchdog(BootClock.system()),
                 HostNetwork.simulated(),

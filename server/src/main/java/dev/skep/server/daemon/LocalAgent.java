@@ -11,8 +11,8 @@ import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.proxy.RoutedPortMonitor;
 import dev.skep.agent.runtime.ContainerRuntime;
-import dev.skep.agent.usage.CgroupUsageSource;
 import dev.skep.agent.usage.UsageMeter;
+import dev.skep.agent.usage.UsageSource;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
@@ -99,6 +99,7 @@ final class LocalAgent implements NodeAgent {
       Agent.Settings settings,
       ContainerRuntime runtime,
       boolean ownsRuntime,
+      UsageSource usageSource,
       Path assignments,
       LeaseManager leases,
       HostNetwork network,
@@ -149,7 +150,7 @@ final class LocalAgent implements NodeAgent {
     this.engineProbe = new EngineProbe(runtime, reportsAvailable);
     // The first session must not report an unavailable engine as healthy.
     engineProbe.check();
-    this.usage = new UsageMeter(new CgroupUsageSource(), agent::statuses, clock);
+    this.usage = new UsageMeter(usageSource, agent::statuses, clock);
     metrics.attach(agent, usage, network.connections());
     metrics.attachProbes(dataPlane::status);
     metrics.attachProxy(this::traffic);

@@ -6,6 +6,7 @@ import dev.skep.agent.Agent;
 import dev.skep.agent.docker.DockerRuntime;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.SimulatedRuntime;
+import dev.skep.agent.usage.SimulatedUsageSource;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -79,6 +80,7 @@ class LocalAgentTest {
             Agent.Settings.defaults(),
             new SimulatedRuntime(Node.Description.unknown("host1")),
             true,
+            new SimulatedUsageSource(),
             directory.resolve("assignments"),
             LeaseManager.withoutWatchdog(() -> 0),
             new HostNetwork(
