@@ -196,6 +196,7 @@
           <excludes>
             <exclude>**/SwarmWorkflowsIT.java</exclude>
             <exclude>**/VolumeMoveIT.java</exclude>
+            <exclude>**/VolumeBackupIT.java</exclude>
             <exclude>**/VotingIT.java</exclude>
             <exclude>**/RoutesIT.java</exclude>
             <exclude>**/NetworksIT.java</exclude>

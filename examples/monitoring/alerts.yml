@@ -95,6 +95,23 @@ groups:
           summary: "Node {{ $labels.instance }} cannot run tasks."
           action: "Check the skepd log on the node. The most common cause is an unresponsive Docker Engine."
 
+      - alert: BackupDegraded
+        expr: max by (backup) (skep_backup_health{state="Degraded"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Backup {{ $labels.backup }} has failed or cannot run."
+          action: "Run 'skep describe backup {{ $labels.backup }}' to see the cause."
+
+      # The threshold suits daily backups. A backup that has never succeeded reports 0 and is ignored.
+      - alert: BackupTooOld
+        expr: time() - max by (backup) (skep_backup_last_success_timestamp_seconds > 0) > 2 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Backup {{ $labels.backup }} has not succeeded for two days."
+          action: "Run 'skep backup ls' to check whether it is suspended or failing."
+
       - alert: DiskNearlyFull
         expr: skep_disk_free_bytes / skep_disk_size_bytes < 0.1
         for: 5m

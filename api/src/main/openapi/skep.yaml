@@ -61,6 +61,8 @@ tags:
   - name: configs
   - name: policies
   - name: notifications
+  - name: backups
+    description: Run and inspect scheduled backups.
   - name: gitsources
     description: Manage the Git repositories that the leader applies to the cluster.
   - name: ingress
@@ -1286,6 +1288,43 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/VolumeViewOutcome" }
         default: { $ref: "#/components/responses/Error" }
+  /volumes/{name}/restore:
+    post:
+      tags: [volumes]
+      operationId: restoreVolume
+      summary: Restore a volume from a snapshot
+      description: >-
+        Selects the snapshot, which can take up to 5 minutes, and starts a restore that the leader performs in the
+        background. To follow it, inspect the backup and find its `id` in `restores`. Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/VolumeRestoreRequest" }
+      responses:
+        "200":
+          description: The restore has started.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/VolumeRestoreRequestStarted" }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [volumes]
+      operationId: cancelVolumeRestore
+      summary: Cancel the restore of a volume
+      description: >-
+        Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+      responses:
+        "200":
+          description: The restore was canceled.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
   /volumes/{name}/release:
     post:
       tags: [volumes]
@@ -1628,6 +1667,86 @@ paths:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/RouteView" } }
         default: { $ref: "#/components/responses/Error" }
+  /backups:
+    get:
+      tags: [backups]
+      operationId: listBackups
+      summary: List scheduled backups
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The backups, sorted by name.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/BackupView" } }
+        default: { $ref: "#/components/responses/Error" }
+  /backups/{ref}:
+    get:
+      tags: [backups]
+      operationId: inspectBackup
+      summary: Inspect a scheduled backup
+      parameters:
+        - $ref: "#/components/parameters/BackupRef"
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The backup and its status.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/BackupView" }
+        default: { $ref: "#/components/responses/Error" }
+  /backups/{ref}/run:
+    post:
+      tags: [backups]
+      operationId: runBackup
+      summary: Start a run of a backup
+      description: >-
+        Queues a run, which is the first element of `runs` in the response. Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/BackupRef"
+      responses:
+        "200":
+          description: The run was queued.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/BackupView" }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [backups]
+      operationId: cancelBackupRun
+      summary: Cancel the run in progress
+      description: >-
+        Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/BackupRef"
+      responses:
+        "200":
+          description: The run was canceled.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/BackupView" }
+        default: { $ref: "#/components/responses/Error" }
+  /backups/{ref}/snapshots:
+    get:
+      tags: [backups]
+      operationId: listBackupSnapshots
+      summary: List the snapshots in a backup's repository
+      description: >-
+        Runs restic on a node, so the response can take up to 5 minutes. Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/BackupRef"
+        - name: node
+          in: query
+          description: The node that reads the repository. By default, the manager selects one.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The snapshots.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/BackupSnapshotView" } }
+        default: { $ref: "#/components/responses/Error" }
   /gitsources:
     get:
       tags: [gitsources]
@@ -1964,7 +2083,7 @@ paths:
         - name: kind
           in: query
           description: The kind of the object to return events for. Requires `ref`.
-          schema: { type: string, enum: [service, stack, node, task, network, secret, config, set, gitsource, ingress, cluster] }
+          schema: { type: string, enum: [service, stack, node, task, network, secret, config, set, gitsource, backup, ingress, cluster] }
         - name: ref
           in: query
           description: The ID, unique ID prefix, or name of the object to return events for. Requires `kind`.
@@ -2321,6 +2440,12 @@ components:
       in: path
       required: true
       description: The ID, unique ID prefix, or hostname of the node.
+      schema: { type: string }
+    BackupRef:
+      name: ref
+      in: path
+      required: true
+      description: The ID, unique ID prefix, or name of the backup.
       schema: { type: string }
     GitSourceRef:
       name: ref
@@ -2696,7 +2821,7 @@ components:
       properties:
         kind:
           type: string
-          description: One of `cluster`, `node`, `certificate`, `disk`, `service`, `route`, or `gitsource`.
+          description: One of `cluster`, `node`, `certificate`, `disk`, `service`, `route`, `gitsource`, or `backup`.
         id:
           type: string
           description: The object's ID. For a certificate or disk, the ID of its node. For a route, its name.
@@ -3309,7 +3434,7 @@ components:
           type: string
           description: >-
             The object's kind: `cluster`, `node`, `network`, `secret`, `config`, `policy`, `notification`,
-            `gitsource`, `ingress`, or `service`.
+            `gitsource`, `backup`, `ingress`, or `service`.
         name:
           type: string
           description: The object's name.
@@ -3701,7 +3826,7 @@ components:
     VolumeView:
       type: object
       description: A named local volume and its copies on the cluster's nodes.
-      required: [name, nodeId, node, moveError, startingServices, startError, copies]
+      required: [name, nodeId, node, moveError, hold, startingServices, startError, copies]
       properties:
         name:
           description: The volume's name.
@@ -3717,6 +3842,9 @@ components:
           oneOf: [{ $ref: "#/components/schemas/VolumeViewMove" }, { type: "null" }]
         moveError:
           description: Why the latest move failed, or empty.
+          type: string
+        hold:
+          description: Either `being backed up` or `being restored` while that keeps the tasks stopped, or empty.
           type: string
         startingServices:
           description: The services that follow the binding and have a task that is not running yet.
@@ -4372,7 +4500,7 @@ components:
         kind:
           type: string
           description: >-
-            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `ingress`,
+            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `backup`, `ingress`,
             `node`, or `cluster`.
         name:
           type: string
@@ -4406,7 +4534,7 @@ components:
         kind:
           type: string
           description: >-
-            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `ingress`,
+            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `backup`, `ingress`,
             `node`, or `cluster`.
         name:
           type: string
@@ -4630,6 +4758,159 @@ components:
         spec:
           type: object
           description: The effective settings, in the format of a manifest.
+    BackupView:
+      type: object
+      description: A scheduled backup and its status. Secrets appear only by name.
+      required: [id, name, labels, spec, health, runs, results, restores, createdAt]
+      properties:
+        id:
+          description: The backup ID.
+          type: string
+        name:
+          description: The backup name.
+          type: string
+        labels:
+          description: The backup's labels.
+          type: object
+          additionalProperties: { type: string }
+        spec:
+          description: The `spec` of the backup's manifest.
+          type: object
+        health:
+          description: The condition.
+          $ref: "#/components/schemas/HealthView"
+        nextRunAt:
+          description: The next due time, or null if there is no schedule or it is suspended.
+          type: [string, "null"]
+          format: date-time
+        lastSuccessAt:
+          description: The time at which the latest successful run finished, or null.
+          type: [string, "null"]
+          format: date-time
+        runs:
+          description: The retained runs, newest first.
+          type: array
+          items: { $ref: "#/components/schemas/JobViewRunView" }
+        results:
+          description: The results of the latest run that has started.
+          type: array
+          items: { $ref: "#/components/schemas/BackupViewResult" }
+        restores:
+          description: The active and recent restores, newest first.
+          type: array
+          items: { $ref: "#/components/schemas/BackupViewRestore" }
+        createdAt:
+          description: The commit time of the backup's creation.
+          type: string
+          format: date-time
+    BackupViewResult:
+      type: object
+      description: The outcome of saving one target.
+      required: [target, node, snapshot, pruned, error]
+      properties:
+        target:
+          description: A volume name, or `(cluster)` for the cluster state.
+          type: string
+        node:
+          description: The hostname of the node that saved the snapshot, or empty.
+          type: string
+        snapshot:
+          description: The short ID of the snapshot, or empty if none was saved.
+          type: string
+        pruned:
+          description: Whether the retention policy has been applied.
+          type: boolean
+        error:
+          description: The cause of a failure to save or to prune, or empty.
+          type: string
+    BackupViewRestore:
+      type: object
+      description: The restore of a snapshot.
+      required: [id, volume, source, snapshot, node, phase, startedAt, message]
+      properties:
+        id:
+          description: The ID of the restore.
+          type: string
+        volume:
+          description: The name of the volume that receives the data.
+          type: string
+        source:
+          description: The name of the volume that the snapshot contains.
+          type: string
+        snapshot:
+          description: The short ID of the snapshot.
+          type: string
+        node:
+          description: The hostname of the node that receives the data.
+          type: string
+        phase:
+          description: One of `downloading`, `stopping`, `switching`, `succeeded` or `failed`.
+          type: string
+        startedAt:
+          description: The time of the request.
+          type: string
+          format: date-time
+        message:
+          description: The description of the outcome, or empty.
+          type: string
+    BackupSnapshotView:
+      type: object
+      description: A snapshot in the repository of a backup.
+      required: [id, time, target, backup, complete]
+      properties:
+        id:
+          description: The short ID of the snapshot.
+          type: string
+        time:
+          description: The time at which the snapshot was started.
+          type: string
+          format: date-time
+        target:
+          description: A volume name, or `(cluster)` for the cluster state.
+          type: string
+        backup:
+          description: The name of the backup that created the snapshot.
+          type: string
+        complete:
+          description: Whether restic could read all files.
+          type: boolean
+    VolumeRestoreRequest:
+      type: object
+      description: A request to restore a volume.
+      properties:
+        backup:
+          description: The backup whose repository to read. The default is the backup that covers the source.
+          type: string
+        snapshot:
+          description: A snapshot ID. The default is the backup's latest complete snapshot of the source.
+          type: string
+        source:
+          description: The name of the volume in the snapshot. The default is the name of the restored volume.
+          type: string
+        node:
+          description: The node that receives the data. The default is the volume's node if it is available.
+          type: string
+    VolumeRestoreRequestStarted:
+      type: object
+      description: A restore that has started.
+      required: [id, backup, node, snapshot, warnings]
+      properties:
+        id:
+          description: The ID of the restore.
+          type: string
+        backup:
+          description: The name of the backup.
+          type: string
+        node:
+          description: The hostname of the node that receives the data.
+          type: string
+        snapshot:
+          description: The selected snapshot.
+          $ref: "#/components/schemas/BackupSnapshotView"
+        warnings:
+          description: The consequences that the user should know about.
+          type: array
+          items: { type: string }
     JobView:
       type: object
       description: A job that runs on a schedule or on request.

@@ -4,9 +4,9 @@
  * dev.skep.controllers.Plan}.
  *
  * <p>The controllers are in the packages {@code service}, {@code task}, {@code nodeavailability},
- * {@code rollingupdate}, {@code rollback}, {@code network}, {@code certificate}, {@code gitsync}
- * and {@code gc}, which never import each other. They share the rules in {@code slots}, {@code
- * placement} and {@code health}. The driver in {@code runtime} runs all controllers.
+ * {@code rollingupdate}, {@code rollback}, {@code network}, {@code certificate}, {@code gitsync},
+ * {@code backup} and {@code gc}, which never import each other. They share the rules in {@code
+ * slots}, {@code placement} and {@code health}. The driver in {@code runtime} runs all controllers.
  *
  * <p>Controllers never use threads, clocks or random numbers. The current time is passed as an
  * argument, new IDs are derived deterministically, and every effect is a mutation that the store
@@ -21,7 +21,7 @@
  *       or its node is down, drained or removed. A running task of a replicated {@code start-first}
  *       service is evicted from a drained node instead.
  *   <li>A task with a pinned volume is not dead while its node is down. It is dead if the volume is
- *       being moved or is bound to another node.
+ *       being moved, is held, or is bound to another node.
  *   <li>A node is <em>ineligible</em> if it has a task of a global service or global job that
  *       should not run on it.
  *   <li>A task is <em>evicted</em> if its node no longer meets its requirements. Its wait reason
@@ -33,8 +33,10 @@
  * <p>Allocating addresses also moves a task to {@code pending}, and assigning a node moves it to
  * {@code assigned} and binds its volumes. Admission writes the members of an apply set; controllers
  * only remove members that no longer exist. Admission also queues manual runs and suspends
- * schedules in a job's history. Any controller can record events. The writer {@code Eviction} means
- * the controllers that use that class, and {@code gc} means the controllers in that package.
+ * schedules in a job's history. The backup worker records holds, results and restores through
+ * admission, and {@code BackupController} fails those that exceed a deadline. Any controller can
+ * record events. The writer {@code Eviction} means the controllers that use that class, and {@code
+ * gc} means the controllers in that package.
  *
  * <table>
  * <caption>Writers of system-managed state</caption>
@@ -85,6 +87,9 @@
  * <tr><td>Task.waitingOn</td><td>assigned</td><td>SetWaitReason</td><td>RestartController</td></tr>
  * <tr><td>Volume</td><td>a running task uses it</td><td>Put</td><td>VolumeAdoptionController</td></tr>
  * <tr><td>Volume</td><td>its host joined again</td><td>Put</td><td>VolumeTakeoverController</td></tr>
+ * <tr><td>Volume.hold</td><td>no longer needed</td><td>Put</td><td>VolumeHoldController</td></tr>
+ * <tr><td>Volume</td><td>garbage-collected</td><td>Delete</td><td>VolumeHoldController</td></tr>
+ * <tr><td>ScheduledBackup.history</td><td>always</td><td>Put</td><td>BackupController</td></tr>
  * <tr><td>Network</td><td>ingress network needed</td><td>Put</td><td>AllocationController</td></tr>
  * <tr><td>Network.status</td><td>unallocated</td><td>AllocateNetwork</td><td>AllocationController</td></tr>
  * <tr><td>Network.status</td><td>node set changed</td><td>AllocateLoadBalancers</td><td>AllocationController</td></tr>

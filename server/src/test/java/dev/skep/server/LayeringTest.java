@@ -55,6 +55,7 @@ class LayeringTest {
               "certificate",
               "autoscale",
               "gitsync",
+              "backup",
               "gc")
           .map(name -> "dev.skep.controllers." + name)
           .toArray(String[]::new);

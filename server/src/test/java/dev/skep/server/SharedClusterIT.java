@@ -3,6 +3,7 @@ package dev.skep.server;
 import dev.skep.server.e2e.NetworksIT;
 import dev.skep.server.e2e.RoutesIT;
 import dev.skep.server.e2e.SwarmWorkflowsIT;
+import dev.skep.server.e2e.VolumeBackupIT;
 import dev.skep.server.e2e.VolumeMoveIT;
 import dev.skep.server.e2e.VotingIT;
 import org.junit.platform.suite.api.SelectClasses;
@@ -20,6 +21,7 @@ import org.junit.platform.suite.api.Suite;
 @SelectClasses({
   SwarmWorkflowsIT.class,
   VolumeMoveIT.class,
+  VolumeBackupIT.class,
   VotingIT.class,
   RoutesIT.class,
   NetworksIT.class

@@ -230,6 +230,7 @@ final class SpecGenerator {
         routes(mode, secrets),
         null,
         List.of(),
+        null,
         null);
   }
 

@@ -99,6 +99,14 @@ public record ExampleImages(
               "ECHO_IMAGE",
               Image.of("skep/routes:echo", "skep-echo")));
 
+  /** The image for backups: restic and the SSH client that it needs for SFTP. */
+  public static final ExampleImages BACKUP =
+      new ExampleImages(
+          "backup",
+          List.of("restic", "openssh-client"),
+          List.of(),
+          Map.of("RESTIC_IMAGE", Image.of("skep/backup:restic", "restic")));
+
   public ExampleImages {
     packages = List.copyOf(packages);
     files = List.copyOf(files);

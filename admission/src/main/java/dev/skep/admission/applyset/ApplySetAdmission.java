@@ -13,6 +13,7 @@ import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.admission.stack.StackTransition;
+import dev.skep.api.intent.DesiredBackup;
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredObjects;
@@ -25,6 +26,7 @@ import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ResourceReferences;
@@ -82,6 +84,7 @@ public final class ApplySetAdmission {
     }
     set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);
     SourceRules.check(state, tx);
+    BackupRules.checkCount(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
     set.ifPresent(admission -> admission.write("SetApplied"));
@@ -124,6 +127,10 @@ public final class ApplySetAdmission {
     desired
         .sources()
         .forEach(it -> attributeTo(Kind.GITSOURCE, it.name(), () -> objects.apply(it)));
+    for (DesiredBackup backup : desired.backups()) {
+      attributeTo(
+          Kind.BACKUP, backup.name(), () -> members.claim(BackupRules.apply(state, tx, backup)));
+    }
     @Nullable DesiredIngress ingress = desired.ingress();
     if (ingress != null) {
       attributeTo(Kind.INGRESS, Ingress.NAME, () -> objects.apply(ingress));
@@ -202,6 +209,10 @@ public final class ApplySetAdmission {
         case GitSource source -> {
           members.drop(source);
           SourceRules.delete(state, tx, source, !source.spec().set().equals(members.name()));
+        }
+        case ScheduledBackup backup -> {
+          members.drop(backup);
+          BackupRules.delete(tx, backup);
         }
         default -> deleteWhenUnused(resource);
       }

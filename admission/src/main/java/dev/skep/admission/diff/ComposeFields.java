@@ -10,10 +10,12 @@ import dev.skep.api.model.Payload;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Route;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.validation.rules.ComposePaths;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.compose.BackupSpecs;
 import dev.skep.api.wire.compose.ComposeRoutes;
 import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.api.wire.compose.GitSourceSpecs;
@@ -89,8 +91,8 @@ final class ComposeFields {
   }
 
   /**
-   * Returns the flattened fields of a node, network, secret, config, policy, notification, source
-   * or Ingress.
+   * Returns the flattened fields of a node, network, secret, config, policy, notification, source,
+   * backup or Ingress.
    */
   static SortedMap<String, String> of(Resource resource) {
     ComposeFields object = new ComposeFields();
@@ -102,6 +104,8 @@ final class ComposeFields {
       case Notification notification -> object.addNotification(notification.spec());
       case GitSource source ->
           GitSourceSpecs.toTree(source.spec()).fields().forEach(object::addSchema);
+      case ScheduledBackup backup ->
+          BackupSpecs.toTree(backup.spec()).fields().forEach(object::addSchema);
       case Ingress ingress ->
           IngressSpecs.toTree(ingress.spec()).fields().forEach(object::addSchema);
       case Node node -> {

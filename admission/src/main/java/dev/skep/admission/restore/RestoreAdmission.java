@@ -6,10 +6,12 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.Backup;
@@ -55,7 +57,7 @@ public final class RestoreAdmission {
    *       after the usual grace period.
    *   <li>The workers keep their tasks until they reconnect or the timeout expires.
    *   <li>The previous node of the new manager's host is removed, and passes on its labels.
-   *   <li>Volume moves are canceled.
+   *   <li>Volume moves, backup runs and volume restores are canceled.
    * </ul>
    *
    * @param reconnectTimeout how long the workers are awaited
@@ -73,6 +75,7 @@ public final class RestoreAdmission {
         backup.state().nodesById().stream().filter(node -> isSameHost(node, manager)).toList();
     restore.recordRestore(backup, skipped);
     restore.cancelVolumeMoves();
+    restore.cancelBackups();
     restore.awaitWorkers(now.plus(reconnectTimeout), manager);
     restore.apply((state, step) -> ManagerAdmission.demoteOthers(state, step, manager.id()));
     restore.apply((state, step) -> NodeAdmission.admit(state, step, manager));
@@ -117,6 +120,15 @@ public final class RestoreAdmission {
             MoveAdmission.abort(
                 current, step, volume.name(), move, "the cluster was restored from a backup"));
       }
+    }
+  }
+
+  /** A volume restore may have finished after the backup. Repeating it would replace newer data. */
+  private void cancelBackups() {
+    for (ScheduledBackup backup :
+        state.backups().sorted(Comparator.comparing(ScheduledBackup::id)).toList()) {
+      apply((_, step) ->
+          BackupAdmission.abortAll(step, backup, "the cluster was restored from a backup"));
     }
   }
 

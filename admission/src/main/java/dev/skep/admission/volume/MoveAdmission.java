@@ -46,7 +46,8 @@ public final class MoveAdmission {
     if (target.id().equals(volume.move() == null ? volume.node() : volume.move().target())) {
       return tx.build();
     }
-    VolumeLookup.requireNoMove(state, volume);
+    VolumeLookup.requireIdle(state, volume);
+    VolumeRestoreAdmission.requireNone(state, name);
     requireAvailable(target);
     List<Node> others =
         VolumeLookup.holders(state, name).stream()
@@ -119,8 +120,8 @@ public final class MoveAdmission {
     return holders.getFirst();
   }
 
-  /** Rejects the move if a task that the controllers will not stop could write during the copy. */
-  private static void requireStoppable(ClusterState state, Node source, String name) {
+  /** Rejects the request if a task that the controllers will not stop uses the volume on a node. */
+  static void requireStoppable(ClusterState state, Node source, String name) {
     for (Task task : VolumeLookup.usersOn(state, source.id(), name)) {
       if (task.shouldRun() && !VolumeLookup.follows(state, task, name)) {
         throw Rejection.failedPrecondition(

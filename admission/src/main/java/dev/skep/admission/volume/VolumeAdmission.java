@@ -29,7 +29,7 @@ public final class VolumeAdmission {
   public static AdmittedRequest release(ClusterState state, Request request, String name) {
     TransactionBuilder tx = new TransactionBuilder(request, "volume release");
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
-    VolumeLookup.requireNoMove(state, volume);
+    VolumeLookup.requireIdle(state, volume);
     @Nullable Id bound = volume.node();
     if (bound != null) {
       Optional<Node> live = state.node(bound).filter(node -> !VolumeLookup.isDown(node));
@@ -80,7 +80,7 @@ public final class VolumeAdmission {
   public static List<Node> selectForRemoval(
       ClusterState state, String name, String node, boolean all) {
     Optional<Volume> stored = state.volumeByName(name);
-    stored.ifPresent(volume -> VolumeLookup.requireNoMove(state, volume));
+    stored.ifPresent(volume -> VolumeLookup.requireIdle(state, volume));
     Optional<Id> bound = stored.map(Volume::node);
     List<Node> nodes =
         node.isEmpty() ? locations(state, name) : List.of(ObjectLookup.node(state, node));
@@ -142,7 +142,7 @@ public final class VolumeAdmission {
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
     // A task that was assigned in the meantime creates the volume again and needs the binding.
     if (node.id().equals(volume.node())
-        && volume.move() == null
+        && !volume.blocksTasks()
         && VolumeLookup.usersOn(state, node.id(), name).isEmpty()) {
       if (volume.releasedNodes().stream().noneMatch(id -> state.node(id).isPresent())) {
         tx.delete(volume);

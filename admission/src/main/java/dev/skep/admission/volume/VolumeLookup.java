@@ -82,7 +82,12 @@ public final class VolumeLookup {
         .ifPresentOrElse(before -> tx.update(before, volume), () -> tx.create(volume));
   }
 
-  static void requireNoMove(ClusterState state, Volume volume) {
+  static void requireIdle(ClusterState state, Volume volume) {
+    if (volume.hold() != null) {
+      throw Rejection.failedPrecondition(
+          "volume %s is %s".formatted(volume.name(), volume.activity()),
+          "Wait until that has finished. To follow it, run 'skep backup ls'.");
+    }
     if (volume.move() != null) {
       throw Rejection.failedPrecondition(
           "volume %s is being moved to node %s"

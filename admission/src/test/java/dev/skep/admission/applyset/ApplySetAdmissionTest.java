@@ -111,7 +111,8 @@ class ApplySetAdmissionTest {
 
   private DesiredObjects desiredObjects() {
     return new DesiredObjects(
-        cluster, nodes, networks, secrets, configs, List.of(), List.of(), List.of(), null, stacks);
+        cluster, nodes, networks, secrets, configs, List.of(), List.of(), List.of(), List.of(),
+        null, stacks);
   }
 
   private StagedPayloads staged() {
@@ -349,6 +350,7 @@ class ApplySetAdmissionTest {
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 null,
                 List.of())));
     nodes.clear();
@@ -488,6 +490,7 @@ class ApplySetAdmissionTest {
         List.of(),
         List.of(),
         List.of(),
+        List.of(),
         null,
         List.of());
   }
@@ -496,6 +499,7 @@ class ApplySetAdmissionTest {
     return new DesiredObjects(
         null,
         List.of(new DesiredNode("host1", Map.of("disk", disk), null, null)),
+        List.of(),
         List.of(),
         List.of(),
         List.of(),

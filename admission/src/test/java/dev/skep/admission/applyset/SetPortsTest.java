@@ -50,6 +50,7 @@ class SetPortsTest {
             List.of(),
             List.of(),
             List.of(),
+            List.of(),
             null,
             List.of(stacks));
     return (state, request) ->

@@ -141,6 +141,7 @@ class NetworkAdmissionTest {
             List.of(),
             List.of(),
             List.of(),
+            List.of(),
             null,
             List.of());
     return (state, request) ->

@@ -70,6 +70,7 @@ class PolicyReviewTest {
             policies,
             List.of(),
             List.of(),
+            List.of(),
             null,
             List.of(stacks));
     ApplyOptions options = new ApplyOptions(Optional.of("all"), true, List.of());

@@ -8,9 +8,12 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.node.NewNode;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -119,6 +122,31 @@ class RestoreAdmissionTest {
     assertThat(restoreOn("new", "10.0.0.9").events().filter(event -> event.number() > last))
         .isNotEmpty()
         .allMatch(event -> event.number() > last + AGE.toMillis());
+  }
+
+  @Test
+  void backupRunsAndVolumeRestoresAreCanceled() {
+    VolumeRestore restore =
+        new VolumeRestore(
+            Samples.id("download"),
+            "data",
+            "data",
+            "snapshot",
+            Samples.id("w1"),
+            VolumeRestore.Phase.DOWNLOADING,
+            now.minus(AGE),
+            "");
+    JobHistory queued = JobHistory.EMPTY.enqueue(null);
+    ScheduledBackup backup =
+        Samples.backup("nightly", "data")
+            .withHistory(queued.replace(queued.runs().getFirst().start(now.minus(AGE))))
+            .withRestores(List.of(restore));
+    fixture.and(List.of(new Mutation.Put(backup)));
+
+    ScheduledBackup restored = restoreOn("new", "10.0.0.9").backup(backup.id()).orElseThrow();
+
+    assertThat(restored.operations()).isEmpty();
+    assertThat(restored.restores().getFirst().message()).contains("may have exchanged its data");
   }
 
   @Test

@@ -10,6 +10,7 @@ import com.github.dockerjava.api.model.MountType;
 import com.github.dockerjava.api.model.VolumeOptions;
 import dev.skep.agent.docker.EngineModel.CreateContainer;
 import dev.skep.agent.docker.VolumeListing.Entry;
+import dev.skep.agent.runtime.JobRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.model.Volume;
@@ -59,7 +60,8 @@ public final class DockerVolumeStore implements VolumeStore {
             orEmpty(volume.options()),
             volume.isLocal(),
             copy,
-            incomplete));
+            incomplete,
+            orEmpty(volume.mountpoint())));
   }
 
   private Optional<Entry> find(String name) throws RuntimeFailure {
@@ -228,6 +230,11 @@ public final class DockerVolumeStore implements VolumeStore {
         .map(name -> name.substring(1))
         .findFirst()
         .orElse(container.getId());
+  }
+
+  @Override
+  public JobRunner jobs() {
+    return new DockerJobRunner(engine);
   }
 
   @Override

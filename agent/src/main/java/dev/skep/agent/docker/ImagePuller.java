@@ -73,8 +73,7 @@ record ImagePuller(
    * Makes one pull attempt. The engine may reject the request immediately or report an error in the
    * progress stream.
    */
-  private void attemptPull(String image, String credentials)
-      throws RuntimeFailure, InterruptedException {
+  void attemptPull(String image, String credentials) throws RuntimeFailure, InterruptedException {
     AtomicReference<String> error = new AtomicReference<>();
     Consumer<PullResponseItem> progress =
         report ->

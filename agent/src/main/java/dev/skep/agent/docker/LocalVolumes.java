@@ -75,7 +75,7 @@ final class LocalVolumes {
   void requireComplete(String name, String host) throws RuntimeFailure.Rejected {
     if (incomplete.contains(name)) {
       throw new RuntimeFailure.Rejected(
-          ("volume %s on %s is an incomplete copy from a volume move; if the move has ended, run"
+          ("volume %s on %s is an incomplete copy from a volume move or restore; if that has ended, run"
                   + " 'skep volume rm --node %s %s'")
               .formatted(name, host, host, name));
     }

@@ -22,6 +22,7 @@ public interface VolumeStore extends AutoCloseable {
    * @param local whether the volume's data is stored on the node
    * @param copy the ID of the copy that created the volume, or empty if it is not a copy
    * @param incomplete whether the volume is an incomplete copy
+   * @param mountpoint the host directory that contains the data
    */
   record StoredVolume(
       String name,
@@ -29,7 +30,8 @@ public interface VolumeStore extends AutoCloseable {
       Map<String, String> options,
       boolean local,
       String copy,
-      boolean incomplete) {}
+      boolean incomplete,
+      String mountpoint) {}
 
   /**
    * The disk usage of a volume.
@@ -81,6 +83,9 @@ public interface VolumeStore extends AutoCloseable {
 
   /** Releases the resources that {@link #attach} created for a volume, even in another process. */
   void detach(String name) throws RuntimeFailure;
+
+  /** Returns the runner for commands that work on these volumes. It shares this connection. */
+  JobRunner jobs() throws RuntimeFailure;
 
   /** Closes the connections to the engine. */
   @Override

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param policies the policies, which also apply to the stacks in the same request
  * @param notifications the event notifications
  * @param sources the Git sources
+ * @param backups the scheduled backups
  * @param ingress the proxy's settings, or null if no manifest declares them
  * @param stacks the stacks, without duplicates
  */
@@ -35,6 +36,7 @@ public record DesiredObjects(
     List<DesiredPolicy> policies,
     List<DesiredNotification> notifications,
     List<DesiredGitSource> sources,
+    List<DesiredBackup> backups,
     @Nullable DesiredIngress ingress,
     List<DesiredStack> stacks)
     implements DesiredObjectsBuilder.With {
@@ -46,6 +48,7 @@ public record DesiredObjects(
     policies = List.copyOf(policies);
     notifications = List.copyOf(notifications);
     sources = List.copyOf(sources);
+    backups = List.copyOf(backups);
     stacks = List.copyOf(stacks);
   }
 
@@ -60,6 +63,7 @@ public record DesiredObjects(
             names(Kind.POLICY, policies, DesiredPolicy::name),
             names(Kind.NOTIFICATION, notifications, DesiredNotification::name),
             names(Kind.GITSOURCE, sources, DesiredGitSource::name),
+            names(Kind.BACKUP, backups, DesiredBackup::name),
             Stream.ofNullable(ingress).map(_ -> new ObjectName(Kind.INGRESS, Ingress.NAME)),
             names(Kind.STACK, stacks, DesiredStack::name))
         .flatMap(Function.identity())
@@ -75,6 +79,7 @@ public record DesiredObjects(
   public static DesiredObjects of(DesiredStack... stacks) {
     return new DesiredObjects(
         null,
+        List.of(),
         List.of(),
         List.of(),
         List.of(),

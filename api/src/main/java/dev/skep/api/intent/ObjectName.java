@@ -20,6 +20,7 @@ public record ObjectName(Kind kind, String name) {
           Kind.POLICY,
           Kind.NOTIFICATION,
           Kind.GITSOURCE,
+          Kind.BACKUP,
           Kind.INGRESS,
           Kind.STACK);
 

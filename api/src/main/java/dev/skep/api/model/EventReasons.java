@@ -13,6 +13,8 @@ public final class EventReasons {
           "AddressesExhausted",
           "AttemptFailed",
           "AutoscaleBlocked",
+          "BackupFailed",
+          "BackupSkipped",
           "CertificateExpiring",
           "CertificateFailed",
           "ClockSkew",
@@ -46,6 +48,7 @@ public final class EventReasons {
           "UpdatePaused",
           "UpdateRolledBack",
           "VolumeMoveFailed",
+          "VolumeRestoreFailed",
           "WaitingForVolume");
 
   private static final Set<String> INTERMEDIATE =

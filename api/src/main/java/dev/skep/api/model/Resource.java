@@ -35,7 +35,8 @@ import java.util.Set;
   @Type(value = DecryptionKey.class, name = "decryption-key"),
   @Type(value = Ingress.class, name = "ingress"),
   @Type(value = RouteCertificate.class, name = "certificate"),
-  @Type(value = AcmeAccount.class, name = "acme-account")
+  @Type(value = AcmeAccount.class, name = "acme-account"),
+  @Type(value = ScheduledBackup.class, name = "backup")
 })
 public sealed interface Resource
     permits Cluster,
@@ -57,7 +58,8 @@ public sealed interface Resource
         DecryptionKey,
         Ingress,
         RouteCertificate,
-        AcmeAccount {
+        AcmeAccount,
+        ScheduledBackup {
   /** The resource kinds for which {@link #contents} can be non-empty. */
   Set<Kind> KINDS_WITH_CONTENTS =
       Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER, Kind.REMOVED_STACK);
@@ -94,6 +96,7 @@ public sealed interface Resource
       case Ingress ignored -> Kind.INGRESS;
       case RouteCertificate ignored -> Kind.CERTIFICATE;
       case AcmeAccount ignored -> Kind.ACME_ACCOUNT;
+      case ScheduledBackup ignored -> Kind.BACKUP;
     };
   }
 
@@ -134,6 +137,7 @@ public sealed interface Resource
       case Ingress ingress -> ingress.withMeta(newMeta);
       case RouteCertificate certificate -> certificate.withMeta(newMeta);
       case AcmeAccount account -> account.withMeta(newMeta);
+      case ScheduledBackup backup -> backup.withMeta(newMeta);
     };
   }
 }

@@ -43,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  *     Docker API's responses.
  * @param autoscale the autoscaling settings, or null if only users change the number of replicas.
  *     Changing them does not restart tasks.
+ * @param backup the preparation for backups of its volumes, or null. Changing it does not restart
+ *     tasks.
  */
 @Withers
 public record ServiceSpec(
@@ -57,7 +59,8 @@ public record ServiceSpec(
     List<Route> routes,
     @Nullable JobSpec job,
     List<SwarmSyntax> swarmSyntax,
-    @Nullable Autoscale autoscale)
+    @Nullable Autoscale autoscale,
+    @Nullable BackupHook backup)
     implements ServiceSpecBuilder.With {
   public ServiceSpec {
     labels = Immutable.map(labels);
@@ -88,6 +91,7 @@ public record ServiceSpec(
         List.of(),
         null,
         List.of(),
+        null,
         null);
   }
 

@@ -48,6 +48,8 @@ import org.jspecify.annotations.Nullable;
  * @param moveTarget the node that a rebalance chose for this task, or null if the task was not
  *     created by a rebalance. The task can be assigned only to that node while its predecessor is
  *     still meant to run.
+ * @param displacement whether the predecessor was stopped to move, back up or restore its volume.
+ *     Such a task does not count as a restart attempt, and keeps its capacity during a hold.
  */
 @Withers
 public record Task(
@@ -65,7 +67,8 @@ public record Task(
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) long abandonedInRevision,
     @Nullable EvictionCause eviction,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) int precedingFailures,
-    @Nullable Id moveTarget)
+    @Nullable Id moveTarget,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean displacement)
     implements Resource, TaskBuilder.With {
   /** The reasons for which a controller moves a task off a node that is still available. */
   public enum EvictionCause {
@@ -110,7 +113,8 @@ public record Task(
         0,
         null,
         0,
-        null);
+        null,
+        false);
   }
 
   /** Returns an equal task that reuses the given ID instances, to save memory. */

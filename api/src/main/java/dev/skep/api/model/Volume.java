@@ -3,6 +3,7 @@ package dev.skep.api.model;
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *     stopped, and no new ones are assigned.
  * @param releasedNodes the nodes whose copy of the volume was given up, oldest first and at most
  *     {@link #MAX_RELEASED_NODES}. The scheduler ignores these copies when it binds the volume.
+ * @param hold the hold of a backup or restore, or null. It affects tasks in the same way as a move.
  */
 @Withers
 public record Volume(
@@ -35,7 +37,8 @@ public record Volume(
     boolean provisional,
     boolean missing,
     @Nullable Move move,
-    List<Id> releasedNodes)
+    List<Id> releasedNodes,
+    @Nullable Hold hold)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
@@ -62,6 +65,14 @@ public record Volume(
     }
   }
 
+  /**
+   * A lease that keeps the volume's tasks stopped. It ends with its operation at the latest.
+   *
+   * @param operation one of the {@link ScheduledBackup#operations}
+   * @param until the time at which the hold of a backup expires, or null for a restore
+   */
+  public record Hold(Id operation, @Nullable Instant until) {}
+
   public Volume {
     hostname = Immutable.string(hostname);
     releasedNodes = Immutable.list(releasedNodes);
@@ -77,7 +88,7 @@ public record Volume(
 
   /** Creates a volume that is not bound to a node. */
   public static Volume unbound(Metadata meta) {
-    return new Volume(meta, null, "", false, false, null, List.of());
+    return new Volume(meta, null, "", false, false, null, List.of(), null);
   }
 
   /** Creates a volume that is bound to the given node. */
@@ -90,16 +101,33 @@ public record Volume(
     return meta.name();
   }
 
+  /** Returns whether the tasks that follow the binding must not run. */
+  public boolean blocksTasks() {
+    return move != null || hold != null;
+  }
+
+  /** Returns whether the given backup run or restore holds the volume. */
+  public boolean isHeldBy(Id operation) {
+    return hold != null && hold.operation().equals(operation);
+  }
+
+  /** Returns why the volume {@link #blocksTasks}, for example {@code being moved}. */
+  public String activity() {
+    return hold == null
+        ? "being moved"
+        : hold.until() == null ? "being restored" : "being backed up";
+  }
+
   /** Returns a copy that is bound to the given node and has no move in progress. */
   public Volume boundTo(Node target) {
     List<Id> released = releasedNodes.stream().filter(id -> !id.equals(target.id())).toList();
-    return new Volume(meta, target.id(), target.meta().name(), false, false, null, released);
+    return new Volume(meta, target.id(), target.meta().name(), false, false, null, released, hold);
   }
 
   /** Returns an unbound copy that also ignores the data on the given nodes. */
   public Volume released(Collection<Id> nodes) {
     List<Id> all = Stream.concat(releasedNodes.stream(), nodes.stream()).distinct().toList();
     int excess = Math.max(0, all.size() - MAX_RELEASED_NODES);
-    return unbound(meta).withReleasedNodes(all.subList(excess, all.size()));
+    return unbound(meta).withHold(hold).withReleasedNodes(all.subList(excess, all.size()));
   }
 }

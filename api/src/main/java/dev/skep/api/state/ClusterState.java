@@ -13,6 +13,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -318,6 +319,14 @@ public final class ClusterState {
 
   public Stream<GitSource> gitSources() {
     return resources(Kind.GITSOURCE).map(GitSource.class::cast);
+  }
+
+  public Optional<ScheduledBackup> backup(Id id) {
+    return find(Kind.BACKUP, id, ScheduledBackup.class);
+  }
+
+  public Stream<ScheduledBackup> backups() {
+    return resources(Kind.BACKUP).map(ScheduledBackup.class::cast);
   }
 
   /** Returns the proxy's settings, or the defaults if the cluster has no Ingress. */

@@ -9,6 +9,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceRevision;
@@ -64,6 +65,7 @@ record CommitStamp(
               source.syncs().stream()
                   .map(sync -> sync.revision() == 0 ? sync.withRevision(revision.value()) : sync)
                   .toList());
+      case ScheduledBackup backup -> backup(backup, existing.map(ScheduledBackup.class::cast));
       case Resource other -> other;
     };
   }
@@ -104,6 +106,15 @@ record CommitStamp(
             .map(before -> applyUpdate(before, desired, revision))
             .orElseGet(() -> initialize(desired));
     return stamped.isRemoving() ? stamped.withRemovingSince(time) : stamped;
+  }
+
+  /** Starts a backup's schedule at this commit if it is new, changed or resumed. */
+  private ScheduledBackup backup(ScheduledBackup requested, Optional<ScheduledBackup> existing) {
+    return existing
+            .filter(old -> old.spec().job().hasSameSchedule(requested.spec().job()))
+            .isPresent()
+        ? requested
+        : requested.withHistory(requested.history().withHandledUntil(time));
   }
 
   /** Starts a job's schedule at this commit if it is new, changed or resumed. */

@@ -60,8 +60,8 @@ record VolumeRules(StateDraft draft) {
       Volume volume =
           existing.orElseGet(() ->
               Volume.unbound(Metadata.of(Id.derive(task.id(), "volume " + name), name, Map.of())));
-      if (volume.move() != null) {
-        return "volume " + name + " is being moved";
+      if (volume.blocksTasks()) {
+        return "volume " + name + " is " + volume.activity();
       }
       if (volume.node() == null) {
         store(
@@ -74,7 +74,14 @@ record VolumeRules(StateDraft draft) {
         return "volume " + name + " is bound to node " + volume.hostname();
       }
     }
-    return null;
+    // A hold also excludes the writers that do not follow the binding.
+    return uses(task)
+        .filter(VolumeUse::writable)
+        .flatMap(use -> find(use.name()).stream())
+        .filter(volume -> volume.hold() != null)
+        .map(volume -> "volume " + volume.name() + " is " + volume.activity())
+        .findFirst()
+        .orElse(null);
   }
 
   /**
@@ -134,7 +141,7 @@ record VolumeRules(StateDraft draft) {
   }
 
   private void onDeleted(Volume volume) {
-    if (volume.move() == null && !isMounted(volume.name())) {
+    if (!volume.blocksTasks() && !isMounted(volume.name())) {
       drop(volume);
     } else {
       store(Optional.of(volume), volume.withProvisional(false).withMissing(true));
@@ -205,7 +212,7 @@ record VolumeRules(StateDraft draft) {
   }
 
   private void drop(Volume volume) {
-    if (volume.move() != null) {
+    if (volume.blocksTasks()) {
       confirm(volume);
     } else if (volume.releasedNodes().isEmpty()) {
       draft.remove(volume);

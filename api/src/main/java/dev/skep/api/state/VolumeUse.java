@@ -45,6 +45,11 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
     return scope == Scope.SLOT || scope == Scope.SINGLE;
   }
 
+  /** Returns whether the task must not run while a backup or restore holds the volume. */
+  public boolean conflictsWithHold() {
+    return writable || followsBinding();
+  }
+
   /** Returns whether the task binds the volume to its node if the volume is not bound yet. */
   public boolean pins() {
     return writable && followsBinding();
@@ -93,6 +98,17 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
             .toList();
   }
 
+  /** Returns a volume whose hold prevents a task from being assigned. */
+  public static Optional<Volume> findHeld(ClusterState state, Task task) {
+    return state.count(Kind.VOLUME) == 0
+        ? Optional.empty()
+        : of(state, task).stream()
+            .filter(VolumeUse::conflictsWithHold)
+            .flatMap(use -> state.volumeByName(use.name).stream())
+            .filter(volume -> volume.hold() != null)
+            .findFirst();
+  }
+
   /**
    * Returns whether the tasks of a spec pin volumes. Such a task must stop before its replacement
    * starts, because both would write to the same files.
@@ -100,6 +116,11 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
   public static boolean pinsVolumes(ServiceSpec spec) {
     return !spec.task().container().mounts().isEmpty()
         && of(ANY_SERVICE, spec, spec.mode(), 1).stream().anyMatch(VolumeUse::pins);
+  }
+
+  /** Returns whether the tasks of a spec mount a named local volume. */
+  public static boolean usesVolumes(ServiceSpec spec) {
+    return !of(ANY_SERVICE, spec, spec.mode(), 1).isEmpty();
   }
 
   private static VolumeUse stricter(VolumeUse first, VolumeUse second) {

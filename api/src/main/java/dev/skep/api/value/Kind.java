@@ -22,7 +22,8 @@ public enum Kind {
   DECRYPTION_KEY,
   INGRESS,
   CERTIFICATE,
-  ACME_ACCOUNT;
+  ACME_ACCOUNT,
+  BACKUP;
 
   /** Returns the lowercase name shown to users, for example {@code service}. */
   public String displayName() {

@@ -11,8 +11,8 @@ public final class WaitPhrases {
   /** Starts the reason of a task whose pinned volume is unavailable. */
   public static final String VOLUME = "waiting for volume";
 
-  /** Follows {@link #VOLUME} if the wait ends when a move completes. */
-  public static final String VOLUME_MOVING = "which is being moved";
+  /** Follows {@link #VOLUME} if the wait ends when a move, backup or restore ends. */
+  public static final String VOLUME_BUSY = "which is being";
 
   /** Follows {@link #VOLUME} if the wait ends when a node reports its volumes. */
   public static final String VOLUME_NOT_LISTED = "the node has not listed its volumes";

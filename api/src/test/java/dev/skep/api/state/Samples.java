@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.GitCommit;
@@ -11,6 +12,7 @@ import dev.skep.api.model.GitSync;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -139,5 +141,13 @@ public final class Samples {
         List.of(),
         List.of(),
         List.of());
+  }
+
+  /** Returns a backup of the given volumes that runs only on request. */
+  public static ScheduledBackup backup(String name, String... volumes) {
+    return ScheduledBackup.of(
+        Metadata.of(id(name), name, Map.of()),
+        BackupSpec.of(BackupSpec.Repository.of("/backups", "password"))
+            .withVolumes(List.of(volumes)));
   }
 }

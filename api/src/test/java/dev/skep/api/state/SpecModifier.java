@@ -1,5 +1,6 @@
 package dev.skep.api.state;
 
+import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -45,6 +46,10 @@ public interface SpecModifier {
 
   static SpecModifier replicas(long replicas) {
     return spec -> spec.withMode(new Mode.Replicated(replicas));
+  }
+
+  static SpecModifier stopForBackup(Duration downtime) {
+    return spec -> spec.withBackup(new BackupHook(List.of(), true, downtime));
   }
 
   static SpecModifier mode(Mode mode) {

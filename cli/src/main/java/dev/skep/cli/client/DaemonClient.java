@@ -33,6 +33,9 @@ public final class DaemonClient {
   /** Timeout for requests that a manager serves from memory, such as a health check. */
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
+  /** Timeout for requests that read a backup repository. The daemon allows restic 5 minutes. */
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(6);
+
   private final DaemonTarget target;
   private final Connector connector;
   private final RequestExecutor requests;
@@ -102,6 +105,12 @@ public final class DaemonClient {
    */
   public DaemonClient withShortTimeout() {
     return new DaemonClient(target, target.connector(SHORT_TIMEOUT, false), () -> {});
+  }
+
+  /** Returns a client for requests that can take several minutes. */
+  public DaemonClient withLongTimeout() {
+    return new DaemonClient(
+        target, new TimeoutConnector(connector, LONG_TIMEOUT), requests.retryDelay());
   }
 
   /** Closes the keep-alive connection and the SSH tunnels, if there are any. */

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
     description = "Show details of an object, including its tasks, pending reasons and events")
 final class DescribeCommand extends ClientCommand {
   private static final String KINDS =
-      "service, task, node, stack, network, secret, config, policy, notification, gitsource, ingress, set or cluster";
+      "service, task, node, stack, network, secret, config, policy, notification, gitsource, backup, ingress, set or cluster";
 
   @Mixin private OutputFormat outputFormat = new OutputFormat();
 

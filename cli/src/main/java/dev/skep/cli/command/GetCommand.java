@@ -20,7 +20,7 @@ final class GetCommand extends ListCommand {
       index = "0",
       paramLabel = "KIND",
       description =
-          "Kind of object: cluster, node, network, secret, config, policy, notification, gitsource, ingress, stack,"
+          "Kind of object: cluster, node, network, secret, config, policy, notification, gitsource, backup, ingress, stack,"
               + " set, service, task, route or all")
   private String kind = "";
 
@@ -68,7 +68,7 @@ final class GetCommand extends ListCommand {
             CliException.usage(
                 "unknown kind '"
                     + kind
-                    + "': use cluster, node, network, secret, config, policy, notification, gitsource, ingress, stack,"
+                    + "': use cluster, node, network, secret, config, policy, notification, gitsource, backup, ingress, stack,"
                     + " set, service, task or route, or 'all' with -o yaml"));
   }
 

@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
@@ -68,6 +69,8 @@ public final class DescribeFormatter {
       case "notification" -> notification(RecordMapper.read(object, NotificationView.class));
       case "gitsource" ->
           GitSourceFormatter.describe(RecordMapper.read(object, GitSourceView.class), now, out);
+      case "backup" ->
+          BackupFormatter.describe(RecordMapper.read(object, BackupView.class), now, out);
       case "ingress" ->
           IngressFormatter.describe(RecordMapper.read(object, IngressView.class), out);
       case "set" -> set(RecordMapper.read(object, ApplySetView.class));

@@ -26,18 +26,17 @@ public final class JobTables {
           job.name(),
           scheduled ? job.schedule() : "manual",
           scheduled ? job.timezone() : "",
-          nextRun(job),
+          nextRun(job.nextRunAt(), job.timezone(), job.suspended()),
           job.runs().isEmpty() ? "never" : lastRun(job.runs().getFirst(), now));
     }
     return table;
   }
 
-  private static String nextRun(JobView job) {
-    @Nullable Instant next = job.nextRunAt();
+  static String nextRun(@Nullable Instant next, String timezone, boolean suspended) {
     if (next == null) {
-      return job.suspended() ? "suspended" : "";
+      return suspended ? "suspended" : "";
     }
-    return LOCAL_TIME.format(next.atZone(ZoneId.of(job.timezone())));
+    return LOCAL_TIME.format(next.atZone(ZoneId.of(timezone)));
   }
 
   private static String lastRun(RunView run, Instant now) {
@@ -60,7 +59,7 @@ public final class JobTables {
   }
 
   private static String ago(@Nullable Instant time, Instant now) {
-    return time == null ? "" : HumanDuration.since(time, now) + " ago";
+    return time == null ? "" : HumanDuration.since(time, now);
   }
 
   private static String duration(RunView run) {

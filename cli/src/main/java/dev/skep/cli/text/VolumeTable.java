@@ -28,6 +28,10 @@ public final class VolumeTable {
         volume.move() != null && copy.nodeId().equals(volume.nodeId())
             ? "moving to " + volume.move().node()
             : copy.status();
+    if (!volume.hold().isEmpty()
+        && (volume.nodeId().isEmpty() || copy.nodeId().equals(volume.nodeId()))) {
+      status = volume.hold();
+    }
     return copy.nodeState().equals("ready") ? status : status + " (node " + copy.nodeState() + ")";
   }
 }

@@ -3,6 +3,7 @@ package dev.skep.controllers.health;
 import dev.skep.api.Id;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
@@ -101,6 +102,11 @@ public final class ClusterHealth {
   /** Returns the condition of a Git source. */
   public HealthView of(GitSource source) {
     return SourceHealth.of(this, source);
+  }
+
+  /** Returns the condition of a backup. */
+  public HealthView of(ScheduledBackup backup) {
+    return BackupHealth.of(state, backup);
   }
 
   /** Returns the services of a stack, excluding those that are being removed. */

@@ -91,7 +91,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     Instant since = node.map(found -> found.status().downSince()).orElse(task.meta().createdAt());
     if (waitReason.startsWith(WaitPhrases.VOLUME)) {
       return Optional.of(
-          waitReason.contains(WaitPhrases.VOLUME_MOVING)
+          waitReason.contains(WaitPhrases.VOLUME_BUSY)
                   || waitReason.contains(WaitPhrases.VOLUME_NOT_LISTED)
               ? progressing("WaitingForVolume", waitReason, since)
               : degraded("VolumeUnavailable", waitReason, since));

@@ -5,6 +5,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -121,13 +123,22 @@ public record Placement(
       return new Placement(assignments, unschedulable, assignments.size() < limit);
     }
 
-    /** Returns the services that have unassigned tasks, least recently modified first. */
+    /**
+     * Returns the services that have unassigned tasks, least recently modified first. Services with
+     * a displaced task precede the others, which could otherwise take its capacity.
+     */
     private List<Id> pendingServices() {
+      Set<Id> displaced =
+          state
+              .servicesWithUnassignedTasks()
+              .filter(id -> state.unassignedTasks(id).anyMatch(Task::displacement))
+              .collect(Collectors.toSet());
       return state
           .servicesWithUnassignedTasks()
           .flatMap(id -> state.service(id).stream())
           .sorted(
-              Comparator.comparingLong((Service service) -> service.meta().version())
+              Comparator.comparing((Service service) -> !displaced.contains(service.id()))
+                  .thenComparingLong(service -> service.meta().version())
                   .thenComparing(Service::id))
           .map(Service::id)
           .toList();
@@ -185,8 +196,14 @@ public record Placement(
       return task.node() == null ? null : candidates.get(task.node());
     }
 
-    private void placeGroup(List<Task> pending, ServiceSpec spec) {
+    private void placeGroup(List<Task> group, ServiceSpec spec) {
       TaskRequirements requirements = TaskRequirements.of(spec, state);
+      List<Task> pending = new ArrayList<>();
+      for (Task task : group) {
+        VolumeUse.findHeld(state, task)
+            .ifPresentOrElse(
+                held -> awaitRelease(task, held, requirements), () -> pending.add(task));
+      }
       placePreassigned(
           pending.stream().filter(task -> requiredNode(task) != null).toList(), requirements);
       List<Task> tasks = pending.stream().filter(task -> requiredNode(task) == null).toList();
@@ -235,6 +252,15 @@ public record Placement(
         }
       }
       return remaining;
+    }
+
+    /** Reserves the resources and host ports of a displaced task for the rest of this pass. */
+    private void awaitRelease(Task task, Volume held, TaskRequirements requirements) {
+      hold(task, VolumeWaitReasons.held(held), Obstacle.VOLUME_UNAVAILABLE);
+      @Nullable CandidateNode node = candidates.get(held.node());
+      if (node != null && task.displacement()) {
+        node.assign(requirements);
+      }
     }
 
     private void placeOnVolumeNode(Task task, OnNode required, TaskRequirements requirements) {

@@ -59,6 +59,11 @@ public final class PlacementCheck {
         : findReason(task, unsatisfiable, PlacementCheck::availableAndEmpty);
   }
 
+  /** Returns whether the replacement of a task is confined to the known node of its volume. */
+  public boolean hasVolumeNode(Task task) {
+    return volumeRequirement(task) instanceof OnNode;
+  }
+
   /**
    * Returns why a node cannot run a new task, as a phrase such as {@code is drained}, or empty if
    * it can.

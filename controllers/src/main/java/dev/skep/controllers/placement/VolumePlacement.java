@@ -41,7 +41,8 @@ final class VolumePlacement {
   }
 
   /**
-   * Returns the requirement for a task with the given volumes.
+   * Returns the requirement for a task with the given volumes. Holds are ignored, so that an update
+   * is checked against the node on which its task will run afterward.
    *
    * @param constraints the task's constraints, which can select one of several copies of a volume
    */

@@ -43,8 +43,12 @@ public final class VolumeWaitReasons {
 
   static String moving(Volume volume) {
     return WaitPhrases.VOLUME
-        + " %s, %s from node %s"
-            .formatted(volume.name(), WaitPhrases.VOLUME_MOVING, volume.hostname());
+        + " %s, %s moved from node %s"
+            .formatted(volume.name(), WaitPhrases.VOLUME_BUSY, volume.hostname());
+  }
+
+  static String held(Volume volume) {
+    return WaitPhrases.VOLUME + " %s, which is %s".formatted(volume.name(), volume.activity());
   }
 
   static String missing(Volume volume) {

@@ -226,11 +226,20 @@ final class UpdateSteps {
    */
   private Optional<String> whyBlocked(Slot slot, UpdatePolicy policy) {
     if (!slot.hasRunningTask()) {
+      if (isResuming(slot) && placement.hasVolumeNode(newestTask(slot))) {
+        return placement.whyUnschedulable(newestTask(slot));
+      }
       return placement.whyUnsatisfiable(newestTask(slot)).filter(_ -> slot.hasRunNewestRevision());
     }
     return policy.order() == Order.STOP_FIRST
         ? placement.whyUnschedulable(newestTask(slot))
         : Optional.empty();
+  }
+
+  /** Returns whether the slot is stopped only because of an operation on its volume. */
+  private static boolean isResuming(Slot slot) {
+    Task newest = newestTask(slot);
+    return newest.displacement() && newest.shouldRun() && TaskState.RUNNING.isAfter(newest.state());
   }
 
   private static List<Slot> sorted(Stream<Slot> slots) {
@@ -252,7 +261,7 @@ final class UpdateSteps {
             || view.fenced();
     TaskState desired = mustWait ? TaskState.READY : TaskState.RUNNING;
     Task next = Slot.replacement(view.taskIds(), newestTask(slot), service.revision(), desired);
-    changes.add(new Mutation.Put(next.withPartOfRollout(true)));
+    changes.add(new Mutation.Put(next.withPartOfRollout(true).withDisplacement(isResuming(slot))));
   }
 
   private UpdateStatus completeIfMonitored(Rollout rollout, UpdateStatus status) {

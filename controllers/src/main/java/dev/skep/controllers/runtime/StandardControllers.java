@@ -1,6 +1,8 @@
 package dev.skep.controllers.runtime;
 
 import dev.skep.controllers.Controller;
+import dev.skep.controllers.backup.BackupController;
+import dev.skep.controllers.backup.VolumeHoldController;
 import dev.skep.controllers.certificate.CertificateGcController;
 import dev.skep.controllers.gc.ApplySetGcController;
 import dev.skep.controllers.gc.BlobGcController;
@@ -60,6 +62,8 @@ public final class StandardControllers {
         new RebalanceController(timeouts),
         new VolumeAdoptionController(),
         new VolumeTakeoverController(),
+        new BackupController(),
+        new VolumeHoldController(),
         new TaskGcController(),
         new ServiceGcController(),
         new StackGcController(),

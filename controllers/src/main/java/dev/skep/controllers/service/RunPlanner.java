@@ -1,5 +1,6 @@
 package dev.skep.controllers.service;
 
+import dev.skep.controllers.slots.DueTimes;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobHistory.State;
@@ -22,9 +23,6 @@ import java.util.stream.Stream;
 
 /** Computes one plan for a triggered job. */
 final class RunPlanner {
-  /** Maximum delay after which a due time does not yet count as missed. */
-  static final Duration MAX_START_DELAY = Duration.ofMinutes(1);
-
   private final ServiceSlots view;
   private final JobSpec job;
   private final SlotChanges changes;
@@ -49,7 +47,7 @@ final class RunPlanner {
             : dueTimes
                 .next(job, history.handledUntil())
                 .filter(now::isBefore)
-                .or(() -> job.schedule().map(this::handleDueTime));
+                .or(this::handleDueTime);
     startQueuedRun();
     history = history.trim(job.history());
     view.slots().forEach(this::cleanUp);
@@ -99,29 +97,11 @@ final class RunPlanner {
   }
 
   /** Queues or skips a run for the latest due time that has passed, and returns the next one. */
-  private Instant handleDueTime(CronSchedule schedule) {
-    Instant first = schedule.next(history.handledUntil());
-    if (first.isAfter(now)) {
-      return first;
-    }
-    Instant due = schedule.latest(history.handledUntil(), now).orElse(first);
-    history = history.withHandledUntil(now);
-    Optional<Run> blocking = history.blockingRun(job.concurrency());
-    if (history.hasRunFor(due)) {
-      skip(due, "it has already run, before the cluster's time was set back");
-    } else if (job.missedFires() == JobSpec.MissedFires.SKIP
-        && now.isAfter(due.plus(MAX_START_DELAY))) {
-      skip(due, "it was missed, and 'missed_fires' is 'skip'");
-    } else if (blocking.isPresent()) {
-      skip(due, "run " + blocking.get().number() + " is " + blocking.get().state().wireName());
-    } else {
-      history = history.enqueue(due);
-    }
-    return schedule.next(now);
-  }
-
-  private void skip(Instant due, String cause) {
-    changes.event("JobRunSkipped", "skipped the run for " + due + ": " + cause);
+  private Optional<Instant> handleDueTime() {
+    DueTimes due = DueTimes.advance(history, job, now);
+    history = due.history();
+    due.skipped().ifPresent(message -> changes.event("JobRunSkipped", message));
+    return due.next();
   }
 
   private void startQueuedRun() {

@@ -73,7 +73,7 @@ public record PlacedTask(
         && volume.filter(status -> node.get().id().equals(status.volume().node())).isPresent();
   }
 
-  /** Returns whether the task's volume is being moved or is bound to another node. */
+  /** Returns whether the task's volume is being moved, is held, or is bound to another node. */
   public boolean isDisplaced() {
     return volume.filter(VolumeStatus::displaced).isPresent();
   }

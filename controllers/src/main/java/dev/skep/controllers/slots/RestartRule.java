@@ -45,7 +45,7 @@ public final class RestartRule {
 
   /**
    * Returns whether restart attempts remain. Every task in the history except the first counts as a
-   * restart, unless a rebalance created it.
+   * restart, unless a rebalance or an operation on its volume caused it.
    */
   private static boolean hasAttemptsLeft(RestartPolicy policy, List<Task> history) {
     if (policy.maxAttempts() == 0) {
@@ -53,7 +53,7 @@ public final class RestartRule {
     }
     List<Task> restarts =
         history.subList(firstAttempt(history) + 1, history.size()).stream()
-            .filter(task -> task.moveTarget() == null)
+            .filter(task -> task.moveTarget() == null && !task.displacement())
             .toList();
     return countInWindow(policy.window(), history.getLast(), restarts) < policy.maxAttempts();
   }

@@ -12,9 +12,10 @@ import java.util.Optional;
 /**
  * The binding that confines an assigned task.
  *
- * @param volume the bound volume. If the task has several, one that displaces it takes precedence.
- * @param displaced whether the task must stop, because the volume is being moved or is bound to
- *     another node
+ * @param volume the bound or held volume. If the task has several, one that displaces it takes
+ *     precedence.
+ * @param displaced whether the task must stop, because the volume is being moved, is held, or is
+ *     bound to another node
  */
 public record VolumeStatus(Volume volume, boolean displaced) {
 
@@ -22,10 +23,13 @@ public record VolumeStatus(Volume volume, boolean displaced) {
   static Optional<VolumeStatus> of(Task task, ClusterState state) {
     return state.count(Kind.VOLUME) == 0 || !task.occupiesNode()
         ? Optional.empty()
-        : VolumeUse.bindings(state, task).stream()
+        : VolumeUse.of(state, task).stream()
+            .filter(VolumeUse::followsBinding)
+            .flatMap(use -> state.volumeByName(use.name()).stream())
+            .filter(volume -> volume.node() != null || volume.hold() != null)
             .map(volume ->
                 new VolumeStatus(
-                    volume, volume.move() != null || !Objects.equals(volume.node(), task.node())))
+                    volume, volume.blocksTasks() || !Objects.equals(volume.node(), task.node())))
             .max(Comparator.comparing(VolumeStatus::displaced));
   }
 
@@ -33,8 +37,7 @@ public record VolumeStatus(Volume volume, boolean displaced) {
   public String describeDisplacement() {
     return "uses volume "
         + volume.name()
-        + (volume.move() == null
-            ? ", which is on node " + volume.hostname()
-            : ", which is being moved");
+        + ", which is "
+        + (volume.blocksTasks() ? volume.activity() : "on node " + volume.hostname());
   }
 }

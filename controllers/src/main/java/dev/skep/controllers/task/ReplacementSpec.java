@@ -6,6 +6,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.Slot;
@@ -52,7 +53,9 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
     ServiceSpec spec = state.serviceRevision(newest.revision()).orElseThrow().spec();
     return current.spec().isJob()
         || spec.hasSameTaskConfig(current.spec())
-        || (!lacksImage(state, service, spec, current.spec())
+        // A backup must not roll out the spec of a paused or blocked update.
+        || (VolumeUse.findHeld(state, newest).isEmpty()
+            && !lacksImage(state, service, spec, current.spec())
             && new PlacementCheck(state, service.id()).whyUnsatisfiable(newest).isEmpty());
   }
 

@@ -209,7 +209,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       Duration delay = view.delayAfter(old);
       TaskState desired =
           startsImmediately(view, old, delay) ? view.spec().targetState() : TaskState.READY;
-      Task next = view.createReplacement(task, desired);
+      Task next = view.createReplacement(task, desired).withDisplacement(old.isDisplaced());
       mutations.add(new Mutation.Put(next));
       String startNote = describeStart(view, old, desired, delay);
       mutations.add(view.event(next, "TaskReplaced", describeCause(view, old) + startNote));

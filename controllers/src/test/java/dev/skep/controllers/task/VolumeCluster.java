@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the controllers and simulated agents for tests that follow volumes through several steps.
  */
-record VolumeCluster(ClusterFixture fixture) {
+public record VolumeCluster(ClusterFixture fixture) {
   private static final int MAX_ROUNDS = 50;
 
   /** Runs the controllers and the agents of reachable nodes until the state stops changing. */
-  void settle() {
+  public void settle() {
     for (int round = 0; round < MAX_ROUNDS; round++) {
       ClusterState before = fixture.state();
       runControllers();
@@ -38,14 +38,14 @@ record VolumeCluster(ClusterFixture fixture) {
   }
 
   /** Advances the clock, and then runs the cluster until the state stops changing. */
-  void settleAfter(Duration time) {
+  public void settleAfter(Duration time) {
     settle();
     fixture.advanceTime(time);
     settle();
   }
 
   /** Runs each controller once, except the one that would overwrite the test's node states. */
-  void runControllers() {
+  public void runControllers() {
     StandardControllers.all().stream()
         .filter(controller -> !(controller instanceof NodeAvailabilityController))
         .forEach(this::reconcile);
@@ -68,7 +68,7 @@ record VolumeCluster(ClusterFixture fixture) {
   }
 
   /** Sets the local volumes that a node reports. */
-  void hasVolumes(String node, String... names) {
+  public void hasVolumes(String node, String... names) {
     reports(node, VolumeInventory.of(List.of(names), List.of()));
   }
 
@@ -78,12 +78,12 @@ record VolumeCluster(ClusterFixture fixture) {
             Samples.id(node), fixture.node(node).description().withVolumes(inventory)));
   }
 
-  Volume volume(String name) {
+  public Volume volume(String name) {
     return fixture.state().volumeByName(name).orElseThrow();
   }
 
   /** Returns the slot and node of each running task of a service, for example {@code 1@a}. */
-  List<String> running(String service) {
+  public List<String> running(String service) {
     return fixture.tasks(service).stream()
         .filter(line -> line.contains(" running@"))
         .map(line -> line.replace(" running", ""))

@@ -50,22 +50,14 @@ record JobConverter(Fields definition) {
             item instanceof Mapping keys ? keys : Mapping.empty(item.position()).with("cron", item),
             definition.problems());
     String cron = schedule.text("cron").strip();
-    String zone = schedule.text("timezone").isEmpty() ? job.timezone() : schedule.text("timezone");
-    check(schedule, "cron", () -> CronSchedule.parse(cron, job.timezone()));
-    check(schedule, "timezone", () -> CronSchedule.zone(zone));
+    String zone = schedule.text("timezone", job.timezone());
+    schedule.check("cron", () -> CronSchedule.parse(cron, job.timezone()));
+    schedule.check("timezone", () -> CronSchedule.zone(zone));
     return job.withCron(cron)
         .withTimezone(zone)
         .withConcurrency(
             schedule.text("concurrency").equals("queue") ? Concurrency.QUEUE : Concurrency.FORBID)
         .withMissedFires(
             schedule.text("missed_fires").equals("skip") ? MissedFires.SKIP : MissedFires.ONE);
-  }
-
-  private static void check(Fields schedule, String key, Runnable parser) {
-    try {
-      parser.run();
-    } catch (IllegalArgumentException e) {
-      schedule.reject(key, String.valueOf(e.getMessage()));
-    }
   }
 }

@@ -4,6 +4,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.EngineOptions;
@@ -115,7 +116,16 @@ public final class StackConverter {
             .withRoutes(extension.mappings("routes").stream().map(routes::convert).toList())
             .withAutoscale(
                 extension.inner("autoscale").map(AutoscaleConverter::convert).orElse(null))
+            .withBackup(extension.inner("backup").map(StackConverter::backupHook).orElse(null))
         : spec;
+  }
+
+  private static BackupHook backupHook(Fields hook) {
+    String script = hook.mapping().at("command").text();
+    return new BackupHook(
+        script.isBlank() ? hook.texts("command") : List.of("/bin/sh", "-c", script),
+        hook.isSet("stop"),
+        hook.duration("timeout").orElse(BackupHook.DEFAULT_TIMEOUT));
   }
 
   /**

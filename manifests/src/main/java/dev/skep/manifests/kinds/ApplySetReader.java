@@ -1,5 +1,6 @@
 package dev.skep.manifests.kinds;
 
+import dev.skep.api.intent.DesiredBackup;
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.intent.DesiredIngress;
@@ -75,6 +76,7 @@ public final class ApplySetReader {
   private final List<DesiredPolicy> policies = new ArrayList<>();
   private final List<DesiredNotification> notifications = new ArrayList<>();
   private final List<DesiredGitSource> gitSources = new ArrayList<>();
+  private final List<DesiredBackup> backups = new ArrayList<>();
 
   private ApplySetReader(
       List<ManifestFile> files, InputRecorder recorder, ReadOptions options, ReadScope scope) {
@@ -91,6 +93,7 @@ public final class ApplySetReader {
     conversions.put(
         "Notification", document -> notifications.add(NotificationDocument.read(document)));
     conversions.put("GitSource", document -> gitSources.add(GitSourceDocument.read(document)));
+    conversions.put("Backup", document -> backups.add(BackupDocument.read(document)));
     conversions.put("Ingress", document -> ingress = IngressDocument.read(document));
     conversions.put(StackCollector.KIND, stacks::read);
   }
@@ -175,6 +178,7 @@ public final class ApplySetReader {
         policies.stream().sorted(Comparator.comparing(DesiredPolicy::name)).toList(),
         notifications.stream().sorted(Comparator.comparing(DesiredNotification::name)).toList(),
         gitSources.stream().sorted(Comparator.comparing(DesiredGitSource::name)).toList(),
+        backups.stream().sorted(Comparator.comparing(DesiredBackup::name)).toList(),
         ingress,
         stacks.read());
   }

@@ -67,18 +67,14 @@ record GitSourceDocument(Fields spec) {
         spec.isSet("prune"),
         spec.isSet("suspend"),
         spec.isSet("selfHeal"),
-        text("set", name),
+        spec.text("set", name),
         spec.pairs("variables"),
         spec.texts("profiles"),
-        text("resolveImage", defaults.resolveImage()),
+        spec.text("resolveImage", defaults.resolveImage()),
         access(),
         credentials(defaults),
         spec.texts("allowedSigners"),
         spec.text("webhookSecret"));
-  }
-
-  private String text(String key, String defaultValue) {
-    return spec.text(key).isEmpty() ? defaultValue : spec.text(key);
   }
 
   /** The errors do not quote the URL, because it may contain a token. */
@@ -124,7 +120,8 @@ record GitSourceDocument(Fields spec) {
 
   private Access access() {
     // An empty list must not fall back to the admin role.
-    String role = text("role", spec.mapping().get("stacks").isPresent() ? "deployer" : "admin");
+    String role =
+        spec.text("role", spec.mapping().get("stacks").isPresent() ? "deployer" : "admin");
     try {
       Access access =
           new Access(
@@ -156,13 +153,7 @@ record GitSourceDocument(Fields spec) {
                 .formatted(key, source.usesSsh() ? "SSH" : "HTTP"));
       }
     }
-    String problem =
-        fields.text("ca").isEmpty()
-            ? ""
-            : NotificationDocument.validateCertificates(fields.text("ca"));
-    if (!problem.isEmpty()) {
-      fields.reject("ca", "'ca' " + problem);
-    }
+    NotificationDocument.checkCa(fields);
     if (source.url().startsWith("http://") && !fields.text("token").isEmpty()) {
       spec.problems().warning(spec.at("url"), "the token is sent unencrypted; use an https:// URL");
     }

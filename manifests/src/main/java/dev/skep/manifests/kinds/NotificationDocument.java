@@ -94,10 +94,7 @@ final class NotificationDocument {
     if (!ca.isEmpty() && url.startsWith("http://")) {
       spec.reject("ca", "'ca' requires HTTPS; use a 'url' that starts with https://");
     }
-    String problem = ca.isEmpty() ? "" : validateCertificates(ca);
-    if (!problem.isEmpty()) {
-      spec.reject("ca", "'ca' " + problem);
-    }
+    checkCa(spec);
     return ca;
   }
 
@@ -145,6 +142,14 @@ final class NotificationDocument {
                   key,
                   unknown.getFirst(),
                   String.join(", ", known) + (known.isEmpty() ? "" : " and ") + "secret:NAME"));
+    }
+  }
+
+  /** Reports an error if the optional {@code ca} key does not contain valid certificates. */
+  static void checkCa(Fields fields) {
+    String problem = fields.text("ca").isEmpty() ? "" : validateCertificates(fields.text("ca"));
+    if (!problem.isEmpty()) {
+      fields.reject("ca", "'ca' " + problem);
     }
   }
 }

@@ -42,6 +42,20 @@ public record Fields(Mapping mapping, Problems problems) {
     return mapping.text(key);
   }
 
+  /** Returns a string value, or the default if the value is missing or empty. */
+  public String text(String key, String defaultValue) {
+    return text(key).isEmpty() ? defaultValue : text(key);
+  }
+
+  /** Runs a parser, and reports its {@link IllegalArgumentException} at the position of a value. */
+  public void check(String key, Runnable parser) {
+    try {
+      parser.run();
+    } catch (IllegalArgumentException e) {
+      reject(key, String.valueOf(e.getMessage()));
+    }
+  }
+
   /** Returns a boolean value, if it is present. */
   public Optional<Boolean> flag(String key) {
     return scalar(key).map(scalar -> Boolean.parseBoolean(scalar.text()));

@@ -236,11 +236,18 @@ final class ServiceSchema {
           .with(text(Format.DURATION), "scale_up_window", "scale_down_window")
           .requiring("max");
 
+  private static final ValueSchema BACKUP =
+      objectSchema()
+          .with(oneOf(text(), listOf(text())), "command")
+          .with(flag(), "stop")
+          .with(text(Format.DURATION), "timeout");
+
   /** The skep-specific settings of a service, under {@code x-skep}. */
   static final ValueSchema.ObjectSchema SKEP =
       objectSchema()
           .with(listOf(ROUTE), "routes")
           .with(AUTOSCALE, "autoscale")
+          .with(BACKUP, "backup")
           .with(text(), "disconnect")
           .with(text(Format.DURATION), "disconnect_after")
           .with(flag(), "singleton")

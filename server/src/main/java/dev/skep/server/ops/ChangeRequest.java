@@ -70,6 +70,7 @@ record ChangeRequest(
           Kind.POLICY,
           Kind.NOTIFICATION,
           Kind.GITSOURCE,
+          Kind.BACKUP,
           Kind.INGRESS,
           Kind.SERVICE);
 

@@ -143,10 +143,7 @@ public final class VolumeOperations {
    */
   public CompletionStage<VolumeView.Outcome> remove(String name, String node, boolean all) {
     ChangeRequest change = authorizer.change();
-    if (!NAME.matcher(name).matches()) {
-      throw Rejection.invalid(
-          "invalid volume name: only letters, digits, '_', '.' and '-' are allowed");
-    }
+    checkName(name);
     Store store = change.cluster().store();
     return blocking(() -> {
       List<Node> nodes = VolumeAdmission.selectForRemoval(latest(store), name, node, all);
@@ -158,6 +155,13 @@ public final class VolumeOperations {
       }
       return outcome(awaitInventories(store, name, nodes), name, List.of());
     });
+  }
+
+  static void checkName(String name) {
+    if (!NAME.matcher(name).matches()) {
+      throw Rejection.invalid(
+          "invalid volume name: only letters, digits, '_', '.' and '-' are allowed");
+    }
   }
 
   private void deleteData(ClusterState state, String name, Node node) {
@@ -198,12 +202,12 @@ public final class VolumeOperations {
     return change.submit(admission).toCompletableFuture().join().committed().state();
   }
 
-  private static ClusterState latest(Store store) {
+  static ClusterState latest(Store store) {
     return store.latest().toCompletableFuture().join();
   }
 
   /** Runs a blocking operation on its own thread, because engine calls can take minutes. */
-  private static <T> CompletionStage<T> blocking(Callable<T> operation) {
+  static <T> CompletionStage<T> blocking(Callable<T> operation) {
     CompletableFuture<T> result = new CompletableFuture<>();
     Thread.startVirtualThread(() -> {
       try {

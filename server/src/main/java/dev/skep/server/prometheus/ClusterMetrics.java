@@ -2,6 +2,7 @@ package dev.skep.server.prometheus;
 
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
@@ -88,7 +89,8 @@ final class ClusterMetrics {
                     "skep_tasks_unassigned",
                     "Number of tasks waiting to be assigned to a node.",
                     state.unassignedTasks().count())),
-            Stream.concat(new ClusterMetrics().services(health), gitSources(health)))
+            Stream.of(new ClusterMetrics().services(health), gitSources(health), backups(health))
+                .flatMap(gauges -> gauges))
         .toList();
   }
 
@@ -117,6 +119,23 @@ final class ClusterMetrics {
       drift.addSeries(source.drift().size(), name);
     }
     return Stream.of(conditions, commits, drift).map(GaugeBuilder::snapshot);
+  }
+
+  private static Stream<GaugeSnapshot> backups(ClusterHealth health) {
+    GaugeBuilder conditions = healthGauge("backup", "backup", "state", "reason");
+    GaugeBuilder successes =
+        new GaugeBuilder(
+            "skep_backup_last_success_timestamp_seconds",
+            "Time at which the backup last succeeded, in seconds since the epoch, or 0 if it never has.",
+            "backup");
+    for (ScheduledBackup backup : health.state().backups().toList()) {
+      String name = backup.meta().name();
+      HealthView condition = health.of(backup);
+      conditions.addSeries(1, name, condition.state(), condition.reason());
+      @Nullable Instant success = backup.lastSuccess();
+      successes.addSeries(success == null ? 0 : success.getEpochSecond(), name);
+    }
+    return Stream.of(conditions.snapshot(), successes.snapshot());
   }
 
   /** Returns the status of routes and the expiry of their certificates. */

@@ -1,21 +1,15 @@
 package dev.skep.server.rest;
 
-import com.exceptionfactory.jagged.RecipientStanzaWriter;
-import com.exceptionfactory.jagged.framework.stream.StandardEncryptingChannelFactory;
-import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaWriterFactory;
 import dev.skep.api.state.Backup;
-import dev.skep.api.wire.codec.BackupCodec;
+import dev.skep.server.leader.backup.BackupEncryption;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.channels.WritableByteChannel;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -37,11 +31,11 @@ final class BackupDownload {
 
   static void start(RequestContext context) {
     CompletionStage<Backup> latest = context.ops().swarm().backup();
-    List<RecipientStanzaWriter> recipients = recipients(context.routing().queryParam("recipient"));
+    BackupEncryption encryption = encryption(context.routing().queryParam("recipient"));
     latest.whenCompleteAsync(
         (backup, failure) -> {
           if (failure == null) {
-            send(backup, recipients, context.routing().request());
+            send(backup, encryption, context.routing().request());
           } else {
             context.routing().fail(failure);
           }
@@ -49,36 +43,22 @@ final class BackupDownload {
         Thread::startVirtualThread);
   }
 
-  private static List<RecipientStanzaWriter> recipients(List<String> keys) {
+  private static BackupEncryption encryption(List<String> keys) {
     if (keys.isEmpty() || keys.size() > MAX_RECIPIENTS) {
       throw ApiException.invalid("a backup needs between 1 and " + MAX_RECIPIENTS + " recipients");
     }
-    List<RecipientStanzaWriter> recipients = new ArrayList<>();
-    for (String key : keys) {
-      try {
-        recipients.add(X25519RecipientStanzaWriterFactory.newRecipientStanzaWriter(key));
-      } catch (GeneralSecurityException | IllegalArgumentException e) {
-        // Omit the value, because it could be a private key.
-        throw ApiException.invalid(
-            "recipient %s is not a valid age public key (age1...); copy it again, or create a key with 'skep backup keygen'"
-                .formatted(recipients.size() + 1));
-      }
+    try {
+      return new BackupEncryption(keys);
+    } catch (IllegalArgumentException e) {
+      throw ApiException.invalid(String.valueOf(e.getMessage()));
     }
-    return recipients;
   }
 
-  private static void send(
-      Backup backup, List<RecipientStanzaWriter> recipients, HttpServerRequest request) {
+  private static void send(Backup backup, BackupEncryption encryption, HttpServerRequest request) {
     HttpServerResponse response = request.response();
     try {
       response.setChunked(true).putHeader("Content-Type", "application/octet-stream");
-      OutputStream encrypted =
-          Channels.newOutputStream(
-              new StandardEncryptingChannelFactory()
-                  .newEncryptingChannel(new ResponseChannel(response), recipients));
-      BackupCodec.write(backup, encrypted);
-      // Closing writes age's last chunk, so it must not happen after a failure.
-      encrypted.close();
+      encryption.write(backup, new ResponseChannel(response));
       response.end();
       LOG.atInfo().addKeyValue("revision", backup.state().revision()).log("backup created");
     } catch (IOException | GeneralSecurityException | RuntimeException e) {

@@ -3,6 +3,7 @@ package dev.skep.server.rest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.EventScope;
 import dev.skep.api.state.HistoryEntry;
@@ -86,6 +87,7 @@ final class EventViews {
       case "policy" -> of(ObjectLookup.policy(state, ref).id());
       case "notification" -> of(ObjectLookup.notification(state, ref).id());
       case "gitsource" -> of(ObjectLookup.named(state, Kind.GITSOURCE, GitSource.class, ref).id());
+      case "backup" -> of(ObjectLookup.named(state, Kind.BACKUP, ScheduledBackup.class, ref).id());
       case "ingress" -> entry -> entry.event().kind() == Kind.INGRESS;
       case "certificate" -> within(WatchTargets.resolve(state, "certificate/" + ref));
       case "set" -> of(idByName(state, Kind.SET, ref));
@@ -95,7 +97,7 @@ final class EventViews {
               "invalid kind '"
                   + kind
                   + "': must be service, stack, node, task, network, secret, config, policy,"
-                  + " notification, gitsource, ingress, certificate, set or cluster");
+                  + " notification, gitsource, backup, ingress, certificate, set or cluster");
     };
   }
 

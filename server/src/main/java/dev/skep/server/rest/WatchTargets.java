@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 final class WatchTargets {
   /** The kinds that can be watched, in order of precedence. */
   private static final List<Kind> KINDS =
-      List.of(Kind.STACK, Kind.SERVICE, Kind.NODE, Kind.GITSOURCE, Kind.CERTIFICATE);
+      List.of(Kind.STACK, Kind.SERVICE, Kind.NODE, Kind.GITSOURCE, Kind.BACKUP, Kind.CERTIFICATE);
 
   private WatchTargets() {}
 
@@ -84,7 +84,7 @@ final class WatchTargets {
     return switch (candidate.kind()) {
       case STACK -> stack(candidate.name());
       case SERVICE -> service(candidate.name());
-      case GITSOURCE, CERTIFICATE -> EventScope.standalone(candidate.id())::equals;
+      case GITSOURCE, BACKUP, CERTIFICATE -> EventScope.standalone(candidate.id())::equals;
       // Hostnames are not unique, so the lookup selects the current node or rejects the name.
       default ->
           node(

@@ -1,5 +1,6 @@
 import { Feed } from './feed.js';
 import { html, render } from './preact.js';
+import { BackupsView, BackupView } from './backups.js';
 import { ClusterView } from './cluster.js';
 import { EventsView } from './events.js';
 import { GitSourcesView, GitSourceView } from './git-source.js';
@@ -22,6 +23,8 @@ const VIEWS = {
   routes: RoutesView,
   nodes: NodesView,
   volumes: VolumesView,
+  backups: BackupsView,
+  backup: BackupView,
   networks: NetworksView,
   secrets: SecretsView,
   configs: ConfigsView,
@@ -42,6 +45,7 @@ const NAV_ITEMS = [
   ['routes', 'Routes'],
   ['nodes', 'Nodes'],
   ['volumes', 'Volumes'],
+  ['backups', 'Backups'],
   ['networks', 'Networks'],
   ['secrets', 'Secrets'],
   ['configs', 'Configs'],
@@ -51,7 +55,7 @@ const NAV_ITEMS = [
 ];
 
 /** The navigation item that each detail page belongs to. */
-const PARENTS = { stack: 'stacks', service: 'services', task: 'services', node: 'nodes', gitsource: 'gitsources' };
+const PARENTS = { stack: 'stacks', service: 'services', task: 'services', node: 'nodes', gitsource: 'gitsources', backup: 'backups' };
 
 function currentRoute() {
   const [, view = '', ref = ''] = location.hash.split('/');

@@ -102,7 +102,7 @@ export function usePolling(load, trigger, interval = POLL_INTERVAL_MS) {
 }
 
 /** The route for each kind of object. Objects without their own page link to their list, filtered by name. */
-const ROUTES = { node: 'node', task: 'task', service: 'service', stack: 'stack', gitsource: 'gitsource', route: 'routes', volume: 'volumes', network: 'networks', secret: 'secrets', config: 'configs' };
+const ROUTES = { node: 'node', task: 'task', service: 'service', stack: 'stack', gitsource: 'gitsource', backup: 'backup', route: 'routes', volume: 'volumes', network: 'networks', secret: 'secrets', config: 'configs' };
 
 /** Links to an object. Nodes and tasks are identified by `id`, because their names are not unique. */
 export function Link({ kind, id, name, label = name }) {

@@ -116,7 +116,7 @@ function PolledList({ feed, kind, toRows = (object) => [object], ...page }) {
 /** Returns the state of a move or its error, which concern only the copy that the volume is bound to. */
 function volumeNote({ volume, nodeId }) {
   if (nodeId !== volume.nodeId) return '';
-  return volume.move ? `Moving to ${volume.move.node}: ${volume.move.phase}` : volume.moveError || volume.startError;
+  return volume.move ? `Moving to ${volume.move.node}: ${volume.move.phase}` : volume.hold || volume.moveError || volume.startError;
 }
 
 const VOLUME_STATUS_CLASSES = { bound: 'ok', missing: 'error', incomplete: 'pending' };

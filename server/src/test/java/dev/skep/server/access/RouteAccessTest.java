@@ -62,6 +62,7 @@ class RouteAccessTest {
           secrets: [key]
           configs: [settings]
           volumes: ["data:/data"]
+          x-skep: {backup: {command: dump canary-backup}}
       jobs:
         report: {image: report:1, triggers: {manual: true}}
       volumes: {data: {}}
@@ -99,6 +100,11 @@ class RouteAccessTest {
       kind: GitSource
       metadata: {name: prod}
       spec: {url: "https://127.0.0.1:1/prod.git"}
+      ---
+      apiVersion: skep.dev/v1
+      kind: Backup
+      metadata: {name: nightly}
+      spec: {repository: {url: /backups, secrets: {password: missing}}, volumes: [shop_other]}
       """;
 
   private AccessFixture cluster;

@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
+import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
@@ -466,6 +470,41 @@ class DashboardIT {
     browser.awaitText("Resume");
     signedInAs(
         "bob", Access.VIEWER, () -> assertThat(actionsOf("gitsource/prod", "Syncs")).isEmpty());
+  }
+
+  @Test
+  void backupShowsItsResultsAndRestores() throws IOException {
+    Id node = InMemoryManager.SELF;
+    Id id = Id.derive(node, "backup");
+    Instant now = Instant.now();
+    BackupSpec spec =
+        BackupSpec.of(BackupSpec.Repository.of("/mnt/backups", "restic"))
+            .withSchedule("30 2 29 2 *")
+            .withVolumes(List.of("shop_*"));
+    JobHistory.Run run = new JobHistory.Run(1, 0, JobHistory.State.FAILED, now, now, "disk full");
+    List<ScheduledBackup.Result> results =
+        List.of(
+            ScheduledBackup.Result.saved("shop_db", node, "4f2a9c1e"),
+            ScheduledBackup.Result.failed("shop_files", XSS_PAYLOAD));
+    VolumeRestore restore =
+        new VolumeRestore(
+            id, "shop_copy", "shop_db", "0b1c2d3e", node, VolumeRestore.Phase.SUCCEEDED, now, "");
+    bed.commit(
+        new Mutation.Put(
+            new ScheduledBackup(
+                Metadata.of(id, "nightly", Map.of()),
+                spec,
+                JobHistory.EMPTY.withRuns(List.of(run)),
+                results,
+                List.of(restore),
+                null)));
+
+    show("backups");
+    browser.awaitText("never");
+    show("backup/nightly");
+    List.of("4f2a9c1e", XSS_PAYLOAD, "shop_copy", "disk full").forEach(browser::awaitText);
+    assertThat(AccessibilityChecker.violations(browser)).isEmpty();
+    bed.commit(new Mutation.Delete(Kind.BACKUP, id));
   }
 
   private static GitSource sourceWithRejectedCommit() {

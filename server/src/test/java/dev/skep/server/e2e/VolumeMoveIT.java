@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Moves a volume between hosts whose engines have different versions. */
 public class VolumeMoveIT {
-  private static final String CREATE_FILES =
+  static final String CREATE_FILES =
       """
       cd /data
       mkdir -p 'sub dir/empty'
@@ -31,7 +31,7 @@ public class VolumeMoveIT {
       touch -d '2001-02-03 04:05:06' file 'sub dir' .
       """;
 
-  private static final String LIST_FILES =
+  static final String LIST_FILES =
       """
       cd /data
       find . -exec stat -c '%N %F %u:%g %a %h %Y' {} + | sort

@@ -2,6 +2,7 @@ package dev.skep.server.prometheus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
@@ -10,6 +11,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
@@ -107,5 +109,24 @@ class ClusterMetricsTest {
     assertThat(ClusterMetrics.networkConditions(List.of(cutOff("a"), down)).getDataPoints())
         .extracting(point -> point.getLabels().get("node") + " " + point.getLabels().get("type"))
         .containsExactly("a peer-unreachable");
+  }
+
+  @Test
+  void exportsHealthAndLastSuccessOfEachBackup() {
+    ScheduledBackup backup =
+        ScheduledBackup.of(
+                Metadata.of(Samples.id("nightly"), "nightly", Map.of()),
+                BackupSpec.of(BackupSpec.Repository.of("/backups", "missing")))
+            .withLastSuccess(Instant.ofEpochSecond(9));
+    InMemoryStore store = new InMemoryStore(Samples.id("a"), () -> Instant.EPOCH, Runnable::run);
+    store.commit(Transaction.of(Samples.id("1"), List.of(new Mutation.Put(backup))));
+
+    assertThat(ClusterMetrics.of(new ClusterHealth(store.state(), Instant.EPOCH), List.of()))
+        .filteredOn(gauge -> gauge.getMetadata().getName().startsWith("skep_backup_"))
+        .flatExtracting(gauge -> gauge.getDataPoints())
+        .extracting(point -> point.getLabels() + " " + point.getValue())
+        .satisfiesExactly(
+            health -> assertThat(health).contains("nightly", "Degraded"),
+            success -> assertThat(success).isEqualTo("{backup=\"nightly\"} 9.0"));
   }
 }

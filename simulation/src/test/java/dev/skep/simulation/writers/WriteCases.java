@@ -5,6 +5,7 @@ import dev.skep.api.model.Config;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -60,6 +61,12 @@ final class WriteCases {
           writeCase("ServiceRevision", UPDATE_FAILED, mutation);
       case Mutation.Put(Network ignored) ->
           writeCase("Network", "ingress network needed", mutation);
+      case Mutation.Put(ScheduledBackup _) ->
+          writeCase("ScheduledBackup.history", ALWAYS, mutation);
+      case Mutation.Put(Volume volume)
+          when volume.hold() == null
+              && state.volumeByName(volume.name()).map(Volume::hold).isPresent() ->
+          writeCase("Volume.hold", "no longer needed", mutation);
       case Mutation.Put(Volume volume) ->
           writeCase(
               "Volume",

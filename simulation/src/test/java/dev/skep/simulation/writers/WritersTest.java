@@ -14,6 +14,7 @@ import dev.skep.admission.service.JobAdmission;
 import dev.skep.admission.service.RebalanceAdmission;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.stack.StackAdmission;
+import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
@@ -146,6 +147,11 @@ class WritersTest {
           "Volume.missing",
           "Volume.move",
           "Volume.releasedNodes",
+          "ScheduledBackup.spec",
+          "ScheduledBackup.results",
+          "ScheduledBackup.restores",
+          // Written together with the history when a run succeeds.
+          "ScheduledBackup.lastSuccess",
           "Stack.manifest",
           "Stack.revisions",
           "Stack.removingSince",
@@ -170,6 +176,7 @@ class WritersTest {
           "Task.slotNode",
           "Task.partOfRollout",
           "Task.moveTarget",
+          "Task.displacement",
           "Task.precedingFailures",
           "Task.abandonedInRevision",
           // Written together with the desired state when the task is evicted.
@@ -278,6 +285,7 @@ class WritersTest {
     runOtherModes(cluster, content);
     failUpdateWithoutRollbackTarget(cluster);
     adoptAndTakeOverVolume(cluster);
+    runBackupAndReleaseHolds(cluster);
     concludeSync(cluster);
     addAndRemoveRoute(cluster);
     runTriggeredJob(cluster);
@@ -428,6 +436,18 @@ class WritersTest {
             .withDescription(
                 N2.description().withVolumes(VolumeInventory.of(List.of("data"), List.of())));
     cluster.commit(List.of(new Mutation.Put(volume.boundTo(N2)), new Mutation.Put(again)));
+    cluster.settle();
+  }
+
+  private static void runBackupAndReleaseHolds(RecordingCluster cluster) {
+    Volume.Hold obsolete = new Volume.Hold(Samples.id("ended"), null);
+    Volume unbound = Volume.unbound(Metadata.of(Samples.id("unbound"), "unbound", Map.of()));
+    cluster.commit(
+        List.of(
+            new Mutation.Put(Samples.backup("nightly", "data")),
+            new Mutation.Put(cluster.state().volumeByName("data").orElseThrow().withHold(obsolete)),
+            new Mutation.Put(unbound.withHold(obsolete))));
+    cluster.request((state, request) -> BackupAdmission.run(state, request, "nightly"));
     cluster.settle();
   }
 

@@ -245,12 +245,22 @@ public final class Prerequisites {
    * is installed from conda-forge with micromamba.
    */
   public static Path traefik() {
-    Optional<Path> installed = Command.find("traefik");
-    Path prefix = Path.of("/var/cache/skep/traefik-" + TRAEFIK_VERSION);
-    Path executable = installed.orElse(prefix.resolve("bin/traefik"));
+    return fromCondaForge("traefik", "traefik", TRAEFIK_VERSION);
+  }
+
+  /**
+   * Returns the executable of the S3 server SeaweedFS, which is installed like {@link #traefik}.
+   */
+  public static Path seaweedFs() {
+    return fromCondaForge("weed", "seaweedfs", "4.18");
+  }
+
+  private static Path fromCondaForge(String program, String packageName, String version) {
+    Path prefix = Path.of("/var/cache/skep/" + packageName + "-" + version);
+    Path executable = Command.find(program).orElse(prefix.resolve("bin/" + program));
     if (!Files.isExecutable(executable)) {
       if (Command.find("micromamba").isEmpty()) {
-        throw new TestBedException("the Traefik test requires traefik or micromamba on the PATH");
+        throw new TestBedException("this test requires " + program + " or micromamba on the PATH");
       }
       Command.of(
               "micromamba",
@@ -259,7 +269,7 @@ public final class Prerequisites {
               "--yes",
               "--prefix=" + prefix,
               "--channel=conda-forge",
-              "traefik=" + TRAEFIK_VERSION)
+              packageName + "=" + version)
           .run(Duration.ofMinutes(10))
           .orThrow();
     }

@@ -75,6 +75,7 @@ public record Indexes(
           VOLUME,
           TOKEN,
           GITSOURCE,
+          BACKUP,
           DECRYPTION_KEY,
           INGRESS,
           CERTIFICATE,

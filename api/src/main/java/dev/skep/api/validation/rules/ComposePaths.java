@@ -66,6 +66,7 @@ public final class ComposePaths {
           Map.entry("job.manual", "triggers.manual"),
           Map.entry("job.timeout", "x-skep.timeout"),
           Map.entry("job.history", "x-skep.history"),
+          Map.entry("backup", "x-skep.backup"),
           Map.entry("autoscale", "x-skep.autoscale"),
           Map.entry("autoscale.cpuPercent", "x-skep.autoscale.cpu"),
           Map.entry("autoscale.memoryPercent", "x-skep.autoscale.memory"),
@@ -105,6 +106,7 @@ public final class ComposePaths {
   private static final List<String> OPTIONAL_PATHS =
       List.of(
           "autoscale.",
+          "backup.",
           ENGINE,
           CONTAINER + "mounts.",
           CONTAINER + "healthCheck.",
@@ -135,7 +137,7 @@ public final class ComposePaths {
 
   /**
    * Returns whether a value only means that the user did not set an option of the engine, a mount,
-   * the health check, a dependency, or the autoscaler.
+   * the health check, a dependency, the backup hook, or the autoscaler.
    */
   public static boolean isUnset(String modelPath, Object value) {
     boolean empty = value instanceof Number number ? number.longValue() == 0 : value.equals(false);

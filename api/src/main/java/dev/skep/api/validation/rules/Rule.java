@@ -111,6 +111,13 @@ public enum Rule {
           + " would never scale up; lower the target or raise the limit"),
   AUTOSCALE_ROUTE("'requests_per_second' counts the requests of routes; add one to x-skep.routes"),
   AUTOSCALE_WINDOW("'%s' must be between 0s and 1h"),
+  BACKUP_ACTION("'backup' requires a 'command', 'stop: true' or both"),
+  BACKUP_JOB("'backup' applies only to services, not to jobs"),
+  BACKUP_VOLUME("'backup' has no effect, because the service does not mount a named local volume"),
+  BACKUP_STOP(
+      "'stop' in x-skep.backup requires a writable pinned volume; use one replica or one volume"
+          + " for each slot, or remove 'stop'"),
+  BACKUP_TIMEOUT("'timeout' must be between 1s and 24h"),
   REPLICAS("Number of replicas must be non-negative", "'replicas' must not be negative"),
   MAX_TASKS("%s %s exceed the limit of " + ServiceRules.MAX_REPLICAS),
   CONCURRENT_TASKS(

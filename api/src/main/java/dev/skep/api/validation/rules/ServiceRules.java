@@ -151,6 +151,8 @@ public final class ServiceRules {
   }
 
   private void checkTaskCount() {
+    // The number of replicas determines whether a volume is pinned.
+    BackupHookRules.check(spec, violations);
     switch (spec.mode()) {
       case Mode.Replicated(long replicas) -> {
         violations.require(replicas >= 0, "mode.replicas", Rule.REPLICAS);

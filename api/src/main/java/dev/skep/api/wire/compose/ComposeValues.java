@@ -92,7 +92,7 @@ public final class ComposeValues {
     return amount + (unit == 0 ? "" : String.valueOf(units.charAt(unit)));
   }
 
-  private static String duration(Duration duration) {
+  static String duration(Duration duration) {
     if (duration.isZero()) {
       return "0s";
     }

@@ -81,7 +81,8 @@ public final class ServiceCodec {
                 .withDependencies(current.dependencies())
                 .withRoutes(current.routes())
                 .withJob(current.job())
-                .withAutoscale(current.autoscale()));
+                .withAutoscale(current.autoscale())
+                .withBackup(current.backup()));
     // Clients that edit the spec that they have read, such as 'docker service scale', send back its
     // runtime. 'docker stack deploy' builds the spec from a file, and must not reset the count.
     if (tree.at("TaskTemplate").at("Runtime").text().isEmpty() && read.replicas().isPresent()) {
@@ -141,7 +142,8 @@ public final class ServiceCodec {
         value.routes(),
         value.job(),
         List.of(),
-        value.autoscale());
+        value.autoscale(),
+        value.backup());
   }
 
   private static Mode mode(FieldCodec codec, Mode value) {

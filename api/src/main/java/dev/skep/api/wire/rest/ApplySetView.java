@@ -23,7 +23,8 @@ public record ApplySetView(
    * An object that an apply set owns.
    *
    * @param kind {@code stack}, {@code network}, {@code secret}, {@code config}, {@code policy},
-   *     {@code notification}, {@code gitsource}, {@code ingress}, {@code node}, or {@code cluster}
+   *     {@code notification}, {@code gitsource}, {@code backup}, {@code ingress}, {@code node}, or
+   *     {@code cluster}
    * @param name the object's name, or its ID if it has been deleted
    * @param fields the owned fields of a node or the cluster; empty if the apply set owns the entire
    *     object

@@ -58,7 +58,7 @@ public record StatusView(
    * Something that is not healthy.
    *
    * @param kind {@code cluster}, {@code node}, {@code certificate}, {@code disk}, {@code
-   *     gitsource}, {@code service}, or {@code route}
+   *     gitsource}, {@code backup}, {@code service}, or {@code route}
    * @param id the object's ID; for a certificate or disk, the ID of its node; for a route, its name
    * @param name the object's name; for a certificate or disk, the hostname of its node
    * @param health the condition

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param node the hostname of that node, or empty
  * @param move the move in progress, or null
  * @param moveError why the latest move failed, or empty
+ * @param hold {@code being backed up} or {@code being restored} while that keeps the tasks stopped,
+ *     or empty
  * @param startingServices the services that follow the binding and have a task that is not running
  *     yet
  * @param startError why one of those services last failed on the bound node, or empty
@@ -23,6 +25,7 @@ public record VolumeView(
     String node,
     @Nullable Move move,
     String moveError,
+    String hold,
     List<String> startingServices,
     String startError,
     List<Copy> copies) {

@@ -8,6 +8,8 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.AcmeAccount;
 import dev.skep.api.model.Autoscale;
+import dev.skep.api.model.BackupHook;
+import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
@@ -30,6 +32,7 @@ import dev.skep.api.model.Notification;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceSpec;
@@ -39,6 +42,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
@@ -69,6 +73,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class StoreCodecTest {
@@ -329,6 +334,50 @@ class StoreCodecTest {
             new Mutation.ReportRebalance(task.service(), failed));
 
     assertMatchesGoldenFile(entryOf(all), "rebalance-1.cbor");
+  }
+
+  @Test
+  void encodingOfBackupsMatchesGoldenFile() throws IOException {
+    Instant time = Instant.ofEpochSecond(9);
+    Node node = Samples.node("n");
+    Id operation = Samples.id("operation");
+    var repository =
+        new BackupSpec.Repository("s3:host/bucket", Map.of("password", "p"), "eu", "pem", "hosts");
+    var spec =
+        new BackupSpec(
+            "0 3 * * *",
+            "Europe/Berlin",
+            true,
+            repository,
+            List.of("db-*"),
+            List.of("age1"),
+            Map.of("daily", 7),
+            Duration.ofHours(1),
+            "restic:1");
+    var results =
+        List.of(
+            ScheduledBackup.Result.saved("db-1", node.id(), "1a2b3c4d").withPruned(true),
+            ScheduledBackup.Result.failed("db-2", "node is down"));
+    var restores =
+        Stream.of(VolumeRestore.Phase.values())
+            .map(phase ->
+                new VolumeRestore(
+                    operation, "copy", "db-1", "1a2b3c4d", node.id(), phase, time, "message"))
+            .toList();
+    ScheduledBackup plain = Samples.backup("plain");
+    Volume volume = Volume.bound(Metadata.of(Samples.id("v"), "db-1", Map.of()), node);
+    BackupHook hook = new BackupHook(List.of("sync"), true, Duration.ofMinutes(5));
+    List<Mutation> all = new ArrayList<>(Samples.create(Samples.spec("db", 1).withBackup(hook)));
+    all.add(new Mutation.Put(plain.withSpec(plain.spec().withImage("restic:1"))));
+    all.add(
+        new Mutation.Put(
+            new ScheduledBackup(
+                plain.meta(), spec, JobHistory.EMPTY.enqueue(time), results, restores, time)));
+    all.add(new Mutation.Put(volume.withHold(new Volume.Hold(operation, time))));
+    all.add(new Mutation.Put(volume.withHold(new Volume.Hold(operation, null))));
+    all.add(new Mutation.Put(Samples.task("db", 1).withDisplacement(true)));
+    all.add(new Mutation.Delete(Kind.BACKUP, plain.id()));
+    assertMatchesGoldenFile(entryOf(all), "backups-1.cbor");
   }
 
   private static Service service(String name) {

@@ -3,6 +3,7 @@ package dev.skep.api.wire.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.Route;
@@ -63,6 +64,7 @@ class ServiceCodecTest {
             .withRoutes(List.of())
             .withJob(null)
             .withAutoscale(null)
+            .withBackup(null)
             .withSwarmSyntax(List.of());
     assertThat(ServiceCodec.read(roundTripJson(spec), InvalidFieldListener.THROW)).isEqualTo(spec);
   }
@@ -256,5 +258,15 @@ class ServiceCodecTest {
 
     assertThat(ServiceCodec.read(ServiceCodec.write(current), current, InvalidFieldListener.THROW))
         .isEqualTo(current);
+  }
+
+  @Test
+  void updateKeepsTheBackupHook() {
+    ServiceSpec current =
+        Samples.spec("db", 1)
+            .withBackup(new BackupHook(List.of(), true, BackupHook.DEFAULT_TIMEOUT));
+    assertThat(
+            ServiceCodec.read(roundTripJson(current), current, InvalidFieldListener.THROW).backup())
+        .isEqualTo(current.backup());
   }
 }

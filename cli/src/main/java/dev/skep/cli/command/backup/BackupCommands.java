@@ -39,13 +39,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Implements the {@code skep backup} commands. */
-@Command(name = "backup", description = "Back up and restore the cluster state")
+@Command(name = "backup", description = "Manage backups of the cluster state and volumes")
 public final class BackupCommands extends CommandGroup {
   public BackupCommands() {
     commands.put("keygen", Keygen::new);
     commands.put("create", Create::new);
     commands.put("verify", Verify::new);
     commands.put("restore", Restore::new);
+    commands.put("ls", ScheduledBackupCommands.Ls::new);
+    commands.put("run", ScheduledBackupCommands.Run::new);
+    commands.put("cancel", ScheduledBackupCommands.Cancel::new);
+    commands.put("history", ScheduledBackupCommands.History::new);
+    commands.put("snapshots", ScheduledBackupCommands.Snapshots::new);
   }
 
   /** Returns the reason for an I/O error without repeating the file name. */

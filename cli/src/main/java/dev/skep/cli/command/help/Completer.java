@@ -165,7 +165,7 @@ public final class Completer {
     return switch (label) {
       case "KIND" -> Listing.kindNames().stream();
       case "NAME" -> names(kindOfName(argument));
-      case "NODE", "SERVICE", "STACK", "NETWORK", "SECRET", "CONFIG", "VOLUME" ->
+      case "NODE", "SERVICE", "STACK", "NETWORK", "SECRET", "CONFIG", "VOLUME", "BACKUP" ->
           names(label.toLowerCase(Locale.ROOT));
       case "SERVICE=REPLICAS" -> names("service").map(name -> name + "=");
       // A service name also selects one of the service's tasks.

@@ -4,6 +4,8 @@ import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
+import dev.skep.api.wire.rest.BackupSnapshotView;
+import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.DecryptionKeyView;
 import dev.skep.api.wire.rest.GitSourceView;
@@ -22,6 +24,7 @@ import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.TokenView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.text.BackupFormatter;
 import dev.skep.cli.text.GitSourceFormatter;
 import dev.skep.cli.text.HistoryTable;
 import dev.skep.cli.text.IngressFormatter;
@@ -158,6 +161,18 @@ public record Listing<T extends Record>(
           GitSourceView::name,
           GitSourceView::name);
 
+  public static final Listing<BackupView> BACKUPS =
+      ofTable(
+          "backup", BackupView.class, BackupFormatter::table, BackupView::name, BackupView::name);
+
+  public static final Listing<BackupSnapshotView> SNAPSHOTS =
+      ofTable(
+          "snapshot",
+          BackupSnapshotView.class,
+          (snapshots, wide, now) -> BackupFormatter.snapshots(snapshots),
+          BackupSnapshotView::id,
+          BackupSnapshotView::id);
+
   public static final Listing<RouteView> ROUTES =
       ofTable("route", RouteView.class, RouteFormatter::table, RouteView::name, RouteView::name);
 
@@ -283,6 +298,7 @@ public record Listing<T extends Record>(
           POLICIES,
           NOTIFICATIONS,
           GIT_SOURCES,
+          BACKUPS,
           INGRESS,
           STACKS);
 

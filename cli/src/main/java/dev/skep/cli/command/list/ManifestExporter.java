@@ -117,7 +117,7 @@ public final class ManifestExporter {
       case "config" -> content(detail.at("content").text());
       case "policy" -> policySpec(object);
       case "notification" -> notificationSpec(object);
-      case "gitsource", "ingress" -> object.at("spec").fields();
+      case "gitsource", "backup", "ingress" -> object.at("spec").fields();
       default -> throw new IllegalArgumentException("cannot export a manifest for kind " + kind);
     };
   }

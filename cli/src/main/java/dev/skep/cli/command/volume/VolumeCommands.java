@@ -26,6 +26,7 @@ public final class VolumeCommands extends CommandGroup {
     commands.put("inspect", Inspect::new);
     commands.put("move", VolumeMoveCommand::new);
     commands.put("release", Release::new);
+    commands.put("restore", VolumeRestoreCommand::new);
     commands.put("rm", Rm::new);
   }
 

@@ -1,14 +1,10 @@
 package dev.skep.cli.command.volume;
 
 import dev.skep.api.wire.rest.VolumeView;
-import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.Reconnector;
+import dev.skep.cli.command.base.StatusPoller;
 import dev.skep.cli.command.list.Listing;
-import java.time.Duration;
-import java.time.Instant;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -18,10 +14,6 @@ import picocli.CommandLine.Parameters;
     name = "move",
     description = "Stop a volume's tasks, copy and verify its data, and start them on another node")
 final class VolumeMoveCommand extends ClientCommand {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-
-  /** Maximum time to wait for the tasks after the move. It allows for pulling an image. */
-  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   @Option(
       names = "--replace",
@@ -66,30 +58,35 @@ final class VolumeMoveCommand extends ClientCommand {
       println("Volume %s is bound to node %s".formatted(name, volume.node()));
       return ok();
     }
-    report("Moving volume %s from %s to %s".formatted(name, volume.node(), move.node()));
+    println("Moving volume %s from %s to %s".formatted(name, volume.node(), move.node()));
     if (!detach) {
-      Poller poller = new Poller(clusterClient());
+      StatusPoller poller =
+          new StatusPoller(this, "The move continues. To follow it, repeat this command.");
       VolumeView moved = awaitMove(poller, volume, move);
-      report(
+      println(
           "The previous copy remains on %s. To delete it, run: skep volume rm --node %s %s"
               .formatted(volume.node(), volume.node(), name));
       if (outcome.warnings().isEmpty()) {
-        awaitStart(poller, moved, volume.node());
+        String hint =
+            ("The original copy on %s is unchanged. To overwrite it with the current data and"
+                    + " move the service back, run: skep volume move --replace %s %s")
+                .formatted(volume.node(), name, volume.node());
+        new ServiceStartWaiter(invocation(), poller).await(moved, "moved", hint);
       }
     }
     return ok();
   }
 
-  private VolumeView awaitMove(Poller poller, VolumeView initial, VolumeView.Move move)
+  private VolumeView awaitMove(StatusPoller poller, VolumeView initial, VolumeView.Move move)
       throws InterruptedException {
     VolumeView volume = initial;
     String phase = "";
     while (volume.move() != null && volume.move().nodeId().equals(move.nodeId())) {
       if (!phase.equals(volume.move().phase())) {
         phase = volume.move().phase();
-        report(phase.equals("stopping") ? "Stopping its tasks" : "Copying and verifying the data");
+        println(phase.equals("stopping") ? "Stopping its tasks" : "Copying and verifying the data");
       }
-      volume = poller.next();
+      volume = poller.next(Listing.VOLUMES.path(name), VolumeView.class);
     }
     if (!volume.nodeId().equals(move.nodeId())) {
       String error = volume.moveError().isEmpty() ? "the move failed" : volume.moveError();
@@ -97,63 +94,7 @@ final class VolumeMoveCommand extends ClientCommand {
           "%s\nThe move did not change volume %s on node %s. To list its copies, run: skep volume inspect --pretty %s"
               .formatted(error, name, initial.node(), name));
     }
-    report("Moved volume %s to %s".formatted(name, move.node()));
+    println("Moved volume %s to %s".formatted(name, move.node()));
     return volume;
-  }
-
-  private void awaitStart(Poller poller, VolumeView moved, String source)
-      throws InterruptedException {
-    Instant deadline = now().plus(START_TIMEOUT);
-    String services = String.join(", ", moved.startingServices());
-    if (services.isEmpty()) {
-      return;
-    }
-    report("Starting " + services + " on " + moved.node());
-    for (VolumeView volume = moved; !volume.startingServices().isEmpty(); volume = poller.next()) {
-      if (!volume.startError().isEmpty()) {
-        throw CliException.failed(
-            ("the volume was moved, but %s\nThe original copy on %s is unchanged. To overwrite it"
-                    + " with the current data and move the service back, run: skep volume move --replace %s %s")
-                .formatted(volume.startError(), source, name, source));
-      }
-      if (now().isAfter(deadline)) {
-        String service = volume.startingServices().getFirst();
-        throw CliException.failed(
-            "the volume was moved, but service %s has not started; run 'skep service ps %s'"
-                .formatted(service, service));
-      }
-    }
-    report("Started " + services);
-  }
-
-  private void report(String line) {
-    println(line);
-    invocation().out().flush();
-  }
-
-  /** Reads the volume periodically, and keeps trying during an election or a restart of skepd. */
-  private final class Poller {
-    private final DaemonClient client;
-    private final Reconnector reconnector;
-
-    Poller(DaemonClient client) {
-      this.client = client;
-      this.reconnector = new Reconnector(invocation(), client);
-    }
-
-    VolumeView next() throws InterruptedException {
-      reconnector.onConnected();
-      invocation().sleeper().sleep(POLL_INTERVAL);
-      while (true) {
-        try {
-          return client.get(Listing.VOLUMES.path(name) + "?fresh=true", VolumeView.class);
-        } catch (DaemonException e) {
-          if (!reconnector.isRetryable(e) || !reconnector.awaitNextAttempt()) {
-            throw e.withMessage(
-                e.getMessage() + "\nThe move continues. To follow it, repeat this command.");
-          }
-        }
-      }
-    }
   }
 }

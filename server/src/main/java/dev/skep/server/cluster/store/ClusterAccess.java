@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.store;
 
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.policy.PolicyReview;
 import dev.skep.admission.policy.SchemaValidator;
@@ -70,6 +72,20 @@ public final class ClusterAccess implements Decryptor {
         (state, request) ->
             PolicyReview.of(state, admission.evaluate(state, request), schemaValidator);
     return new Submission(store, clock, random, actor, reviewed).start();
+  }
+
+  /** Submits a request as {@link #submit} does, but commits it only in the given leader term. */
+  public CompletionStage<SubmitResult> submitInTerm(
+      long term, String actor, AdmissionFunction admission) {
+    return submit(
+        actor,
+        (state, request) -> {
+          if (state.term() != term) {
+            throw Rejection.temporary("the leader has changed");
+          }
+          AdmittedRequest result = admission.evaluate(state, request);
+          return result.withTransaction(result.transaction().withTerm(term));
+        });
   }
 
   /**

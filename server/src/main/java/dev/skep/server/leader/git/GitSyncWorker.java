@@ -6,6 +6,7 @@ import dev.skep.api.intent.ObjectName;
 import dev.skep.api.intent.SyncAttempt;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.Change;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
@@ -72,6 +73,9 @@ public final class GitSyncWorker implements AutoCloseable {
   private static boolean mayBeDrift(Change change) {
     return switch (change) {
       case Change.Updated(GitSource before, GitSource after) -> !before.spec().equals(after.spec());
+      case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
+          !before.spec().equals(after.spec())
+              || !before.meta().labels().equals(after.meta().labels());
       case Change.Updated(Resource before, Resource after) ->
           isManaged(after) && before.meta().version() != after.meta().version();
       case Change.Created(Resource after) -> isManaged(after);

@@ -1,7 +1,5 @@
 package dev.skep.server.leader.volume;
 
-import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.agent.runtime.VolumeStore.StoredVolume;
@@ -205,18 +203,13 @@ final class MoveJob {
     while (isCurrent()) {
       try {
         access
-            .submit(
+            .submitInTerm(
+                term,
                 MoveAdmission.OPERATION,
-                (state, request) -> {
-                  if (state.term() != term) {
-                    throw Rejection.temporary("the leader has changed");
-                  }
-                  AdmittedRequest result =
-                      failure.isPresent()
-                          ? MoveAdmission.abort(state, request, name, move, failure.get())
-                          : MoveAdmission.complete(state, request, name, move);
-                  return result.withTransaction(result.transaction().withTerm(term));
-                })
+                (state, request) ->
+                    failure.isPresent()
+                        ? MoveAdmission.abort(state, request, name, move, failure.get())
+                        : MoveAdmission.complete(state, request, name, move))
             .toCompletableFuture()
             .get();
       } catch (ExecutionException e) {

@@ -91,7 +91,8 @@ public final class NodeVolumes implements AutoCloseable {
     return volume;
   }
 
-  VolumeException failure(String problem, boolean unreachable) {
+  /** Returns an exception whose message names this node. */
+  public VolumeException failure(String problem, boolean unreachable) {
     return new VolumeException("node " + hostname + ": " + problem, unreachable);
   }
 

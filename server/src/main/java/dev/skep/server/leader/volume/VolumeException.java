@@ -6,7 +6,8 @@ public final class VolumeException extends RuntimeException {
 
   private final boolean unreachable;
 
-  VolumeException(String message, boolean unreachable) {
+  /** Creates an exception. See {@link #isUnreachable} for the second parameter. */
+  public VolumeException(String message, boolean unreachable) {
     super(message);
     this.unreachable = unreachable;
   }

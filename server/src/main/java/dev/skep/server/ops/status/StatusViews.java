@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 public final class StatusViews {
   /** The kinds of problems, ordered so that causes come before their effects. */
   private static final List<String> KINDS =
-      List.of("cluster", "node", "certificate", "disk", "service", "route", "gitsource");
+      List.of("cluster", "node", "certificate", "disk", "service", "route", "gitsource", "backup");
 
   private static final Comparator<Problem> WORST_FIRST =
       Comparator.comparing(Problem::health, HealthView.WORST_FIRST)
@@ -69,6 +69,7 @@ public final class StatusViews {
                 checks.problems(),
                 RotationProblems.of(state),
                 state.gitSources().map(source -> entry(source, health.of(source))).toList(),
+                state.backups().map(backup -> entry(backup, health.of(backup))).toList(),
                 services,
                 routeProblems(routes))
             .flatMap(List::stream)

@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the API views of triggered jobs. */
 public final class JobViews {
@@ -42,15 +43,13 @@ public final class JobViews {
         job.cron(),
         job.timezone(),
         history.suspended(),
-        job.schedule()
-            .filter(_ -> !history.suspended())
-            .map(schedule -> schedule.next(history.handledUntil()))
-            .filter(Instant.MAX::isAfter)
-            .orElse(null),
-        history.runs().reversed().stream().map(run -> of(state, service, run)).toList());
+        nextRun(job, history),
+        history.runs().reversed().stream()
+            .map(run -> of(run, tasks(state, service, run)))
+            .toList());
   }
 
-  private static JobView.RunView of(ClusterState state, Service service, JobHistory.Run run) {
+  static JobView.RunView of(JobHistory.Run run, List<String> tasks) {
     return new JobView.RunView(
         run.number(),
         run.state().wireName(),
@@ -58,10 +57,23 @@ public final class JobViews {
         run.startedAt(),
         run.finishedAt(),
         run.message(),
-        state
-            .tasksInSlot(service.id(), SlotKey.numbered(run.number()))
-            .sorted(Comparator.comparingLong(task -> task.meta().version()))
-            .map(task -> task.id().toString())
-            .toList());
+        tasks);
+  }
+
+  /** Returns the next due time, or null if there is no schedule or it is suspended. */
+  static @Nullable Instant nextRun(JobSpec job, JobHistory history) {
+    return job.schedule()
+        .filter(_ -> !history.suspended())
+        .map(schedule -> schedule.next(history.handledUntil()))
+        .filter(Instant.MAX::isAfter)
+        .orElse(null);
+  }
+
+  private static List<String> tasks(ClusterState state, Service service, JobHistory.Run run) {
+    return state
+        .tasksInSlot(service.id(), SlotKey.numbered(run.number()))
+        .sorted(Comparator.comparingLong(task -> task.meta().version()))
+        .map(task -> task.id().toString())
+        .toList();
   }
 }

@@ -1,6 +1,7 @@
 package dev.skep.server.ops.view;
 
 import dev.skep.api.model.Access;
+import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.LogDriver;
@@ -32,7 +33,8 @@ public record Redaction(Access access) {
   public ServiceSpec of(ServiceSpec spec) {
     return reveals(spec.labels())
         ? spec
-        : spec.withTask(spec.task().withContainer(hide(spec.task().container())));
+        : spec.withTask(spec.task().withContainer(hide(spec.task().container())))
+            .withBackup(hide(spec.backup()));
   }
 
   /** Returns a notification's spec as the client may see it. A webhook URL is often a token. */
@@ -82,6 +84,10 @@ public record Redaction(Access access) {
         check.startPeriod(),
         check.startInterval(),
         check.retries());
+  }
+
+  private static @Nullable BackupHook hide(@Nullable BackupHook hook) {
+    return hook == null ? null : hook.withCommand(hide(hook.command()));
   }
 
   private static List<String> hide(List<String> words) {

@@ -135,6 +135,7 @@ public final class VolumeViews {
         bound.map(node -> hostname(volume, node)).orElse(""),
         volume.map(this::move).orElse(null),
         volume.flatMap(found -> MoveAdmission.lastFailure(state, found)).orElse(""),
+        volume.filter(found -> found.hold() != null).map(Volume::activity).orElse(""),
         List.copyOf(starting.getOrDefault(name, Set.of())),
         startErrors.getOrDefault(name, ""),
         nodes.stream()

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.volume;
 
+import dev.skep.agent.runtime.JobRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
 import java.io.ByteArrayInputStream;
@@ -90,7 +91,8 @@ public final class FakeVolumeStore implements VolumeStore {
   public Optional<StoredVolume> inspect(String name) {
     String copy = copies.getOrDefault(name, "");
     return archives.containsKey(name)
-        ? Optional.of(new StoredVolume(name, Map.of(), Map.of(), true, copy, isIncomplete(name)))
+        ? Optional.of(
+            new StoredVolume(name, Map.of(), Map.of(), true, copy, isIncomplete(name), ""))
         : Optional.empty();
   }
 
@@ -152,6 +154,11 @@ public final class FakeVolumeStore implements VolumeStore {
   @Override
   public void detach(String name) {
     attached.remove(name);
+  }
+
+  @Override
+  public JobRunner jobs() throws RuntimeFailure {
+    throw new RuntimeFailure.Rejected("this node runs no containers");
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.membership.manager;
 
 import dev.skep.api.pki.NodeIdentity;
+import dev.skep.api.state.Backup;
 import dev.skep.api.store.Store;
 import dev.skep.api.util.Futures;
 import dev.skep.net.Ping;
@@ -20,6 +21,7 @@ import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.leader.autoscale.AutoscaleWorker;
+import dev.skep.server.leader.backup.BackupWorker;
 import dev.skep.server.leader.certificate.CertificateWorker;
 import dev.skep.server.leader.git.GitSyncWorker;
 import dev.skep.server.leader.git.PushWebhook;
@@ -178,6 +180,13 @@ public final class ManagerRole implements AutoCloseable {
     CertificateWorker certificates =
         register(new CertificateWorker(access, clock, environment.random()));
     AutoscaleWorker autoscaler = register(new AutoscaleWorker(access, environment.load(), clock));
+    String version = environment.host().description().skepVersion();
+    BackupWorker.Manager self =
+        new BackupWorker.Manager(
+            identity.node(),
+            clock,
+            state -> new Backup(clock.instant(), version, key.text(), state));
+    BackupWorker backups = register(new BackupWorker(access, environment.volumes(), self));
     ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
     KeyFileUpdater keyFiles =
         register(new KeyFileUpdater(store::state, startup::isReady, files, key, executor));
@@ -191,6 +200,7 @@ public final class ManagerRole implements AutoCloseable {
               git.committed(committed);
               certificates.committed(committed);
               autoscaler.committed(committed);
+              backups.committed(committed);
               keyFiles.committed(committed);
             },
             () -> {
@@ -199,12 +209,14 @@ public final class ManagerRole implements AutoCloseable {
               git.reconcile();
               certificates.reconcile();
               autoscaler.reconcile();
+              backups.reconcile();
               keyFiles.request();
             }));
     register(store.leadership().listen(_ -> mover.reconcile()));
     register(store.leadership().listen(_ -> git.reconcile()));
     register(store.leadership().listen(_ -> certificates.reconcile()));
     register(store.leadership().listen(_ -> autoscaler.reconcile()));
+    register(store.leadership().listen(_ -> backups.reconcile()));
     Notifier notifier =
         register(
             new Notifier(

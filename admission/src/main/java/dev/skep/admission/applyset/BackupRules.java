@@ -1,0 +1,74 @@
+package dev.skep.admission.applyset;
+
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.diff.FieldDiff;
+import dev.skep.admission.volume.BackupAdmission;
+import dev.skep.api.intent.DesiredBackup;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.Kind;
+import java.util.Optional;
+
+/** The rules for creating, updating and deleting backups. */
+final class BackupRules {
+  private BackupRules() {}
+
+  /** Creates or updates a backup, and returns it. Its status is preserved. */
+  static ScheduledBackup apply(ClusterState state, TransactionBuilder tx, DesiredBackup desired) {
+    if (ObjectLookup.findByName(state, Kind.BACKUP, desired.name()).orElse(null)
+        instanceof ScheduledBackup before) {
+      if (!before.spec().repository().equals(desired.spec().repository())) {
+        requireNoRestore(before, "change the repository of");
+      }
+      ScheduledBackup after =
+          before.withSpec(desired.spec()).withMeta(before.meta().withLabels(desired.labels()));
+      if (!before.spec().repository().url().equals(desired.spec().repository().url())) {
+        // Neither repository would have all snapshots of the run.
+        after = BackupAdmission.failRun(tx, after, "its repository was changed");
+      }
+      tx.updateIfChanged(before, after);
+      return after;
+    }
+    ScheduledBackup created =
+        ScheduledBackup.of(
+            tx.newMetadata(Kind.BACKUP, desired.name(), desired.labels()), desired.spec());
+    tx.create(created, FieldDiff.created(created));
+    return created;
+  }
+
+  /** Deletes a backup. Its snapshots remain in the repository. */
+  static void delete(TransactionBuilder tx, ScheduledBackup backup) {
+    requireNoRestore(backup, "delete");
+    tx.delete(backup);
+  }
+
+  /** Rejects a transaction that raises the number of backups above the limit. */
+  static void checkCount(ClusterState state, TransactionBuilder tx) {
+    long created =
+        tx.written(ScheduledBackup.class).filter(it -> state.backup(it.id()).isEmpty()).count();
+    long deleted =
+        tx.mutations().stream()
+            .filter(it -> it instanceof Mutation.Delete delete && delete.kind() == Kind.BACKUP)
+            .count();
+    if (created > 0 && state.count(Kind.BACKUP) + created - deleted > ScheduledBackup.MAX_BACKUPS) {
+      throw Rejection.failedPrecondition(
+          "a cluster can have at most %d backups; combine or remove some"
+              .formatted(ScheduledBackup.MAX_BACKUPS));
+    }
+  }
+
+  private static void requireNoRestore(ScheduledBackup backup, String action) {
+    Optional<String> volume = backup.activeRestores().map(VolumeRestore::volume).findFirst();
+    if (volume.isPresent()) {
+      throw Rejection.failedPrecondition(
+          "cannot %s backup %s while it restores volume %s"
+              .formatted(action, backup.meta().name(), volume.get()),
+          "Wait for the restore, or run 'skep volume restore --cancel %s'."
+              .formatted(volume.get()));
+    }
+  }
+}

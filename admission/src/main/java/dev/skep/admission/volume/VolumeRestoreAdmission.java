@@ -1,0 +1,237 @@
+package dev.skep.admission.volume;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.model.VolumeRestore.Phase;
+import dev.skep.api.state.BackupTargets;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.validation.engine.VolumeOptions;
+import dev.skep.api.wire.rest.VolumeRestoreRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts, advances and ends the restores of volumes. Only {@link #complete} changes the binding. A
+ * report for a restore that has ended changes nothing.
+ */
+public final class VolumeRestoreAdmission {
+  private VolumeRestoreAdmission() {}
+
+  /** Returns the named backup, or the only one that covers a volume if the name is empty. */
+  public static ScheduledBackup selectBackup(ClusterState state, String reference, String volume) {
+    if (!reference.isEmpty()) {
+      return BackupAdmission.find(state, reference);
+    }
+    List<ScheduledBackup> covering =
+        state.backups().filter(it -> it.spec().covers(volume)).toList();
+    if (covering.size() != 1) {
+      throw Rejection.failedPrecondition(
+          (covering.isEmpty() ? "no backup covers volume " : "several backups cover volume ")
+              + volume,
+          "Check the volume's name, or choose a backup from 'skep backup ls' with --backup.");
+    }
+    return covering.getFirst();
+  }
+
+  /** Rejects a restore that cannot succeed on a node. */
+  public static void check(ClusterState state, String name, Node node) {
+    requireNone(state, name);
+    state
+        .volumeByName(name)
+        .filter(it -> it.move() != null)
+        .ifPresent(it -> VolumeLookup.requireIdle(state, it));
+    if (node.status().state() != Node.State.READY) {
+      throw Rejection.failedPrecondition(
+          "cannot restore a volume on node %s, which is not ready".formatted(node.meta().name()),
+          "Run 'skep node ls', and choose another node with --node.");
+    }
+    MoveAdmission.requireStoppable(state, node, name);
+    if (mountsOf(state, name)
+        .anyMatch(mount ->
+            !mount.volumeOptions().isEmpty()
+                || !VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions()))) {
+      throw Rejection.failedPrecondition(describeUnsupported(name));
+    }
+  }
+
+  /** Returns the error for a volume whose data cannot be exchanged with that of another volume. */
+  public static String describeUnsupported(String name) {
+    return "volume %1$s has a driver or driver options, so it cannot be replaced; run 'skep volume restore --from %1$s NEW_NAME' and copy the files"
+        .formatted(name);
+  }
+
+  /** Returns the mounts with which the current services declare a volume. */
+  public static Stream<ContainerSpec.Mount> mountsOf(ClusterState state, String name) {
+    return state
+        .activeSpecs()
+        .flatMap(spec -> spec.task().container().mounts().stream())
+        .filter(mount ->
+            mount.type() == ContainerSpec.Mount.Type.VOLUME && mount.source().equals(name));
+  }
+
+  static void requireNone(ClusterState state, String name) {
+    if (active(state, name).isPresent()) {
+      throw Rejection.failedPrecondition(
+          "volume " + name + " is being restored",
+          "Wait until the restore has ended, or run 'skep volume restore --cancel %s'."
+              .formatted(name));
+    }
+  }
+
+  private static Optional<VolumeRestore> active(ClusterState state, String name) {
+    return state
+        .backups()
+        .flatMap(ScheduledBackup::activeRestores)
+        .filter(it -> it.volume().equals(name))
+        .findAny();
+  }
+
+  /** Starts a restore whose ID is that of the transaction. No field of the selection is empty. */
+  public static AdmittedRequest start(
+      ClusterState state, Request request, String name, VolumeRestoreRequest selection) {
+    ScheduledBackup backup = BackupAdmission.find(state, selection.backup());
+    Node node = ObjectLookup.node(state, selection.node());
+    check(state, name, node);
+    List<VolumeRestore> restores = new ArrayList<>(backup.restores());
+    if (restores.size() >= ScheduledBackup.MAX_RESTORES) {
+      restores.remove(
+          restores.stream()
+              .filter(it -> !it.isActive())
+              .findFirst()
+              .orElseThrow(() ->
+                  Rejection.failedPrecondition(
+                      restores.size() + " restores are in progress; wait until one has ended")));
+    }
+    restores.add(
+        new VolumeRestore(
+            request.transaction(),
+            name,
+            selection.source(),
+            selection.snapshot(),
+            node.id(),
+            Phase.DOWNLOADING,
+            request.receivedAt(),
+            ""));
+    TransactionBuilder tx = BackupAdmission.builder(request);
+    // Another backup must not start restoring the same volume concurrently.
+    state.backups().forEach(tx::requireUnchanged);
+    tx.update(backup, backup.withRestores(restores));
+    return tx.event(
+            backup,
+            "VolumeRestoreStarted",
+            "restoring volume %s on node %s from snapshot %s"
+                .formatted(name, node.meta().name(), selection.snapshot()))
+        .build();
+  }
+
+  /** Returns whether nothing else uses the volume in a way that conflicts with the next phase. */
+  public static boolean canAdvance(ClusterState state, VolumeRestore restore) {
+    String name = restore.volume();
+    return switch (restore.phase()) {
+      case DOWNLOADING ->
+          state.volumeByName(name).filter(Volume::blocksTasks).isEmpty()
+              && state
+                  .backups()
+                  .noneMatch(backup -> BackupTargets.pending(state, backup).contains(name));
+      case STOPPING ->
+          state
+              .nodes()
+              .filter(node -> !node.isDown())
+              .flatMap(node -> VolumeLookup.usersOn(state, node.id(), name).stream())
+              .noneMatch(task -> VolumeLookup.follows(state, task, name));
+      case SWITCHING, SUCCEEDED, FAILED -> false;
+    };
+  }
+
+  /** Enters the next phase if the restore is unchanged and {@link #canAdvance}. */
+  public static AdmittedRequest advance(
+      ClusterState state, Request request, VolumeRestore restore) {
+    TransactionBuilder tx = BackupAdmission.builder(request);
+    ownerOf(state, restore)
+        .filter(_ -> canAdvance(state, restore))
+        .ifPresent(backup -> {
+          boolean downloaded = restore.phase() == Phase.DOWNLOADING;
+          tx.update(
+              backup,
+              backup.replace(restore.withPhase(downloaded ? Phase.STOPPING : Phase.SWITCHING)));
+          if (downloaded) {
+            Volume volume = VolumeLookup.storedOrNew(state, tx, restore.volume());
+            VolumeLookup.store(state, tx, volume.withHold(new Volume.Hold(restore.id(), null)));
+          }
+        });
+    return tx.build();
+  }
+
+  /**
+   * Binds the volume to the restored data.
+   *
+   * @param replaced whether the node already had the volume, whose data the staging volume now has
+   */
+  public static AdmittedRequest complete(
+      ClusterState state, Request request, VolumeRestore restore, boolean replaced) {
+    @Nullable Node node = state.node(restore.node()).orElse(null);
+    TransactionBuilder tx = BackupAdmission.builder(request);
+    if (node == null || ownerOf(state, restore).isEmpty()) {
+      return tx.build();
+    }
+    Volume volume = VolumeLookup.storedOrNew(state, tx, restore.volume());
+    String message =
+        "restored volume %s on node %s from snapshot %s"
+            .formatted(volume.name(), node.meta().name(), restore.snapshot());
+    if (replaced) {
+      message += "; the node's previous data is in volume " + restore.stagingVolume();
+    }
+    if (volume.node() != null && !node.id().equals(volume.node())) {
+      message += "; the copy on node " + volume.hostname() + " is no longer used";
+    }
+    VolumeLookup.store(state, tx, volume.boundTo(node));
+    return finish(state, tx, restore, restore.withPhase(Phase.SUCCEEDED).withMessage(message));
+  }
+
+  /** Ends a restore without changing the binding. */
+  public static AdmittedRequest fail(
+      ClusterState state, Request request, VolumeRestore restore, String cause) {
+    return finish(state, BackupAdmission.builder(request), restore, restore.fail(cause));
+  }
+
+  /** Cancels the restore of a volume. A switch can be canceled only if its node is down. */
+  public static AdmittedRequest cancel(ClusterState state, Request request, String name) {
+    VolumeRestore restore =
+        active(state, name)
+            .orElseThrow(
+                () -> Rejection.failedPrecondition("volume " + name + " is not being restored"));
+    if (!restore.isCancelable()
+        && state.node(restore.node()).filter(node -> !node.isDown()).isPresent()) {
+      throw Rejection.failedPrecondition(
+          "volume " + name + " is already switching to the restored data",
+          "Its previous data is kept in volume " + restore.stagingVolume() + ".");
+    }
+    return fail(state, request, restore, "it was canceled");
+  }
+
+  private static AdmittedRequest finish(
+      ClusterState state, TransactionBuilder tx, VolumeRestore before, VolumeRestore after) {
+    ownerOf(state, before)
+        .ifPresent(backup -> {
+          tx.update(backup, backup.replace(after));
+          tx.event(backup, after.eventReason(), after.message());
+        });
+    return tx.build();
+  }
+
+  private static Optional<ScheduledBackup> ownerOf(ClusterState state, VolumeRestore restore) {
+    return BackupAdmission.ownerOf(state, restore.id())
+        .filter(it -> it.restores().contains(restore));
+  }
+}

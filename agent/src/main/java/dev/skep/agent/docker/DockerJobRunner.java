@@ -1,0 +1,262 @@
+package dev.skep.agent.docker;
+
+import static java.net.HttpURLConnection.HTTP_CONFLICT;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+import static java.net.HttpURLConnection.HTTP_NOT_MODIFIED;
+
+import com.github.dockerjava.api.model.Frame;
+import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.Mount;
+import com.github.dockerjava.api.model.MountType;
+import com.github.dockerjava.api.model.StreamType;
+import com.github.dockerjava.api.model.VolumeOptions;
+import dev.skep.agent.docker.EngineModel.CreateContainer;
+import dev.skep.agent.runtime.JobRunner;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Bytes;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.value.ImageName;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs jobs on a Docker Engine, which may be on another node. The engine writes a container's
+ * environment to disk, but not that of an exec. The container's main process therefore only
+ * enforces the timeout, and the command runs as an exec.
+ */
+record DockerJobRunner(DockerEngine engine) implements JobRunner {
+  /** Maximum retained output per stream, enough for a listing of about 10,000 snapshots. */
+  private static final int MAX_OUTPUT_BYTES = 8 * 1024 * 1024;
+
+  private static final int STOP_TIMEOUT_SECONDS = 15;
+  private static final int MAX_POLLS = 300;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+  private static final Logger LOG = LoggerFactory.getLogger(DockerJobRunner.class);
+
+  /** Waits for the timeout or SIGTERM, and gives the command ten seconds to clean up. */
+  private static final String SUPERVISOR =
+      """
+      trap : TERM
+      sleep "$0" & wait
+      kill -INT -1
+      for _ in 1 2 3 4 5 6 7 8 9 10; do [ -e /run/skep/busy ] && sleep 1; done
+      """;
+
+  /** Runs the command, and ends the container a minute later if the caller has not removed it. */
+  private static final String WRAPPER =
+      """
+      trap : INT
+      : >/run/skep/busy
+      "$0" "$@"
+      code=$?
+      rm /run/skep/busy
+      (sleep 60; kill 1) >/dev/null 2>&1 &
+      exit $code
+      """;
+
+  @Override
+  public void pullIfMissing(String image, Optional<Bytes> credentials) throws RuntimeFailure {
+    ImageName name = ImageName.of(image);
+    if (engine.find("/images/" + image + "/json", Object.class).isEmpty()) {
+      try {
+        // This host's own credentials are not used, because they must not reach other nodes.
+        new ImagePuller(engine)
+            .attemptPull(
+                name.withDefaultTag(),
+                credentials.isEmpty() ? "" : ImagePuller.authHeader(credentials.get(), name));
+      } catch (InterruptedException e) {
+        throw interrupted(e);
+      }
+    }
+  }
+
+  @Override
+  public Exit run(Job job) throws RuntimeFailure {
+    long deadline = System.nanoTime() + job.timeout().toNanos();
+    remove(job.name());
+    String container = engine.createContainer(request(job));
+    try {
+      engine.run(docker -> docker.startContainerCmd(container));
+      if (job.archive().length() > 0) {
+        engine.run(docker ->
+            docker
+                .copyArchiveToContainerCmd(container)
+                .withRemotePath("/")
+                .withTarInputStream(new ByteArrayInputStream(job.archive().toArray())));
+      }
+      return exec(
+          container,
+          Stream.concat(Stream.of("sh", "-c", WRAPPER), job.command().stream()).toList(),
+          job.environment(),
+          deadline);
+    } finally {
+      // A separate thread completes the removal even if this one is interrupted.
+      CompletableFuture.runAsync(() -> tryRemove(container), Thread::startVirtualThread).join();
+    }
+  }
+
+  private static CreateContainer request(Job job) {
+    CreateContainer command = new CreateContainer(job.image());
+    command
+        .withName(job.name())
+        // restic deletes the locks of its hostname unless it can see their process, which it never
+        // can across containers.
+        .withHostName(UUID.randomUUID().toString())
+        .withUser("0:0")
+        .withEntrypoint("sh", "-c", SUPERVISOR)
+        .withCmd(String.valueOf(job.timeout().toSeconds() + 1))
+        .withHostConfig(
+            new HostConfig()
+                .withAutoRemove(true)
+                .withNetworkMode("host")
+                .withSecurityOpts(List.of("no-new-privileges", "label=disable"))
+                .withTmpFs(Map.of("/run/skep", "mode=700"))
+                .withMounts(job.mounts().stream().map(DockerJobRunner::mount).toList()));
+    return command;
+  }
+
+  private static Mount mount(ContainerSpec.Mount spec) {
+    Mount mount =
+        new Mount()
+            .withSource(spec.source())
+            .withTarget(spec.target())
+            .withReadOnly(spec.readOnly());
+    return spec.type() == ContainerSpec.Mount.Type.BIND
+        ? mount.withType(MountType.BIND)
+        : mount.withType(MountType.VOLUME).withVolumeOptions(new VolumeOptions().withNoCopy(true));
+  }
+
+  private void tryRemove(String container) {
+    try {
+      remove(container);
+    } catch (RuntimeFailure e) {
+      LOG.warn(
+          "cannot remove job container {}; it will remove itself: {}", container, e.getMessage());
+    }
+  }
+
+  /** Waits for the removal, because the container's name and volumes are in use until then. */
+  @Override
+  public void remove(String container) throws RuntimeFailure {
+    engine.run(
+        docker -> docker.stopContainerCmd(container).withTimeout(STOP_TIMEOUT_SECONDS),
+        HTTP_NOT_FOUND,
+        HTTP_NOT_MODIFIED);
+    engine.run(
+        docker -> docker.removeContainerCmd(container).withRemoveVolumes(true),
+        HTTP_NOT_FOUND,
+        HTTP_CONFLICT);
+    for (int i = 0;
+        i < MAX_POLLS
+            && engine.find("/containers/" + container + "/json", Object.class).isPresent();
+        i++) {
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+    }
+  }
+
+  @Override
+  public Exit exec(String container, List<String> command, Duration timeout) throws RuntimeFailure {
+    return exec(container, command, Map.of(), System.nanoTime() + timeout.toNanos());
+  }
+
+  private Exit exec(
+      String container, List<String> command, Map<String, String> environment, long deadline)
+      throws RuntimeFailure {
+    String exec =
+        engine
+            .create(docker ->
+                docker
+                    .execCreateCmd(container)
+                    .withAttachStdout(true)
+                    .withAttachStderr(true)
+                    .withCmd(command.toArray(String[]::new))
+                    .withEnv(
+                        environment.entrySet().stream()
+                            .map(it -> it.getKey() + "=" + it.getValue())
+                            .toList()))
+            .getId();
+    Tail stdout = new Tail();
+    Tail stderr = new Tail();
+    FutureTask<Integer> result =
+        new FutureTask<>(() -> {
+          engine.stream(
+              docker -> docker.execStartCmd(exec),
+              DockerEngine.NO_IDLE_TIMEOUT,
+              () -> {},
+              (Frame frame) ->
+                  (frame.getStreamType() == StreamType.STDERR ? stderr : stdout)
+                      .add(frame.getPayload()));
+          return exitCode(exec);
+        });
+    Thread.startVirtualThread(result);
+    try {
+      return new Exit(
+          result.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS),
+          stdout.text(),
+          stderr.text());
+    } catch (TimeoutException e) {
+      return new Exit(Exit.TIMED_OUT, stdout.text(), stderr.text());
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof RuntimeFailure failure) {
+        throw failure;
+      }
+      throw new IllegalStateException(e);
+    } catch (InterruptedException e) {
+      throw interrupted(e);
+    } finally {
+      result.cancel(true);
+    }
+  }
+
+  /** The output can end before the command, which may have redirected it. */
+  private int exitCode(String exec) throws RuntimeFailure, InterruptedException {
+    while (true) {
+      var status =
+          engine
+              .find(docker -> docker.inspectExecCmd(exec))
+              .orElseThrow(() ->
+                  new RuntimeFailure.Unavailable(
+                      "the container was stopped, or the engine restarted"));
+      if (!Boolean.TRUE.equals(status.isRunning()) && status.getExitCodeLong() != null) {
+        return status.getExitCodeLong().intValue();
+      }
+      Thread.sleep(POLL_INTERVAL);
+    }
+  }
+
+  private static RuntimeFailure interrupted(InterruptedException cause) {
+    Thread.currentThread().interrupt();
+    return new RuntimeFailure.Unavailable("interrupted", cause);
+  }
+
+  /** Collects output, and discards what it has whenever it reaches the limit. */
+  private static final class Tail {
+    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+
+    void add(byte[] chunk) {
+      if (bytes.size() > MAX_OUTPUT_BYTES) {
+        bytes.reset();
+      }
+      bytes.writeBytes(chunk);
+    }
+
+    String text() {
+      return bytes.toString(StandardCharsets.UTF_8);
+    }
+  }
+}

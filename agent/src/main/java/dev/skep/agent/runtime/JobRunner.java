@@ -1,0 +1,55 @@
+package dev.skep.agent.runtime;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.model.ContainerSpec;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Runs commands in the containers of one engine. Calls block, and an interrupt cancels them. */
+public interface JobRunner {
+  /**
+   * A command that runs as root in a new container on the host's network. The container removes
+   * itself after the command or the timeout, even if the caller has crashed. It has a tmpfs at
+   * {@code /run/skep}.
+   *
+   * @param name the container's name. An earlier container with this name is stopped first.
+   * @param command the command, which receives SIGINT if it is stopped
+   * @param environment the variables, which are neither stored nor shown by {@code docker inspect}
+   * @param mounts the volumes and host directories
+   * @param archive a tar archive to extract to the container's root, or empty
+   */
+  record Job(
+      String name,
+      String image,
+      List<String> command,
+      Map<String, String> environment,
+      List<ContainerSpec.Mount> mounts,
+      Bytes archive,
+      Duration timeout) {
+    /** Omits the environment, which contains credentials. */
+    @Override
+    public String toString() {
+      return name;
+    }
+  }
+
+  /** The result of a command. Only the end of very long output is kept. */
+  record Exit(int code, String stdout, String stderr) {
+    /** The code of a command that did not finish in time, as in timeout(1). */
+    public static final int TIMED_OUT = 124;
+  }
+
+  /** Pulls an image unless the engine has it. The credentials are an X-Registry-Auth header. */
+  void pullIfMissing(String image, Optional<Bytes> credentials) throws RuntimeFailure;
+
+  /** Runs a job to completion. The image must exist, and must contain a POSIX shell. */
+  Exit run(Job job) throws RuntimeFailure;
+
+  /** Stops and removes the container of a job, if it exists. */
+  void remove(String container) throws RuntimeFailure;
+
+  /** Runs a command in an existing container. The engine cannot stop it after the timeout. */
+  Exit exec(String container, List<String> command, Duration timeout) throws RuntimeFailure;
+}

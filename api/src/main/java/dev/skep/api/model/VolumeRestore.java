@@ -1,0 +1,84 @@
+package dev.skep.api.model;
+
+import dev.skep.api.Id;
+import dev.skep.api.Withers;
+import dev.skep.api.value.Immutable;
+import dev.skep.api.value.Strings;
+import java.time.Instant;
+import java.util.Locale;
+
+/**
+ * The restore of a snapshot. The data is written to a staging volume and verified. Only then do the
+ * volume's tasks stop, and the two volumes exchange their data.
+ *
+ * @param id the operation ID
+ * @param volume the name of the volume that receives the data
+ * @param source the name of the volume that the snapshot contains
+ * @param snapshot the short ID of the snapshot
+ * @param node the node that receives the data
+ * @param phase the current phase or the outcome
+ * @param startedAt the time of the request
+ * @param message the description of the outcome, or empty
+ */
+@Withers
+public record VolumeRestore(
+    Id id,
+    String volume,
+    String source,
+    String snapshot,
+    Id node,
+    Phase phase,
+    Instant startedAt,
+    String message)
+    implements VolumeRestoreBuilder.With {
+  public VolumeRestore {
+    message = Strings.storedLine(Immutable.string(message), Event.MAX_MESSAGE_LENGTH);
+  }
+
+  /** The phases of a restore, in order. */
+  public enum Phase {
+    /** restic writes and verifies the staging volume while the tasks keep running. */
+    DOWNLOADING,
+    /** The volume is held, and its tasks are stopping. */
+    STOPPING,
+    /** The data may already be exchanged, so the restore no longer times out. */
+    SWITCHING,
+    SUCCEEDED,
+    FAILED;
+
+    /** Returns the name used in the API. */
+    public String wireName() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** Returns whether the restore has no outcome yet. */
+  public boolean isActive() {
+    return phase != Phase.SUCCEEDED && phase != Phase.FAILED;
+  }
+
+  /** Returns whether the restore is in progress and has not touched the volume's data. */
+  public boolean isCancelable() {
+    return phase == Phase.DOWNLOADING || phase == Phase.STOPPING;
+  }
+
+  /** Returns the name of the staging volume, which has the previous data after the switch. */
+  public String stagingVolume() {
+    return volume + "-pre-restore-" + id.toString().substring(0, 8);
+  }
+
+  /** Returns the reason of the event that reports the outcome. */
+  public String eventReason() {
+    return phase == Phase.SUCCEEDED ? "VolumeRestored" : "VolumeRestoreFailed";
+  }
+
+  /** Returns a copy that has failed, with a message that includes the effect on the volume. */
+  public VolumeRestore fail(String cause) {
+    String effect =
+        isCancelable()
+            ? "is unchanged"
+            : "may have exchanged its data with volume " + stagingVolume();
+    return withPhase(Phase.FAILED)
+        .withMessage("the restore failed, and volume %s %s: %s".formatted(volume, effect, cause));
+  }
+}

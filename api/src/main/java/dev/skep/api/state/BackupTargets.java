@@ -1,0 +1,113 @@
+package dev.skep.api.state;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.Strings;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Determines what a backup saves, and where that data is. */
+public final class BackupTargets {
+  private BackupTargets() {}
+
+  /**
+   * Returns the targets in the order in which they are saved. A pattern expands to the bound
+   * volumes that it matches. If there are none, the pattern itself is returned, so that it is
+   * reported.
+   */
+  public static List<String> of(ClusterState state, BackupSpec spec) {
+    Stream<String> cluster =
+        spec.recipients().isEmpty() ? Stream.empty() : Stream.of(ScheduledBackup.CLUSTER_TARGET);
+    return Stream.concat(cluster, volumes(state, spec).limit(BackupSpec.MAX_VOLUMES)).toList();
+  }
+
+  /** Returns an error if {@link #of} omits volumes. */
+  public static Optional<String> findExcess(ClusterState state, BackupSpec spec) {
+    return volumes(state, spec)
+        .skip(BackupSpec.MAX_VOLUMES)
+        .findFirst()
+        .map(first ->
+            "more than %d volumes match, so %s is not saved; split the backup"
+                .formatted(BackupSpec.MAX_VOLUMES, first));
+  }
+
+  private static Stream<String> volumes(ClusterState state, BackupSpec spec) {
+    return spec.volumes().stream().flatMap(entry -> expand(state, entry)).distinct();
+  }
+
+  private static Stream<String> expand(ClusterState state, String entry) {
+    List<String> matches =
+        !entry.contains("*")
+            ? List.of()
+            : state
+                .volumes()
+                .filter(volume -> volume.node() != null && !volume.provisional())
+                .map(Volume::name)
+                .filter(name -> Strings.matchesWildcard(entry, name))
+                .sorted()
+                .toList();
+    return matches.isEmpty() ? Stream.of(entry) : matches.stream();
+  }
+
+  /** Returns the targets for which the run in progress has no result yet. */
+  public static List<String> pending(ClusterState state, ScheduledBackup backup) {
+    return backup.running().isEmpty()
+        ? List.of()
+        : of(state, backup.spec()).stream().filter(target -> !backup.hasResult(target)).toList();
+  }
+
+  /** Returns the node to which a volume is bound, or otherwise the nodes that have a copy. */
+  public static List<Node> locate(ClusterState state, String name) {
+    Optional<Volume> volume = state.volumeByName(name);
+    List<Id> released = volume.map(Volume::releasedNodes).orElse(List.of());
+    return volume
+        .map(Volume::node)
+        .map(node -> state.node(node).stream())
+        .orElseGet(() ->
+            state.nodesById().stream()
+                .filter(node ->
+                    node.description().hasLocalVolume(name) && !released.contains(node.id())))
+        .toList();
+  }
+
+  /** Returns why a target is not on exactly one node that is up, or empty if it can be saved. */
+  public static Optional<String> findProblem(ClusterState state, String target) {
+    List<Node> nodes = locate(state, target);
+    if (target.equals(ScheduledBackup.CLUSTER_TARGET)) {
+      return Optional.empty();
+    } else if (nodes.isEmpty()) {
+      return Optional.of(
+          (target.contains("*")
+                  ? "the pattern matches no bound volume"
+                  : "no node has this local volume")
+              + "; compare 'volumes' with the output of 'skep volume ls'");
+    } else if (nodes.size() > 1) {
+      return Optional.of(
+          "several nodes have a copy; choose one with 'skep volume move %s NODE'"
+              .formatted(target));
+    }
+    return nodes.stream()
+        .filter(Node::isDown)
+        .findFirst()
+        .map(node -> "node " + node.meta().name() + " is down");
+  }
+
+  /** Returns an error if a secret of the repository does not exist. */
+  public static Optional<String> findMissingSecret(ClusterState state, BackupSpec spec) {
+    // The name is omitted, because users sometimes enter the credential instead.
+    return spec.repository().secrets().entrySet().stream()
+        .filter(entry -> state.idByName(Kind.SECRET, entry.getValue()).isEmpty())
+        .map(Map.Entry::getKey)
+        .sorted()
+        .findFirst()
+        .map(key ->
+            "the secret in 'repository.secrets.%s' does not exist; create it with 'skep secret create'"
+                .formatted(key));
+  }
+}

@@ -1,0 +1,37 @@
+package dev.skep.api.wire.rest;
+
+import dev.skep.api.value.Immutable;
+import java.util.List;
+
+/**
+ * A request to restore a volume. Empty values select the defaults.
+ *
+ * @param backup the backup whose repository to read; by default, the one that covers the source
+ * @param snapshot a snapshot ID; by default, the backup's latest complete snapshot of the source
+ * @param source the name of the volume in the snapshot; by default, that of the restored volume
+ * @param node the node that receives the data; by default, the volume's node if it is available
+ */
+public record VolumeRestoreRequest(String backup, String snapshot, String source, String node) {
+  public VolumeRestoreRequest {
+    backup = Immutable.string(backup);
+    snapshot = Immutable.string(snapshot);
+    source = Immutable.string(source);
+    node = Immutable.string(node);
+  }
+
+  /**
+   * A restore that has started. Its progress is part of its backup's status.
+   *
+   * @param id the ID of the restore
+   * @param backup the name of the backup
+   * @param node the hostname of the node that receives the data
+   * @param snapshot the selected snapshot
+   * @param warnings the consequences that the user should know about
+   */
+  public record Started(
+      String id, String backup, String node, BackupSnapshotView snapshot, List<String> warnings) {
+    public Started {
+      warnings = Immutable.list(warnings);
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package dev.skep.cli.text;
+
+import dev.skep.api.wire.rest.BackupSnapshotView;
+import dev.skep.api.wire.rest.BackupView;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.manifests.yaml.YamlWriter;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+
+/** Formats scheduled backups, their results and their snapshots. */
+public final class BackupFormatter {
+  private static final int MAX_MESSAGE_WIDTH = 60;
+
+  private BackupFormatter() {}
+
+  /** Builds the table of backups. The next run is shown in the time zone of the schedule. */
+  public static TextTable table(List<BackupView> backups, boolean wide, Instant now) {
+    TextTable table =
+        TextTable.of("NAME", "SCHEDULE", "NEXT RUN", "LAST SUCCESS", "HEALTH", "MESSAGE");
+    for (BackupView backup : backups) {
+      String schedule = backup.spec().at("schedule").text();
+      HealthView health = backup.health();
+      table.addRow(
+          backup.name(),
+          schedule.isEmpty() ? "manual" : schedule,
+          nextRun(backup),
+          lastSuccess(backup, now),
+          health.state() + " (" + health.reason() + ")",
+          wide ? health.message() : DockerFormat.truncate(health.message(), MAX_MESSAGE_WIDTH));
+    }
+    return table;
+  }
+
+  /** Builds the table of snapshots. */
+  public static TextTable snapshots(List<BackupSnapshotView> snapshots) {
+    TextTable table = TextTable.of("ID", "TIME", "TARGET", "BACKUP", "STATUS");
+    snapshots.forEach(it ->
+        table.addRow(
+            it.id(),
+            time(it),
+            it.target(),
+            it.backup(),
+            it.complete() ? "complete" : "incomplete"));
+    return table;
+  }
+
+  /** Describes a snapshot by its ID, target and time. */
+  public static String line(BackupSnapshotView snapshot, Instant now) {
+    return "snapshot %s of %s, taken at %s (%s)"
+        .formatted(
+            snapshot.id(),
+            snapshot.target(),
+            time(snapshot),
+            HumanDuration.since(snapshot.time(), now));
+  }
+
+  /** Describes the outcome for one target. */
+  public static String line(BackupView.Result result) {
+    String outcome =
+        result.snapshot().isEmpty()
+            ? "not saved"
+            : "saved snapshot " + result.snapshot() + " on " + result.node();
+    return result.target()
+        + ": "
+        + outcome
+        + (result.error().isEmpty() ? "" : ": " + result.error());
+  }
+
+  static void describe(BackupView backup, Instant now, LineBuilder out) {
+    out.add("Name:\t\t" + backup.name());
+    out.add("ID:\t\t" + backup.id());
+    out.add("Created:\t" + HumanDuration.since(backup.createdAt(), now));
+    out.add("Health:\t\t" + HealthFormatter.describe(backup.health(), now));
+    out.addIf(!nextRun(backup).isEmpty(), "Next run:\t" + nextRun(backup));
+    out.add("Last success:\t" + lastSuccess(backup, now));
+    out.add("\nSpec:");
+    out.add(YamlWriter.write(backup.spec()).indent(2).stripTrailing());
+    out.addIf(
+        !backup.runs().isEmpty(),
+        "\nRuns:\n" + JobTables.runs(backup.runs(), now).toString().stripTrailing());
+    out.addIf(!backup.results().isEmpty(), "\nLatest results:");
+    backup.results().forEach(result -> out.add("  " + line(result)));
+    TextTable restores = TextTable.of("VOLUME", "SNAPSHOT", "NODE", "STARTED", "PHASE", "MESSAGE");
+    for (BackupView.Restore it : backup.restores()) {
+      restores.addRow(
+          it.volume(),
+          it.snapshot(),
+          it.node(),
+          HumanDuration.since(it.startedAt(), now),
+          it.phase(),
+          it.message());
+    }
+    out.addIf(!backup.restores().isEmpty(), "\nRestores:\n" + restores.toString().stripTrailing());
+  }
+
+  private static String nextRun(BackupView backup) {
+    String zone = backup.spec().at("timezone").text();
+    return JobTables.nextRun(backup.nextRunAt(), zone, backup.spec().at("suspend").isTrue())
+        + (backup.nextRunAt() == null ? "" : " " + zone);
+  }
+
+  private static String lastSuccess(BackupView backup, Instant now) {
+    return backup.lastSuccessAt() == null
+        ? "never"
+        : HumanDuration.since(backup.lastSuccessAt(), now);
+  }
+
+  private static String time(BackupSnapshotView snapshot) {
+    return snapshot.time().truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+}

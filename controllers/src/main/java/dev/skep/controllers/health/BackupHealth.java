@@ -1,0 +1,84 @@
+package dev.skep.controllers.health;
+
+import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.BackupTargets;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.HealthView;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+
+/** Computes the condition of a backup. It reports a wrong name before the next run fails. */
+final class BackupHealth {
+  private BackupHealth() {}
+
+  static HealthView of(ClusterState state, ScheduledBackup backup) {
+    Instant updated = backup.meta().updatedAt();
+    return BackupTargets.findMissingSecret(state, backup.spec())
+        .map(message -> HealthView.degraded("SecretNotFound", message, updated))
+        .or(() -> backup.activeRestores().findFirst().map(restore -> restoring(state, restore)))
+        .or(() ->
+            backup
+                .history()
+                .lastFinished()
+                .filter(run -> run.state() != JobHistory.State.SUCCEEDED)
+                .map(run ->
+                    HealthView.degraded(
+                        "BackupFailed",
+                        "run " + run.number() + ": " + run.message(),
+                        Objects.requireNonNull(run.finishedAt()))))
+        .or(() ->
+            findUnavailableVolume(state, backup)
+                .map(message -> HealthView.degraded("VolumeUnavailable", message, updated)))
+        .orElseGet(() -> healthy(backup, updated));
+  }
+
+  private static Optional<String> findUnavailableVolume(
+      ClusterState state, ScheduledBackup backup) {
+    return BackupTargets.of(state, backup.spec()).stream()
+        .flatMap(target ->
+            BackupTargets.findProblem(state, target)
+                .map(problem -> target + ": " + problem)
+                .stream())
+        .findFirst();
+  }
+
+  private static HealthView restoring(ClusterState state, VolumeRestore restore) {
+    String message = "restoring volume " + restore.volume();
+    return state.node(restore.node()).filter(Node::isDown).isPresent()
+        ? HealthView.degraded(
+            "VolumeUnavailable",
+            "%s on a node that is down; if the node is lost, run 'skep volume restore --cancel %s'"
+                .formatted(message, restore.volume()),
+            restore.startedAt())
+        : HealthView.progressing("Restoring", message, restore.startedAt());
+  }
+
+  private static HealthView healthy(ScheduledBackup backup, Instant since) {
+    JobHistory history = backup.history();
+    return backup
+        .running()
+        .map(run -> HealthView.healthy("Running", "run " + run.number() + " is in progress", since))
+        .or(() ->
+            history
+                .find(JobHistory.State.QUEUED)
+                .map(run ->
+                    HealthView.healthy(
+                        "Queued",
+                        "run " + run.number() + " starts when no other backup uses the repository",
+                        since)))
+        .orElseGet(() ->
+            HealthView.healthy(
+                backup.spec().suspend() ? "Suspended" : "Idle",
+                history
+                    .lastFinished()
+                    .map(run -> "run " + run.number() + " succeeded")
+                    .orElse(
+                        "the backup has not run yet; test it with 'skep backup run --wait %s'"
+                            .formatted(backup.meta().name())),
+                since));
+  }
+}

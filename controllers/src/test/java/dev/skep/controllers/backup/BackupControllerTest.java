@@ -1,0 +1,111 @@
+package dev.skep.controllers.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.Samples;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.task.VolumeCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the runs and restores of a backup, and the conditions that result from them. */
+class BackupControllerTest {
+  private final BackupFixture backups = BackupFixture.create();
+  private final ClusterFixture fixture = backups.fixture();
+  private final VolumeCluster cluster = backups.cluster();
+
+  @Test
+  void oneRunMakesUpForMissedDueTimes() {
+    backups.configure(spec -> spec.withSchedule("0 * * * *"));
+    assertThat(backups.backup().history().runs()).isEmpty();
+    cluster.settleAfter(Duration.ofHours(3));
+    backups.save();
+    assertThat(backups.backup().history().runs()).hasSize(1);
+    assertThat(backups.backup().lastSuccess()).isEqualTo(fixture.now());
+  }
+
+  @Test
+  void runStartsWhenAnotherRunOnItsRepositoryTimesOut() {
+    ScheduledBackup other =
+        Samples.backup("other", "data").withHistory(JobHistory.EMPTY.enqueue(null));
+    fixture.put(other);
+    backups.startRun();
+    assertThat(backups.lastRun().state()).isEqualTo(JobHistory.State.QUEUED);
+    cluster.settleAfter(other.spec().timeout());
+    assertThat(backups.lastRun().state()).isEqualTo(JobHistory.State.RUNNING);
+  }
+
+  @Test
+  void expiredHoldFailsTheRunAndStartsTheService() {
+    backups.deploy();
+    backups.stopService();
+    cluster.settleAfter(BackupFixture.DOWNTIME);
+    assertThat(backups.lastRun().message()).contains(BackupPlanner.DOWNTIME_EXCEEDED);
+    assertThat(backups.backup().lastSuccess()).isNull();
+    assertThat(cluster.running("db")).containsExactly("1@a");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "DOWNLOADING, DOWN, 0, FAILED",
+    "STOPPING, READY, 5, STOPPING",
+    "STOPPING, READY, 6, FAILED",
+    "SWITCHING, DOWN, 6, SWITCHING"
+  })
+  void restoreInPlaceFailsOnlyBeforeItSwitches(
+      VolumeRestore.Phase phase, Node.State node, int hours, VolumeRestore.Phase expected) {
+    backups.startRestore(phase);
+    fixture.node("a", node);
+    cluster.settleAfter(Duration.ofHours(hours));
+    assertThat(backups.backup().restores().getFirst().phase()).isEqualTo(expected);
+  }
+
+  @Test
+  void conditionReportsMissingSecretsAndVolumesBeforeARun() {
+    assertThat(condition()).isEqualTo("Degraded SecretNotFound");
+    removeSecretReferences();
+    assertThat(condition()).isEqualTo("Healthy Idle");
+    backups.configure(spec -> spec.withVolumes(List.of("typo-*")));
+    assertThat(condition()).isEqualTo("Degraded VolumeUnavailable");
+  }
+
+  @Test
+  void conditionStaysDegradedUntilARunSucceeds() {
+    removeSecretReferences();
+    backups.startRun();
+    assertThat(condition()).isEqualTo("Healthy Running");
+    cluster.settleAfter(backups.backup().spec().timeout());
+    backups.startRun();
+    assertThat(condition()).isEqualTo("Degraded BackupFailed");
+    backups.save();
+    assertThat(condition()).isEqualTo("Healthy Idle");
+  }
+
+  @Test
+  void conditionReportsARestoreWhoseNodeIsDown() {
+    removeSecretReferences();
+    backups.startRestore(VolumeRestore.Phase.SWITCHING);
+    assertThat(condition()).isEqualTo("Progressing Restoring");
+    fixture.node("a", Node.State.DOWN);
+    assertThat(condition()).isEqualTo("Degraded VolumeUnavailable");
+  }
+
+  private void removeSecretReferences() {
+    backups.configure(spec -> spec.withRepository(spec.repository().withSecrets(Map.of())));
+  }
+
+  private String condition() {
+    HealthView health = new ClusterHealth(fixture.state(), fixture.now()).of(backups.backup());
+    return health.state() + " " + health.reason();
+  }
+}

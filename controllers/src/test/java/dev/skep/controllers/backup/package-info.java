@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.controllers.backup;
+
+import org.jspecify.annotations.NullMarked;

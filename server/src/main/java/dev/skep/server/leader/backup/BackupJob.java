@@ -1,0 +1,200 @@
+package dev.skep.server.leader.backup;
+
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.volume.BackupAdmission;
+import dev.skep.agent.runtime.JobRunner;
+import dev.skep.api.Id;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.ScheduledBackup.Result;
+import dev.skep.api.state.ClusterState;
+import dev.skep.controllers.backup.BackupPlanner;
+import dev.skep.controllers.backup.BackupStep;
+import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.leader.volume.VolumeException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** Performs the steps that {@link BackupPlanner} chooses for one run. */
+final class BackupJob {
+  /**
+   * Time before the expiry of a hold at which restic is stopped, so that it reads no live files.
+   */
+  private static final Duration HOLD_MARGIN = Duration.ofSeconds(2);
+
+  private final OperationContext context;
+  private final BackupWorker.Manager manager;
+
+  /** The nodes on which the repository has been opened. */
+  private final Set<Id> opened = new HashSet<>();
+
+  /** The nodes that could not open it. Their other volumes fail without waiting for a timeout. */
+  private final Map<Id, VolumeException> unusable = new HashMap<>();
+
+  BackupJob(OperationContext context, BackupWorker.Manager manager) {
+    this.context = context;
+    this.manager = manager;
+  }
+
+  /** Performs one step and records its result. */
+  void step(ClusterState state, ScheduledBackup backup) throws InterruptedException {
+    BackupStep step = BackupPlanner.next(state, backup);
+    try {
+      perform(backup, step);
+    } catch (RuntimeException e) {
+      VolumeException failure = OperationContext.classify(e);
+      if (failure.isUnreachable() && context.awaitRetry()) {
+        return;
+      }
+      String error = String.valueOf(failure.getMessage());
+      if (step instanceof BackupStep.Prune) {
+        recordPrune(step, "saved, but old snapshots were not removed: " + error);
+      } else {
+        record(step.targets().stream().map(target -> Result.failed(target, error)).toList());
+      }
+    }
+  }
+
+  private void perform(ScheduledBackup backup, BackupStep step) throws InterruptedException {
+    switch (step) {
+      case BackupStep.Wait _ -> context.awaitPoll();
+      case BackupStep.Fail fail -> throw new VolumeException(fail.cause(), fail.temporary());
+      case BackupStep.Stop stop ->
+          onNode(
+              backup,
+              stop.node().id(),
+              restic -> {
+                stop.commands().forEach(call -> runHook(restic.node(), call));
+                context.commit((state, request) ->
+                    !stillApplies(state, stop)
+                        ? new TransactionBuilder(request, ScheduledBackup.EVENT_SOURCE).build()
+                        : BackupAdmission.hold(
+                            state,
+                            request,
+                            context.id(),
+                            stop.node(),
+                            stop.targets(),
+                            stop.downtime()));
+              });
+      case BackupStep.Save save ->
+          onNode(
+              backup,
+              save.node().id(),
+              restic -> {
+                save.commands().forEach(call -> runHook(restic.node(), call));
+                record(save.targets().stream().map(volume -> save(restic, save, volume)).toList());
+              });
+      case BackupStep.SaveCluster _ ->
+          onNode(
+              backup,
+              manager.node(),
+              restic -> {
+                String snapshot =
+                    restic.saveCluster(manager.export().apply(context.confirmedState()));
+                record(
+                    List.of(
+                        Result.saved(ScheduledBackup.CLUSTER_TARGET, manager.node(), snapshot)));
+              });
+      case BackupStep.Prune prune ->
+          onNode(
+              backup,
+              prune.node(),
+              restic -> {
+                restic.prune(prune.targets());
+                recordPrune(prune, "");
+              });
+    }
+  }
+
+  /** While the commands ran, the node may have been paused or an update may have started. */
+  private boolean stillApplies(ClusterState state, BackupStep.Stop stop) {
+    return context
+        .backup(state)
+        .map(backup -> BackupPlanner.next(state, backup))
+        .filter(step -> step instanceof BackupStep.Stop && step.targets().equals(stop.targets()))
+        .isPresent();
+  }
+
+  @FunctionalInterface
+  private interface Action {
+    void run(ResticClient restic) throws InterruptedException;
+  }
+
+  /**
+   * The first call for a node only pulls the image and opens the repository, so that no service
+   * stops for a backup that cannot succeed. That can take minutes, so the step is planned again.
+   */
+  private void onNode(ScheduledBackup backup, Id id, Action action) throws InterruptedException {
+    if (unusable.containsKey(id)) {
+      throw unusable.get(id);
+    }
+    try (NodeVolumes node = context.connect(id)) {
+      ResticClient restic = context.restic(backup, node);
+      if (opened.contains(id)) {
+        action.run(restic);
+      } else {
+        restic.open();
+        opened.add(id);
+      }
+    } catch (VolumeException e) {
+      if (!opened.contains(id) && !e.isUnreachable()) {
+        unusable.put(id, e);
+      }
+      throw e;
+    }
+  }
+
+  /** The output is not reported, because it can contain credentials or data. */
+  private static void runHook(NodeVolumes node, BackupStep.HookCall call) {
+    int code =
+        node.get(store ->
+                store
+                    .jobs()
+                    .exec(
+                        call.container().toString(), call.hook().command(), call.hook().timeout()))
+            .code();
+    if (code != 0) {
+      String problem =
+          code == JobRunner.Exit.TIMED_OUT
+              ? "timed out; increase 'x-skep.backup.timeout'"
+              : "exited with code %d; to see its output, run it with 'skep exec %s'"
+                  .formatted(code, call.service());
+      throw new VolumeException(
+          "the backup command of service " + call.service() + " " + problem, false);
+    }
+  }
+
+  private Result save(ResticClient restic, BackupStep.Save step, String volume) {
+    Supplier<Duration> remaining =
+        () ->
+            step.heldUntil()
+                .map(until -> Duration.between(manager.clock().instant(), until).minus(HOLD_MARGIN))
+                .orElse(restic.backup().spec().timeout());
+    try {
+      if (remaining.get().isPositive()) {
+        return Result.saved(volume, step.node().id(), restic.saveVolume(volume, remaining.get()));
+      }
+    } catch (VolumeException e) {
+      if (e.isUnreachable()) {
+        throw e;
+      } else if (remaining.get().isPositive()) {
+        return Result.failed(volume, String.valueOf(e.getMessage()));
+      }
+    }
+    return Result.failed(volume, BackupPlanner.DOWNTIME_EXCEEDED);
+  }
+
+  private void record(List<Result> results) throws InterruptedException {
+    context.commit(
+        (state, request) -> BackupAdmission.record(state, request, context.id(), results));
+  }
+
+  private void recordPrune(BackupStep step, String error) throws InterruptedException {
+    context.commit((state, request) ->
+        BackupAdmission.recordPrune(state, request, context.id(), step.targets(), error));
+  }
+}

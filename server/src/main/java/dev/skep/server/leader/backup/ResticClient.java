@@ -1,0 +1,244 @@
+package dev.skep.server.leader.backup;
+
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.agent.runtime.JobRunner;
+import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.Backup;
+import dev.skep.api.state.BackupTargets;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.RegistryLogin;
+import dev.skep.api.wire.rest.BackupSnapshotView;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.leader.volume.VolumeException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+
+/**
+ * Runs the commands of {@code restic.sh} on one node. All methods block and throw {@link
+ * VolumeException}.
+ *
+ * @param cluster provides the credentials
+ * @param backup the backup whose repository and image are used
+ * @param node the connection to the node
+ * @param operation determines the container's name, so that a repeated step stops its predecessor
+ */
+public record ResticClient(
+    ClusterAccess cluster, ScheduledBackup backup, NodeVolumes node, Id operation) {
+  /** Timeout of commands that transfer no volume data. restic itself retries for 15 minutes. */
+  private static final Duration SHORT_TIMEOUT = Duration.ofMinutes(2);
+
+  /** Timeout for listing snapshots, which takes one request for each. */
+  private static final Duration LIST_TIMEOUT = Duration.ofMinutes(3);
+
+  private static final String REPOSITORY = "/repository";
+  static final String SCRIPT = loadScript();
+  private static final Map<String, String> SECRET_VARIABLES =
+      Map.of(
+          "password",
+          "RESTIC_PASSWORD",
+          "accessKeyId",
+          "AWS_ACCESS_KEY_ID",
+          "secretAccessKey",
+          "AWS_SECRET_ACCESS_KEY",
+          "sshKey",
+          "SSH_KEY");
+
+  private static String loadScript() {
+    try (InputStream in =
+        Objects.requireNonNull(ResticClient.class.getResourceAsStream("restic.sh"))) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the snapshots that any cluster has saved in the repository, oldest first. */
+  public List<BackupSnapshotView> snapshots() {
+    return ResticOutput.snapshots(
+        restic(List.of("snapshots"), List.of(), Bytes.EMPTY, LIST_TIMEOUT));
+  }
+
+  /** Checks the credentials, creates the repository if there is none, and removes stale locks. */
+  void open() {
+    restic(List.of("open"), List.of(), Bytes.EMPTY, SHORT_TIMEOUT);
+  }
+
+  /** Saves a volume and returns the snapshot's ID. */
+  String saveVolume(String name, Duration timeout) {
+    // The engine would create a missing volume, and the empty snapshot would displace good ones.
+    if (node.get(volumes -> volumes.inspect(name)).filter(it -> !it.incomplete()).isEmpty()) {
+      throw node.failure("the volume does not exist", false);
+    }
+    String path = ResticOutput.pathOf(name);
+    return save(path, List.of(Mount.of(Mount.Type.VOLUME, name, path, true)), Bytes.EMPTY, timeout);
+  }
+
+  /** Encrypts and saves the cluster state, and returns the snapshot's ID. */
+  String saveCluster(Backup content) {
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    ByteArrayOutputStream archive = new ByteArrayOutputStream();
+    try (TarArchiveOutputStream tar = new TarArchiveOutputStream(archive)) {
+      new BackupEncryption(backup.spec().recipients()).write(content, Channels.newChannel(file));
+      TarArchiveEntry entry = new TarArchiveEntry(ResticOutput.CLUSTER_FILE);
+      entry.setSize(file.size());
+      tar.putArchiveEntry(entry);
+      file.writeTo(tar);
+      tar.closeArchiveEntry();
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+      throw new VolumeException("cannot encrypt the cluster state: " + e.getMessage(), false);
+    }
+    return save(
+        ResticOutput.CLUSTER_FILE,
+        List.of(),
+        Bytes.of(archive.toByteArray()),
+        backup.spec().timeout());
+  }
+
+  private String save(String path, List<Mount> mounts, Bytes archive, Duration timeout) {
+    return ResticOutput.savedSnapshot(restic(List.of("backup", path), mounts, archive, timeout))
+        .orElseThrow(() -> node.failure("restic did not report a snapshot", false));
+  }
+
+  /** Applies the retention policy to this cluster's snapshots of the targets. */
+  void prune(List<String> targets) {
+    String policy =
+        backup.spec().retention().entrySet().stream()
+            .map(rule -> "--keep-" + rule.getKey() + "=" + rule.getValue())
+            .collect(Collectors.joining(" "));
+    restic(
+        Stream.concat(Stream.of("prune", policy), targets.stream().map(ResticOutput::pathOf))
+            .toList(),
+        List.of(),
+        Bytes.EMPTY,
+        backup.spec().timeout());
+  }
+
+  /** Writes a snapshot to the staging volume, verifies the files, and flushes them to disk. */
+  void download(VolumeRestore restore) {
+    String path = "/restore" + ResticOutput.pathOf(restore.source());
+    restic(
+        List.of("restore", restore.snapshot(), path),
+        List.of(Mount.of(Mount.Type.VOLUME, restore.stagingVolume(), path, false)),
+        Bytes.EMPTY,
+        backup.spec().timeout());
+  }
+
+  /** Exchanges the data of the volume and the staging volume, unless that has already happened. */
+  void exchange(VolumeRestore restore, VolumeStore.StoredVolume volume) {
+    String suffix = "/" + restore.volume() + "/_data";
+    if (!volume.mountpoint().endsWith(suffix)) {
+      throw node.failure(
+          "the engine stores volume " + restore.volume() + " in an unknown layout", false);
+    }
+    String root = volume.mountpoint().substring(0, volume.mountpoint().length() - suffix.length());
+    JobRunner.Exit exit =
+        run(
+            List.of(
+                "exchange",
+                "/engine/" + restore.volume(),
+                "/engine/" + restore.stagingVolume(),
+                restore.id().toString()),
+            Map.of(),
+            List.of(Mount.of(Mount.Type.BIND, root, "/engine", false)),
+            Bytes.EMPTY,
+            LIST_TIMEOUT);
+    if (exit.code() != 0) {
+      // Higher codes mean that the script was interrupted, in which case it must be repeated.
+      throw node.failure(
+          "cannot exchange the data: " + exit.stderr().strip(),
+          exit.code() == JobRunner.Exit.TIMED_OUT || exit.code() > 128);
+    }
+  }
+
+  private String restic(
+      List<String> arguments, List<Mount> volumes, Bytes archive, Duration timeout) {
+    BackupSpec.Repository repository = backup.spec().repository();
+    ClusterState state = cluster.store().state();
+    Map<String, String> secrets = secrets(state);
+    Map<String, String> environment = new HashMap<>(secrets);
+    environment.put("RESTIC_REPOSITORY", repository.isDirectory() ? REPOSITORY : repository.url());
+    environment.put("AWS_DEFAULT_REGION", repository.region());
+    environment.put("CA", repository.ca());
+    environment.put("KNOWN_HOSTS", repository.knownHosts());
+    environment.put("SNAPSHOT_HOST", ResticOutput.HOST_PREFIX + backup.meta().name());
+    environment.put("SNAPSHOT_TAG", "cluster=" + state.cluster().orElseThrow().id());
+    List<Mount> mounts = new ArrayList<>(volumes);
+    if (repository.isDirectory()) {
+      mounts.add(Mount.of(Mount.Type.BIND, repository.url(), REPOSITORY, false));
+    }
+    JobRunner.Exit exit = run(arguments, environment, mounts, archive, timeout);
+    if (exit.code() != 0) {
+      throw node.failure(ResticOutput.describeFailure(exit, secrets.values()), false);
+    }
+    return exit.stdout();
+  }
+
+  /** Removes surrounding whitespace, as restic does for a password file. */
+  private Map<String, String> secrets(ClusterState state) {
+    BackupTargets.findMissingSecret(state, backup.spec())
+        .ifPresent(message -> {
+          throw new VolumeException(message, false);
+        });
+    Map<String, String> variables = new HashMap<>();
+    backup
+        .spec()
+        .repository()
+        .secrets()
+        .forEach((key, name) -> {
+          Bytes content = cluster.decrypt(ObjectLookup.secret(state, name).versions().getLast());
+          String text = new String(content.toArray(), StandardCharsets.UTF_8);
+          if (text.isBlank() || text.indexOf(0) >= 0 || !Bytes.utf8(text).equals(content)) {
+            throw new VolumeException("secret " + name + " must contain text in UTF-8", false);
+          }
+          variables.put(Objects.requireNonNull(SECRET_VARIABLES.get(key)), text.strip());
+        });
+    return variables;
+  }
+
+  private JobRunner.Exit run(
+      List<String> arguments,
+      Map<String, String> environment,
+      List<Mount> mounts,
+      Bytes archive,
+      Duration timeout) {
+    String image = backup.spec().image();
+    Optional<Bytes> login =
+        RegistryLogin.select(
+                image, List.of(), cluster.store().state().cluster().orElseThrow().logins())
+            .map(it -> cluster.decrypt(it.credentials()));
+    node.run(store -> store.jobs().pullIfMissing(image, login));
+    List<String> command =
+        Stream.concat(Stream.of("sh", "-c", SCRIPT, "sh"), arguments.stream()).toList();
+    JobRunner.Job job =
+        new JobRunner.Job(
+            containerName(operation), image, command, environment, mounts, archive, timeout);
+    return node.get(store -> store.jobs().run(job));
+  }
+
+  static String containerName(Id operation) {
+    return "skep-backup-" + operation;
+  }
+}

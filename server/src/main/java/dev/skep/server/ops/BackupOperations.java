@@ -1,0 +1,110 @@
+package dev.skep.server.ops;
+
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.volume.BackupAdmission;
+import dev.skep.admission.volume.VolumeRestoreAdmission;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.BackupSnapshotView;
+import dev.skep.api.wire.rest.VolumeRestoreRequest;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.store.SubmitResult;
+import dev.skep.server.leader.backup.ResticClient;
+import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.ops.volumes.RestoreSelection;
+import dev.skep.server.ops.volumes.VolumeImpact;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+
+/** Runs scheduled backups on request, and restores volumes from them. */
+public final class BackupOperations {
+  private final Authorizer authorizer;
+  private final NodeVolumes.Connector connector;
+
+  BackupOperations(Authorizer authorizer, NodeVolumes.Connector connector) {
+    this.authorizer = authorizer;
+    this.connector = connector;
+  }
+
+  /** Queues a run, and returns the resulting state. */
+  public CompletionStage<ClusterState> run(String ref) {
+    return submit((state, request) -> BackupAdmission.run(state, request, ref));
+  }
+
+  /** Cancels the unfinished run, and returns the resulting state. */
+  public CompletionStage<ClusterState> cancel(String ref) {
+    return submit((state, request) -> BackupAdmission.cancel(state, request, ref));
+  }
+
+  /**
+   * Lists the snapshots in a backup's repository, oldest first. This can take minutes.
+   *
+   * @param node the node that runs restic, or an empty string to select one
+   */
+  public CompletionStage<List<BackupSnapshotView>> snapshots(String ref, String node) {
+    ClusterAccess cluster = authorizer.cluster(Permission.NODE_ENGINE);
+    return VolumeOperations.blocking(() -> {
+      ClusterState state = VolumeOperations.latest(cluster.store());
+      ScheduledBackup backup = BackupAdmission.find(state, ref);
+      return list(
+          cluster,
+          backup,
+          node.isEmpty() ? RestoreSelection.reader(state, backup) : ObjectLookup.node(state, node));
+    });
+  }
+
+  private List<BackupSnapshotView> list(ClusterAccess cluster, ScheduledBackup backup, Node node) {
+    try (NodeVolumes volumes = new NodeVolumes(connector, node)) {
+      return new ResticClient(
+              cluster, backup, volumes, Id.derive(backup.id(), UUID.randomUUID().toString()))
+          .snapshots();
+    }
+  }
+
+  /** Finds the snapshot from the target node, and starts a restore that the leader performs. */
+  public CompletionStage<VolumeRestoreRequest.Started> restore(
+      String volume, VolumeRestoreRequest options) {
+    ChangeRequest change = authorizer.change();
+    String source = options.source().isEmpty() ? volume : options.source();
+    VolumeOperations.checkName(volume);
+    VolumeOperations.checkName(source);
+    return VolumeOperations.blocking(() -> {
+      ClusterState state = VolumeOperations.latest(change.cluster().store());
+      ScheduledBackup backup = VolumeRestoreAdmission.selectBackup(state, options.backup(), source);
+      String name = backup.meta().name();
+      Node node = RestoreSelection.node(state, volume, options.node());
+      VolumeRestoreAdmission.check(state, volume, node);
+      BackupSnapshotView snapshot =
+          RestoreSelection.snapshot(
+              list(change.cluster(), backup, node), name, source, options.snapshot());
+      VolumeRestoreRequest selection =
+          new VolumeRestoreRequest(
+              backup.id().toString(), snapshot.id(), source, node.id().toString());
+      SubmitResult result =
+          change
+              .submit((latest, request) ->
+                  VolumeRestoreAdmission.start(latest, request, volume, selection))
+              .toCompletableFuture()
+              .join();
+      return new VolumeRestoreRequest.Started(
+          result.admitted().transaction().id().toString(),
+          name,
+          node.meta().name(),
+          snapshot,
+          VolumeImpact.ofMove(state, volume, node));
+    });
+  }
+
+  /** Cancels the restore of a volume, and returns the resulting state. */
+  public CompletionStage<ClusterState> cancelRestore(String volume) {
+    return submit((state, request) -> VolumeRestoreAdmission.cancel(state, request, volume));
+  }
+
+  private CompletionStage<ClusterState> submit(AdmissionFunction admission) {
+    return authorizer.change().submit(admission).thenApply(result -> result.committed().state());
+  }
+}

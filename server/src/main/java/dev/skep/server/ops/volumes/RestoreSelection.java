@@ -1,0 +1,114 @@
+package dev.skep.server.ops.volumes;
+
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.volume.VolumeLookup;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.BackupTargets;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.Strings;
+import dev.skep.api.wire.rest.BackupSnapshotView;
+import dev.skep.controllers.placement.PlacementCheck;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the node and the snapshot of a restore. The methods reject the request if there is none.
+ */
+public final class RestoreSelection {
+  private RestoreSelection() {}
+
+  /**
+   * Returns the requested node. Without one, returns the volume's own node if it is ready, and
+   * otherwise a node on which its services can run, preferably that of their other volumes.
+   */
+  public static Node node(ClusterState state, String volume, String requested) {
+    List<Node> home = BackupTargets.locate(state, volume);
+    if (!requested.isEmpty()) {
+      Node node = ObjectLookup.node(state, requested);
+      if (!home.contains(node)) {
+        VolumeImpact.requireEligible(state, volume, node);
+      }
+      return node;
+    } else if (home.size() == 1 && !home.getFirst().isDown()) {
+      return home.getFirst();
+    }
+    List<Task> followers = VolumeLookup.followers(state, volume).toList();
+    Stream<Node> related =
+        siblings(state, volume, followers)
+            .sorted()
+            .flatMap(name -> BackupTargets.locate(state, name).stream());
+    return Stream.concat(related, state.nodesById().stream())
+        .filter(node -> isReady(node) && node.availability() == Node.Availability.ACTIVE)
+        .filter(node ->
+            followers.stream()
+                .allMatch(task ->
+                    new PlacementCheck(state, task.service()).whyUnsuitable(node).isEmpty()))
+        .findFirst()
+        .orElseThrow(() ->
+            Rejection.failedPrecondition(
+                "no available node can run the services of volume " + volume,
+                "Check their constraints and 'skep node ls'. To see why a node is rejected, name it with --node."));
+  }
+
+  /** Includes services that are scaled to 0, which is usual while several volumes are restored. */
+  private static Stream<String> siblings(ClusterState state, String volume, List<Task> followers) {
+    Stream<List<VolumeUse>> declared =
+        state
+            .activeServices()
+            .flatMap(service ->
+                state
+                    .spec(service.id())
+                    .map(spec -> VolumeUse.of(service.id(), spec, spec.mode(), 1))
+                    .stream());
+    return Stream.concat(declared, followers.stream().map(task -> VolumeUse.of(state, task)))
+        .map(uses -> uses.stream().map(VolumeUse::name).toList())
+        .filter(names -> names.contains(volume))
+        .flatMap(List::stream);
+  }
+
+  /**
+   * Returns a node that can list a repository, preferably one that already uses its credentials.
+   */
+  public static Node reader(ClusterState state, ScheduledBackup backup) {
+    return Stream.concat(
+            BackupTargets.of(state, backup.spec()).stream()
+                .flatMap(it -> BackupTargets.locate(state, it).stream()),
+            state.nodesById().stream().filter(node -> node.role() == Node.Role.MANAGER))
+        .filter(RestoreSelection::isReady)
+        .findFirst()
+        .orElseThrow(
+            () -> Rejection.failedPrecondition("no manager is ready; choose a node with --node"));
+  }
+
+  private static boolean isReady(Node node) {
+    return node.status().state() == Node.State.READY;
+  }
+
+  /**
+   * Returns the snapshot with the given short or full ID. Without an ID, returns the backup's
+   * latest complete snapshot of the volume.
+   *
+   * @param snapshots the repository's snapshots, oldest first
+   */
+  public static BackupSnapshotView snapshot(
+      List<BackupSnapshotView> snapshots, String backup, String volume, String id) {
+    boolean latest = id.isEmpty() || id.equals("latest");
+    return snapshots.reversed().stream()
+        .filter(it -> it.target().equals(volume))
+        .filter(it -> latest ? it.complete() && it.backup().equals(backup) : id.startsWith(it.id()))
+        .findFirst()
+        .orElseThrow(() ->
+            Rejection.failedPrecondition(
+                "backup %s has no %s of volume %s"
+                    .formatted(
+                        backup,
+                        latest ? "complete snapshot" : "snapshot " + Strings.oneLine(id),
+                        volume),
+                "Run 'skep backup snapshots %s', and choose one with --snapshot."
+                    .formatted(backup)));
+  }
+}

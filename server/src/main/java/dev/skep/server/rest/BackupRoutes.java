@@ -1,0 +1,70 @@
+package dev.skep.server.rest;
+
+import static io.vertx.core.http.HttpMethod.DELETE;
+import static io.vertx.core.http.HttpMethod.GET;
+import static io.vertx.core.http.HttpMethod.POST;
+
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.BackupView;
+import dev.skep.api.wire.rest.VolumeRestoreRequest;
+import dev.skep.server.engineproxy.EngineProxy;
+import dev.skep.server.ops.view.BackupViews;
+import dev.skep.server.rest.ApiRoute.Command;
+import dev.skep.server.rest.ApiRoute.Read;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+
+/** API routes for scheduled backups and for restoring volumes. */
+final class BackupRoutes {
+  private BackupRoutes() {}
+
+  static List<ApiRoute> all() {
+    return List.of(
+        new Read("/backups", (state, context) -> BackupViews.all(context.health(state))),
+        new Read("/backups/{ref}", BackupRoutes::view),
+        new Command(POST, "/backups/{ref}/run", BackupRoutes::run),
+        new Command(DELETE, "/backups/{ref}/run", BackupRoutes::cancel),
+        new Command(GET, "/backups/{ref}/snapshots", BackupRoutes::snapshots),
+        new Command(POST, "/volumes/{name}/restore", BackupRoutes::restore),
+        new Command(
+            DELETE,
+            "/volumes/{name}/restore",
+            context ->
+                context.ops().backups().cancelRestore(context.name()).thenApply(_ -> Map.of())));
+  }
+
+  private static BackupView view(ClusterState state, RequestContext context) {
+    return BackupViews.of(context.health(state), context.ref());
+  }
+
+  private static CompletionStage<?> run(RequestContext context) {
+    return context.ops().backups().run(context.ref()).thenApply(state -> view(state, context));
+  }
+
+  private static CompletionStage<?> cancel(RequestContext context) {
+    return context.ops().backups().cancel(context.ref()).thenApply(state -> view(state, context));
+  }
+
+  private static CompletionStage<?> snapshots(RequestContext context) {
+    String node = context.queryParam("node").map(context.ops().swarm()::resolveSelf).orElse("");
+    return withoutIdleTimeout(context, context.ops().backups().snapshots(context.ref(), node));
+  }
+
+  private static CompletionStage<?> restore(RequestContext context) {
+    VolumeRestoreRequest body = context.body(VolumeRestoreRequest.class);
+    String node = context.ops().swarm().resolveSelf(body.node());
+    VolumeRestoreRequest request =
+        new VolumeRestoreRequest(body.backup(), body.snapshot(), body.source(), node);
+    return withoutIdleTimeout(context, context.ops().backups().restore(context.name(), request));
+  }
+
+  /**
+   * Keeps the connection of an authorized request open while restic runs, which can take minutes.
+   */
+  private static CompletionStage<?> withoutIdleTimeout(
+      RequestContext context, CompletionStage<?> operation) {
+    EngineProxy.disableIdleTimeout(context.routing().request());
+    return operation;
+  }
+}

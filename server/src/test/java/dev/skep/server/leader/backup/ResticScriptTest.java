@@ -1,0 +1,62 @@
+package dev.skep.server.leader.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.testbed.process.Command;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Interrupts the exchange of two volumes before each rename. */
+class ResticScriptTest {
+  /** Replaces mv with a function that ends the script at the call with the given number. */
+  private static final String CRASH =
+      "mv() { n=$((n + 1)); [ $n != %d ] || exit 137; command mv \"$@\"; }\n";
+
+  @TempDir private Path root;
+
+  @BeforeEach
+  void createVolumes() throws IOException {
+    Files.createDirectories(root.resolve("volume/_data/previous"));
+    Files.createDirectories(root.resolve("staging/_data/restored"));
+  }
+
+  private boolean exchange(int crashAt) {
+    return Command.of(
+            "sh",
+            "-c",
+            CRASH.formatted(crashAt) + ResticClient.SCRIPT,
+            "sh",
+            "exchange",
+            root + "/volume",
+            root + "/staging",
+            "id")
+        .run()
+        .succeeded();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4})
+  void repeatedExchangeCompletesOnce(int crashAt) {
+    assertThat(exchange(crashAt)).isEqualTo(crashAt == 4);
+
+    assertThat(exchange(0)).isTrue();
+
+    assertThat(root.resolve("volume/_data").toFile().list()).containsExactly("restored");
+    assertThat(root.resolve("staging/_data").toFile().list()).containsExactly("previous");
+  }
+
+  @Test
+  void volumeIsUnchangedIfTheStagingVolumeWasPruned() throws IOException {
+    Files.move(root.resolve("staging"), root.resolve("pruned"));
+
+    assertThat(exchange(0)).isFalse();
+
+    assertThat(root.resolve("volume/_data/previous")).exists();
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.ops.volumes;
+
+import org.jspecify.annotations.NullMarked;
