@@ -1593,6 +1593,21 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/JobView" }
         default: { $ref: "#/components/responses/Error" }
+  /jobs/{ref}/cancel:
+    post:
+      tags: [jobs]
+      operationId: cancelJob
+      summary: Cancel the run in progress
+      description: The run fails, and its task is stopped.
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+      responses:
+        "200":
+          description: The job.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/JobView" }
+        default: { $ref: "#/components/responses/Error" }
   /jobs/{ref}/suspend:
     post:
       tags: [jobs]
@@ -4965,7 +4980,7 @@ components:
           description: The end time of a run that has finished.
         message:
           type: string
-          description: The cause of a failure, or empty.
+          description: The cause of a failure, the reason why the run is waiting, or empty.
         tasks:
           type: array
           items: { type: string }
@@ -5672,7 +5687,7 @@ components:
           type: integer
           format: int64
         loadPercent:
-          description: The highest metric as a percentage of its target; absent if it is unknown.
+          description: The highest measured load as a percentage of the target of all replicas; absent if unknown.
           type: integer
           format: int64
     RequestCountsView:

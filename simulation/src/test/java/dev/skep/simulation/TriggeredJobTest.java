@@ -15,6 +15,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.ClusterState;
@@ -23,6 +24,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.controllers.Controller;
@@ -37,6 +39,7 @@ import dev.skep.controllers.task.SchedulerController;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
@@ -234,6 +237,42 @@ class TriggeredJobTest {
     assertThat(states()).containsExactly(State.FAILED);
     assertThat(state.tasks()).hasSize(3).allMatch(task -> task.revision().equals(revision));
     assertThat(healthReason()).isEqualTo("JobRunFailed");
+  }
+
+  @Test
+  void runThatWasNeverScheduledUsesTheCorrectedSpec() {
+    create(HOURLY, 0);
+    ServiceSpec spec = spec("job", HOURLY, 1);
+    var tooLarge = new TaskSpec.Amount(0, 1L << 50, 0, Map.of());
+    update(
+        spec.withTask(
+            spec.task().withResources(new TaskSpec.Resources(TaskSpec.Amount.zero(), tooLarge))));
+    advanceTo("11:00");
+    assertThat(state.tasks()).singleElement().matches(task -> task.node() == null);
+
+    update(spec);
+
+    assertThat(state.tasks())
+        .singleElement()
+        .matches(task -> task.node() != null && task.desired() == TaskState.COMPLETE);
+    // The replacement has not used up the retry.
+    finish(TaskState.FAILED);
+    advanceTo("11:10");
+    finish(TaskState.COMPLETE);
+    assertThat(states()).containsExactly(State.SUCCEEDED);
+  }
+
+  @Test
+  void runWhoseVolumeIsUnavailableDegradesTheJob() {
+    create(HOURLY, 0);
+    advanceTo("11:00");
+    Id task = state.tasks().findFirst().orElseThrow().id();
+
+    commit(
+        new Mutation.SetWaitReason(
+            Kind.TASK, task, "waiting for volume data on node a, which is down"));
+
+    assertThat(healthReason()).isEqualTo("VolumeUnavailable");
   }
 
   @Test

@@ -100,7 +100,7 @@ final class ApplySetMembers {
     otherOwner(resource)
         .ifPresent(set -> {
           throw Rejection.alreadyExists(
-              ("%s %s belongs to set %s; apply with --set %s, or remove it from that set's"
+              ("%s %s belongs to set %s; use --set %s, or remove it from that set's"
                       + " manifests first")
                   .formatted(
                       resource.kind().displayName(),

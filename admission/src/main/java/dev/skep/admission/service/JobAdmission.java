@@ -13,7 +13,9 @@ import dev.skep.api.state.ClusterState;
 import java.util.List;
 import java.util.Optional;
 
-/** Admits the requests that start, suspend and resume {@linkplain JobSpec triggered jobs}. */
+/**
+ * Admits the requests that start, cancel, suspend and resume {@linkplain JobSpec triggered jobs}.
+ */
 public final class JobAdmission {
   private JobAdmission() {}
 
@@ -54,6 +56,23 @@ public final class JobAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "job run");
     tx.update(service, service.withJobHistory(queued), false, List.of());
     return tx.event(service, "JobRunRequested", "requested run " + queued.runs().getLast().number())
+        .build();
+  }
+
+  /** Fails the run in progress, which stops its task. A queued run starts afterward. */
+  public static AdmittedRequest cancel(ClusterState state, Request request, String reference) {
+    Service service = find(state, reference);
+    JobHistory history = service.jobHistoryOrEmpty();
+    JobHistory.Run run =
+        history
+            .find(JobHistory.State.RUNNING)
+            .orElseThrow(() ->
+                Rejection.failedPrecondition(
+                    "job " + service.meta().name() + " has no run in progress"))
+            .finish(JobHistory.State.FAILED, request.receivedAt(), "it was canceled");
+    TransactionBuilder tx = new TransactionBuilder(request, "job cancel");
+    tx.update(service, service.withJobHistory(history.replace(run)));
+    return tx.event(service, "JobRunFailed", "run " + run.number() + " failed: " + run.message())
         .build();
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.admission.service;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
@@ -80,6 +81,11 @@ public final class ServiceAdmission {
     ServiceSpec spec = references(state, tx).resolve(desired);
     if (spec.equals(current)) {
       return resumeIfPaused(tx, service, spec);
+    }
+    if (spec.isTriggeredJob() && spec.task().forceUpdate() != current.task().forceUpdate()) {
+      String message =
+          "a forced update does not start a run; use 'skep job run %s'".formatted(spec.name());
+      tx.warn(new AdmissionWarning(message, false));
     }
     List<FieldChange> fields = FieldDiff.changed(state, service, spec, null);
     ServiceWriter.revise(state, tx, service, spec, fields);
@@ -220,7 +226,7 @@ public final class ServiceAdmission {
         service,
         (replacesTasks ? service.startRollout(next) : service.updateInPlace(next))
             .withUpdate(status),
-        replacesTasks,
+        replacesTasks && !previous.isTriggeredJob(),
         FieldDiff.changed(state, service, previous, null));
     if (!previous.hasSameTaskConfigExceptConstraints(current)) {
       ForcedUpdates.restartDependents(state, tx, service);

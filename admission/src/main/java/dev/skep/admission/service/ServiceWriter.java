@@ -64,7 +64,7 @@ public final class ServiceWriter {
         keepsRollbackTarget(state, service, current, spec)
             ? revised.withPreviousRevision(service.previousRevision())
             : revised,
-        replacesTasks,
+        replacesTasks && !spec.isTriggeredJob(),
         fields);
     return next;
   }

@@ -321,7 +321,7 @@ class ApplySetAdmissionTest {
     stacks.clear();
     assertThat(rejection("other", false).message())
         .isEqualTo(
-            "network shared belongs to set prod; apply with --set prod, or remove it from that"
+            "network shared belongs to set prod; use --set prod, or remove it from that"
                 + " set's manifests first");
     networks.clear();
     secrets.clear();

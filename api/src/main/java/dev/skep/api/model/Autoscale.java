@@ -30,6 +30,9 @@ public record Autoscale(
   /** The default scale-down window, which is that of the Kubernetes Horizontal Pod Autoscaler. */
   public static final Duration DEFAULT_SCALE_DOWN_WINDOW = Duration.ofMinutes(5);
 
+  /** The relative deviation from a target that does not cause scaling. */
+  public static final double TOLERANCE = 0.1;
+
   /** Maximum length of a window, which bounds the leader's memory for each service. */
   public static final Duration MAX_WINDOW = Duration.ofHours(1);
 

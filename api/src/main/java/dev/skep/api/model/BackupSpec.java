@@ -15,6 +15,7 @@ import java.util.Map;
  * @param suspend whether due times are ignored
  * @param repository the restic repository
  * @param volumes the names of the volumes to save, in which {@code *} matches any characters
+ * @param exclude the restic patterns of the files to omit from the volumes
  * @param recipients the age public keys to which the cluster state is encrypted; empty if the
  *     cluster state is not saved
  * @param retention the number of snapshots to keep for each of the {@link #RETENTION_PERIODS};
@@ -29,6 +30,7 @@ public record BackupSpec(
     boolean suspend,
     Repository repository,
     List<String> volumes,
+    List<String> exclude,
     List<String> recipients,
     Map<String, Integer> retention,
     Duration timeout,
@@ -47,6 +49,7 @@ public record BackupSpec(
   public BackupSpec {
     schedule = Immutable.string(schedule);
     volumes = Immutable.list(volumes);
+    exclude = Immutable.list(exclude);
     recipients = Immutable.list(recipients);
     retention = Immutable.map(retention);
   }
@@ -58,6 +61,7 @@ public record BackupSpec(
         "UTC",
         false,
         repository,
+        List.of(),
         List.of(),
         List.of(),
         Map.of(),

@@ -3,6 +3,7 @@ package dev.skep.cli.command;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Parameters;
     description = "Show details of an object, including its tasks, pending reasons and events")
 final class DescribeCommand extends ClientCommand {
   private static final String KINDS =
-      "service, task, node, stack, network, secret, config, policy, notification, gitsource, backup, ingress, set or cluster";
+      "service, job, task, node, stack, network, secret, config, policy, notification, gitsource, backup, ingress, set or cluster";
 
   @Mixin private OutputFormat outputFormat = new OutputFormat();
 
@@ -53,7 +54,7 @@ final class DescribeCommand extends ClientCommand {
   @Override
   public Integer call() {
     Listing<?> listing =
-        Listing.findByName(kind)
+        Listing.findByName(kind.equals("job") ? "service" : kind)
             .filter(found -> !found.equals(Listing.ROUTES))
             .orElseThrow(() -> CliException.usage("unknown kind '" + kind + "': use " + KINDS));
     String singular = listing.kind();
@@ -63,10 +64,14 @@ final class DescribeCommand extends ClientCommand {
     String path = listing.path(name);
     Map<String, Tree> parts = new LinkedHashMap<>();
     parts.put("kind", Tree.of(singular));
-    parts.put("object", get(path));
+    Tree object = get(path);
+    parts.put("object", object);
     switch (singular) {
       case "service" -> {
         parts.put("tasks", get(path + "/tasks"));
+        if (object.at("service").at("mode").text().equals(ServiceView.TRIGGERED_JOB)) {
+          parts.put("job", get("/jobs/" + DaemonClient.encode(name)));
+        }
         Tree autoscale = daemon().get(path + "/autoscale");
         if (autoscale.at("max").number() > 0) {
           parts.put("autoscale", autoscale);

@@ -10,6 +10,7 @@ import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.IngressView;
+import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.NotificationView;
@@ -82,6 +83,11 @@ public final class DescribeFormatter {
     health(object.at(description.at("kind").text()).at("health"));
     if (description.at("autoscale").isPresent()) {
       autoscale(RecordMapper.read(description.at("autoscale"), AutoscaleView.class));
+    }
+    if (description.at("job").isPresent()) {
+      JobView job = RecordMapper.read(description.at("job"), JobView.class);
+      out.add("\nJob:");
+      out.add(JobTables.jobs(List.of(job), now).toString().stripTrailing());
     }
     services(RecordMapper.readAll(description.at("services"), ServiceView.class));
     tasks(RecordMapper.readAll(description.at("tasks"), TaskView.class));

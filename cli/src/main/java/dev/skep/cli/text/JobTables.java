@@ -27,7 +27,7 @@ public final class JobTables {
           scheduled ? job.schedule() : "manual",
           scheduled ? job.timezone() : "",
           nextRun(job.nextRunAt(), job.timezone(), job.suspended()),
-          job.runs().isEmpty() ? "never" : lastRun(job.runs().getFirst(), now));
+          job.runs().isEmpty() ? "never" : lastRun(job.runs(), now));
     }
     return table;
   }
@@ -39,7 +39,12 @@ public final class JobTables {
     return LOCAL_TIME.format(next.atZone(ZoneId.of(timezone)));
   }
 
-  private static String lastRun(RunView run, Instant now) {
+  private static String lastRun(List<RunView> runs, Instant now) {
+    RunView run =
+        runs.stream()
+            .filter(it -> it.state().equals("running"))
+            .findFirst()
+            .orElse(runs.getFirst());
     return (run.state() + " " + ago(run.finishedAt(), now)).strip();
   }
 

@@ -28,9 +28,6 @@ public final class AutoscalePlanner {
   /** The time between two rounds. */
   public static final Duration INTERVAL = Duration.ofSeconds(15);
 
-  /** The relative deviation from a target that does not cause scaling. */
-  private static final double TOLERANCE = 0.1;
-
   /** One round can add this many replicas, or double their number if that is more. */
   private static final int SCALE_UP_STEP = 4;
 
@@ -97,7 +94,7 @@ public final class AutoscalePlanner {
     } else if (required != current) {
       reason = required > current ? Reason.AT_MAXIMUM : Reason.AT_MINIMUM;
     } else if (metrics.stream().allMatch(LoadMetric::complete)) {
-      reason = Reason.ON_TARGET;
+      reason = serving.size() < current ? Reason.REPLICAS_PENDING : Reason.ON_TARGET;
     } else {
       boolean warmingUp = serving.stream().anyMatch(task -> LoadMetric.isWarmingUp(task, now));
       reason = warmingUp ? Reason.WARMING_UP : Reason.METRICS_MISSING;
@@ -110,8 +107,8 @@ public final class AutoscalePlanner {
    * as idle for scaling up, because they may be about to take their share of the load.
    */
   private static long required(LoadMetric metric, long current) {
-    boolean overloaded = metric.demand() > current * (1 + TOLERANCE) + EPSILON;
-    boolean underused = metric.complete() && metric.ratio() < 1 - TOLERANCE - EPSILON;
+    boolean overloaded = metric.demand() > current * (1 + Autoscale.TOLERANCE) + EPSILON;
+    boolean underused = metric.complete() && metric.ratio() < 1 - Autoscale.TOLERANCE - EPSILON;
     long replicas = (long) Math.ceil(metric.demand() - EPSILON);
     if (overloaded) {
       return replicas;

@@ -72,12 +72,12 @@ public record LoadMetric(String name, int target, double total, int tasks, boole
   }
 
   /** Returns the fractional number of replicas at which the measured load meets the target. */
-  double demand() {
+  public double demand() {
     return total / target;
   }
 
   /** Returns the average load of the measured tasks, where 1 is the target, or 0 without tasks. */
-  public double ratio() {
+  double ratio() {
     return tasks == 0 ? 0 : demand() / tasks;
   }
 

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class BackupPlanner {
   /** The error of a volume whose hold expired. */
   public static final String DOWNTIME_EXCEEDED =
-      "not saved within the allowed downtime; increase 'x-skep.backup.timeout' of its service";
+      "the allowed downtime has ended; check the connection to the repository, or increase 'x-skep.backup.timeout' of its service";
 
   private final ClusterState state;
   private final ScheduledBackup backup;

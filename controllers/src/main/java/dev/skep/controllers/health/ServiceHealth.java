@@ -123,7 +123,7 @@ final class ServiceHealth {
       return progressing("Removing", "the service is being removed", since);
     }
     if (spec.isTriggeredJob()) {
-      return TriggeredJobHealth.of(state, service);
+      return blockedRun().orElseGet(() -> TriggeredJobHealth.of(service));
     }
     return failedUpdate()
         .or(() -> worstSlot(HealthView.DEGRADED))
@@ -133,6 +133,28 @@ final class ServiceHealth {
         .or(this::incompleteJob)
         .or(() -> worstSlot(HealthView.PROGRESSING))
         .orElseGet(this::settled);
+  }
+
+  /** Returns the condition of a triggered job whose run cannot continue without an operator. */
+  private Optional<HealthView> blockedRun() {
+    SlotHealth rules = new SlotHealth(state, cluster.now(), spec, attempts);
+    return state
+        .tasksOfService(service.id())
+        .filter(Task::shouldRun)
+        .flatMap(task ->
+            rules
+                .blocked(task, List.of(task), state.waitReason(task.id()).orElse(""))
+                .or(() -> unmetDependencyOf(task))
+                .stream())
+        .filter(health -> health.is(HealthView.DEGRADED))
+        .findFirst();
+  }
+
+  private Optional<HealthView> unmetDependencyOf(Task task) {
+    return state
+        .serviceRevision(task.revision())
+        .filter(_ -> task.desired() == TaskState.READY)
+        .flatMap(used -> closedGate(DependencyGate.of(state, service, used)));
   }
 
   private Optional<HealthView> failedUpdate() {
@@ -181,7 +203,10 @@ final class ServiceHealth {
     if (spec.dependencies().isEmpty() || requiredSlots == 0) {
       return Optional.empty();
     }
-    DependencyGate gate = DependencyGate.of(state, service, revision);
+    return closedGate(DependencyGate.of(state, service, revision));
+  }
+
+  private Optional<HealthView> closedGate(DependencyGate gate) {
     if (gate.isOpen()) {
       return Optional.empty();
     }

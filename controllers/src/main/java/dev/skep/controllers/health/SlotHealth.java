@@ -86,7 +86,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   }
 
   /** Returns the condition of a task that cannot run until an operator intervenes. */
-  private Optional<HealthView> blocked(Task task, List<Task> history, String waitReason) {
+  Optional<HealthView> blocked(Task task, List<Task> history, String waitReason) {
     Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
     Instant since = node.map(found -> found.status().downSince()).orElse(task.meta().createdAt());
     if (waitReason.startsWith(WaitPhrases.VOLUME)) {

@@ -7,9 +7,6 @@ import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobHistory.State;
 import dev.skep.api.model.Service;
-import dev.skep.api.model.Task;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.value.WaitPhrases;
 import dev.skep.api.wire.rest.HealthView;
 import java.time.Instant;
 import java.util.Objects;
@@ -22,25 +19,14 @@ import java.util.Optional;
 final class TriggeredJobHealth {
   private TriggeredJobHealth() {}
 
-  static HealthView of(ClusterState state, Service service) {
+  /** Returns the condition of a job whose current run, if any, is not blocked. */
+  static HealthView of(Service service) {
     JobHistory history = service.jobHistoryOrEmpty();
-    return unschedulable(state, service)
-        .or(() -> history.lastFinished().flatMap(TriggeredJobHealth::failure))
+    return history
+        .lastFinished()
+        .flatMap(TriggeredJobHealth::failure)
         .or(() -> history.find(State.RUNNING).map(TriggeredJobHealth::running))
         .orElseGet(() -> idle(history, service.meta().createdAt()));
-  }
-
-  private static Optional<HealthView> unschedulable(ClusterState state, Service service) {
-    return state
-        .tasksOfService(service.id())
-        .filter(Task::shouldRun)
-        .flatMap(task ->
-            state
-                .waitReason(task.id())
-                .filter(reason -> reason.startsWith(WaitPhrases.NO_SUITABLE_NODE))
-                .map(reason -> degraded("Unschedulable", reason, task.meta().createdAt()))
-                .stream())
-        .findFirst();
   }
 
   private static Optional<HealthView> failure(Run run) {

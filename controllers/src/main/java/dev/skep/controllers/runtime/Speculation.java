@@ -21,6 +21,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.service.TriggeredJobController;
 import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
 import java.time.Instant;
@@ -176,7 +177,10 @@ public final class Speculation {
     Duration idle =
         plan.mutations().isEmpty() ? Duration.between(state.time(), now) : Duration.ZERO;
     Instant earliest = now.plus(idle).plusMillis(1);
-    queue.requeueAt(work, plan.requeueAt().map(at -> at.isAfter(earliest) ? at : earliest));
+    // Future runs of a job are not effects of a change, and its schedule would never settle.
+    if (!(work.controller() instanceof TriggeredJobController)) {
+      queue.requeueAt(work, plan.requeueAt().map(at -> at.isAfter(earliest) ? at : earliest));
+    }
     if (!plan.mutations().isEmpty() && commit(plan.mutations())) {
       queue.endTurn(work.controller());
     }

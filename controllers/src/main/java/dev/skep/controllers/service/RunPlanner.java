@@ -1,16 +1,16 @@
 package dev.skep.controllers.service;
 
-import dev.skep.controllers.slots.DueTimes;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobHistory.State;
 import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.value.CronSchedule;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.slots.DueTimes;
+import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
@@ -39,6 +39,7 @@ final class RunPlanner {
 
   Plan plan(DueTimeCache dueTimes) {
     history.find(State.RUNNING).ifPresent(this::finishIfOver);
+    history.find(State.RUNNING).ifPresent(this::updateIfNeverAssigned);
     // Starting first frees the queue for a run that is due now.
     startQueuedRun();
     Optional<Instant> nextDue =
@@ -77,6 +78,27 @@ final class RunPlanner {
       String cause = "not finished within " + ComposeValues.of("timeout", timeout().orElseThrow());
       history = history.replace(run.finish(State.TIMED_OUT, now, cause));
       changes.event("JobRunTimedOut", "run " + run.number() + " timed out: " + cause);
+    }
+  }
+
+  /**
+   * Gives the current spec to a run that has never had a node. Otherwise, a spec that no node can
+   * satisfy would block the job even after it was corrected.
+   */
+  private void updateIfNeverAssigned(Run run) {
+    Slot slot = slotOf(run);
+    List<PlacedTask> tasks = slot.retainedTasks();
+    if (tasks.size() == 1
+        && tasks.getFirst().task().node() == null
+        && slot.isOutdated(view.attempts())) {
+      changes.remove(
+          List.of(slot), "JobRunSuperseded", "the job changed before its task was assigned");
+      // The new task waits, because the old one can be assigned before this plan is committed.
+      Task newest = slot.tasks().getLast().task();
+      changes.add(
+          new Mutation.Put(
+              Slot.replacement(
+                  view.taskIds(), newest, view.service().revision(), TaskState.READY)));
     }
   }
 

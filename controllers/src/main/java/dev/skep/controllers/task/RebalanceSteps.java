@@ -190,15 +190,17 @@ final class RebalanceSteps {
     UpdatePolicy policy = spec.update();
     int max = Eviction.MAX_CONCURRENT_PER_SERVICE;
     int limit = policy.parallelism() == 0 ? max : Math.min(policy.parallelism(), max);
-    List<Instant> delayEnds =
-        replacements()
-            .flatMap(task -> Optional.ofNullable(task.status().runningSince()).stream())
-            .map(since -> since.plus(policy.delay()))
-            .filter(now::isBefore)
-            .toList();
+    List<Instant> delayEnds = periodEnds(policy.delay());
     List<RebalancePlan.Move> moves = RebalancePlan.of(state, service, limit).moves();
     if (moves.isEmpty() && moving == 0) {
-      end(RebalanceStatus.State.COMPLETED, "RebalanceCompleted", "rebalanced; " + describeCount());
+      List<Instant> monitorEnds = periodEnds(policy.monitor());
+      requeueTimes.addAll(monitorEnds);
+      if (monitorEnds.isEmpty()) {
+        end(
+            RebalanceStatus.State.COMPLETED,
+            "RebalanceCompleted",
+            "rebalanced; " + describeCount());
+      }
     } else if (status.moved() + moving < replicas * MAX_MOVES_PER_REPLICA) {
       requeueTimes.addAll(delayEnds);
       moves.stream()
@@ -209,6 +211,15 @@ final class RebalanceSteps {
     } else if (moving == 0) {
       fail("the distribution of the tasks keeps changing");
     }
+  }
+
+  /** Returns the future times at which the new tasks will have run for the given period. */
+  private List<Instant> periodEnds(Duration period) {
+    return replacements()
+        .flatMap(task -> Optional.ofNullable(task.status().runningSince()).stream())
+        .map(since -> since.plus(period))
+        .filter(now::isBefore)
+        .toList();
   }
 
   private void begin(RebalancePlan.Move move) {

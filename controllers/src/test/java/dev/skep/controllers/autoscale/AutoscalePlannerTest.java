@@ -85,6 +85,11 @@ class AutoscalePlannerTest {
   }
 
   @Test
+  void overloadedServiceWithPendingReplicasIsNotReportedAsOnTarget() {
+    assertThat(round(4, 1, 1).reason().message()).contains("replicas are not running");
+  }
+
+  @Test
   void ignoresTheStartupWorkOfNewTasks() {
     runningSince = now;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RebalanceStatus;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.Change;
@@ -79,6 +80,11 @@ class RebalanceControllerTest {
     settle();
   }
 
+  private void finishMonitoring() {
+    fixture.advanceTime(ServiceSpec.UpdatePolicy.defaults().monitor());
+    settle();
+  }
+
   private List<Long> serving() {
     return Stream.of("n1", "n2", "n3")
         .map(node -> fixture.state().tasksOnNode(Samples.id(node)))
@@ -109,6 +115,7 @@ class RebalanceControllerTest {
       report(starting().getFirst(), TaskState.RUNNING);
     }
     assertThat(serving()).containsExactly(3L, 3L, 3L);
+    finishMonitoring();
     assertThat(status().message()).isEqualTo("rebalanced; moved 6 tasks");
   }
 
@@ -268,5 +275,17 @@ class RebalanceControllerTest {
             new Mutation.ReportRebalance(WEB, status()));
     LogEntry entry = new LogEntry(Transaction.of(WEB, mutations), fixture.now());
     assertThat(StoreCodec.decodeEntry(StoreCodec.encode(entry))).isEqualTo(entry);
+  }
+
+  @Test
+  void failsIfTheLastNewTaskCrashesWithinTheMonitorPeriod() {
+    runOnFirstNode(2);
+    request();
+    Task moved = starting().getFirst();
+    report(moved, TaskState.RUNNING);
+
+    report(moved, TaskState.FAILED);
+
+    assertThat(status().state()).isEqualTo(RebalanceStatus.State.FAILED);
   }
 }

@@ -31,6 +31,8 @@ final class AutoscaleConverter {
     }
     if (!text.isEmpty()) {
       autoscale.reject(key, "'" + key + "' must be a whole percentage above 0, such as 70%");
+      // A placeholder prevents a second error about a missing target.
+      return 1;
     }
     return 0;
   }

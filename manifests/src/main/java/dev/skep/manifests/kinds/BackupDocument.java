@@ -48,6 +48,7 @@ final class BackupDocument {
             fields.isSet("suspend"),
             defaults.repository(),
             fields.texts("volumes"),
+            fields.texts("exclude"),
             fields.within("cluster").texts("recipients"),
             retention(fields.within("retention")),
             fields.duration("timeout").orElse(defaults.timeout()),

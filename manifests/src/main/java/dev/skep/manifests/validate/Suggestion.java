@@ -32,6 +32,9 @@ public final class Suggestion {
 
   /** Returns a hint to append to "unknown key 'x'", or an empty string if there is none. */
   static String forKey(String key, Collection<String> known) {
+    if (known.contains("triggers") && (key.equals("deploy") || key.equals("restart"))) {
+      return "; a job has 'placement', 'resources' and 'retries' under 'x-skep'";
+    }
     return SpellingSuggester.findClosest(key, known)
         .map(closest -> "; did you mean '" + closest + "'?")
         .or(() -> Optional.ofNullable(MIGRATION_HINTS.get(key)).map(hint -> "; " + hint))

@@ -25,6 +25,9 @@ final class YamlErrorMessages {
     if (problem.contains("but got <stream end>")) {
       return "unexpected end of file; a closing bracket or brace is missing";
     }
+    if (context.contains("while scanning an alias")) {
+      return "invalid alias; quote a value that starts with '*', such as a cron expression";
+    }
     return "invalid YAML: " + problem + (context.isEmpty() ? "" : " (" + context + ")");
   }
 

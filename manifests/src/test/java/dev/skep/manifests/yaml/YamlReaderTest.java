@@ -146,6 +146,8 @@ class YamlReaderTest {
         "a:\\n\\tb: 1 | 2 | 1 | tab",
         "a: b: c | 1 | 5 | unexpected ':'",
         "a: 'x | 1 | 6 | closing quote",
+        "a: */5 * * * * | 1 | 5 | quote a value that starts with '*'",
+        "a: * * * * * | 1 | 5 | quote a value that starts with '*'",
         "a: [1, 2 | 1 | 9 | closing bracket",
         "a: {b: 1 | 1 | 9 | closing bracket",
         "a: 1\\n b: 2 | 2 | 3 | unexpected ':'",

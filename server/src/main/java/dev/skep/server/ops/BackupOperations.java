@@ -1,6 +1,7 @@
 package dev.skep.server.ops;
 
 import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.admission.volume.VolumeRestoreAdmission;
 import dev.skep.api.Id;
@@ -19,6 +20,7 @@ import dev.skep.server.ops.volumes.VolumeImpact;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 
 /** Runs scheduled backups on request, and restores volumes from them. */
 public final class BackupOperations {
@@ -65,9 +67,14 @@ public final class BackupOperations {
     }
   }
 
-  /** Finds the snapshot from the target node, and starts a restore that the leader performs. */
+  /**
+   * Finds the snapshot from the target node, and starts a restore that the leader performs.
+   *
+   * @param abandoned whether the client has disconnected. The lookup can take minutes, and a
+   *     restore must not start after the user has given up on it.
+   */
   public CompletionStage<VolumeRestoreRequest.Started> restore(
-      String volume, VolumeRestoreRequest options) {
+      String volume, VolumeRestoreRequest options, BooleanSupplier abandoned) {
     ChangeRequest change = authorizer.change();
     String source = options.source().isEmpty() ? volume : options.source();
     VolumeOperations.checkName(volume);
@@ -81,6 +88,9 @@ public final class BackupOperations {
       BackupSnapshotView snapshot =
           RestoreSelection.snapshot(
               list(change.cluster(), backup, node), name, source, options.snapshot());
+      if (abandoned.getAsBoolean()) {
+        throw Rejection.failedPrecondition("the client disconnected before the restore started");
+      }
       VolumeRestoreRequest selection =
           new VolumeRestoreRequest(
               backup.id().toString(), snapshot.id(), source, node.id().toString());

@@ -56,7 +56,12 @@ final class BackupRoutes {
     String node = context.ops().swarm().resolveSelf(body.node());
     VolumeRestoreRequest request =
         new VolumeRestoreRequest(body.backup(), body.snapshot(), body.source(), node);
-    return withoutIdleTimeout(context, context.ops().backups().restore(context.name(), request));
+    return withoutIdleTimeout(
+        context,
+        context
+            .ops()
+            .backups()
+            .restore(context.name(), request, context.routing().response()::closed));
   }
 
   /**

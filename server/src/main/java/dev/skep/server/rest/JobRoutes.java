@@ -18,6 +18,7 @@ final class JobRoutes {
         new Read("/jobs", (state, context) -> JobViews.all(state, context.queryParam("stack"))),
         new Read("/jobs/{ref}", (state, context) -> JobViews.of(state, context.ref())),
         new Command(POST, "/jobs/{ref}/run", JobRoutes::run),
+        new Command(POST, "/jobs/{ref}/cancel", JobRoutes::cancel),
         new Command(POST, "/jobs/{ref}/suspend", context -> setSuspended(context, true)),
         new Command(POST, "/jobs/{ref}/resume", context -> setSuspended(context, false)));
   }
@@ -34,5 +35,10 @@ final class JobRoutes {
         .jobs()
         .setSuspended(ref, suspended)
         .thenApply(state -> JobViews.of(state, ref));
+  }
+
+  private static CompletionStage<JobView> cancel(RequestContext context) {
+    String ref = context.ref();
+    return context.ops().jobs().cancel(ref).thenApply(state -> JobViews.of(state, ref));
   }
 }

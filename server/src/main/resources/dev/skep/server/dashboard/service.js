@@ -3,6 +3,7 @@ import { ActionButtons, command, DialogButton } from './actions.js';
 import { Autoscale } from './autoscale.js';
 import { Timeline } from './events.js';
 import { manages } from './identity.js';
+import { JobRuns, RunButton } from './job.js';
 import { Logs } from './logs.js';
 import { countTasks, lastFailure } from './model.js';
 import { Age, Health, HealthNotice, Image, Link, NotFound, Ports, Properties } from './components.js';
@@ -26,6 +27,7 @@ export function ServiceView({ feed, cluster, name }) {
   if (!service) return html`<${NotFound} resource=${`Service ${name}`} />`;
   const { running, desired } = countTasks(cluster, service);
   const tasks = [...(cluster.tasksByService.get(service.id)?.values() ?? [])];
+  const triggered = service.mode === 'triggered-job';
   const failed = lastFailure(tasks);
   return html`
     <div class="title">
@@ -35,7 +37,7 @@ export function ServiceView({ feed, cluster, name }) {
       ${manages(feed.identity, service.stack) && html`<p class="buttons">
         ${service.mode === 'replicated' && html`<${ScaleButton} service=${service} />`}
         <${UpdateImageButton} service=${service} />
-        <${RestartButton} service=${service} />
+        <${triggered ? RunButton : RestartButton} service=${service} />
         <${RollbackButton} service=${service} />
       </p>`}
     </div>
@@ -50,7 +52,7 @@ export function ServiceView({ feed, cluster, name }) {
     ]} />
     <${RouteLinks} cluster=${cluster} kind="service" name=${service.id} version=${service.version} />
     ${failed && html`<${Failure} key=${failed.id} title="Last failure" task=${failed} expanded=${isRelevant(failed, service.health)} />`}
-    <${Rollout} service=${service} tasks=${tasks} />
+    ${triggered ? html`<${JobRuns} key=${service.id} service=${service} />` : html`<${Rollout} service=${service} tasks=${tasks} />`}
     ${service.mode === 'replicated' && html`<${Autoscale} key=${service.id} service=${service} />`}
     <${Configuration} service=${service} />
     <${Logs} kind="service" objectId=${service.id} stack=${service.stack} />

@@ -158,6 +158,20 @@ class DashboardIT {
   }
 
   @Test
+  void showsTheScheduleOfAJobAndStartsARun() throws Exception {
+    bed.apply("tools", "jobs: {sweep: {image: sweep, triggers: {schedule: '15 4 29 2 *'}}}");
+    show("service/tools_sweep");
+    browser.awaitText("15 4 29 2 *");
+
+    browser.click("Run now");
+    browser.awaitText("skep job run tools_sweep");
+    browser.confirm();
+
+    browser.await(
+        "the run", "document.querySelector('table.list')?.innerText.includes('succeeded')");
+  }
+
+  @Test
   void showsDiffBeforeApplyAndRollsStackBackToRevision() {
     show("apply/shop");
     browser.await("the manifest", "document.querySelector('textarea')?.value.includes('cart')");

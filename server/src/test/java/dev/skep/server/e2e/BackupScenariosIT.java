@@ -253,6 +253,32 @@ class BackupScenariosIT {
 
   @Test
   @Order(5)
+  void restoreDoesNotStartAfterItsClientHasDisconnected() {
+    Prerequisites.ensureForTutorial();
+    s3.pause();
+    HostProcess client =
+        storage.start(
+            ProcessSpec.of(
+                "client",
+                "curl",
+                "--unix-socket",
+                RealCluster.socket(storage).toString(),
+                "--json",
+                "{\"backup\":\"nightly\",\"source\":\"notes_data\",\"node\":\"%s\"}"
+                    .formatted(database.name()),
+                "http://localhost/skep/v1/volumes/abandoned/restore"));
+    cluster.await("the lookup", () -> !resticContainers().isEmpty());
+
+    client.kill();
+    s3.resume();
+
+    cluster.await("the lookup to end", () -> resticContainers().isEmpty());
+    cli("backup snapshots nightly").orThrow();
+    assertThat(cli("describe backup nightly").orThrow().stdout()).doesNotContain("abandoned");
+  }
+
+  @Test
+  @Order(6)
   void rowsComeBackOnAnotherNodeAfterTheHostIsDestroyed() {
     database.killHard();
     cluster.await("the node to be down", () -> RealCluster.countNodes(storage, "Down") == 1);

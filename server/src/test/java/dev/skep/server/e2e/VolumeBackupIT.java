@@ -42,6 +42,7 @@ public class VolumeBackupIT {
       spec:
         repository: {url: "%s", secrets: {password: restic}}
         volumes: ["docs_*"]
+        exclude: ["*.tmp"]
         cluster: {recipients: ["%s"]}
         retention: {last: 1}
         image: %s
@@ -100,7 +101,9 @@ public class VolumeBackupIT {
 
   @Test
   void restoreReplacesTheFilesAndKeepsThePreviousOnes() {
-    String files = inContainer(VolumeMoveIT.CREATE_FILES + VolumeMoveIT.LIST_FILES);
+    String files =
+        inContainer("touch /data/a.tmp\n" + VolumeMoveIT.CREATE_FILES + VolumeMoveIT.LIST_FILES)
+            .replaceAll(".*a\\.tmp.*\n", "");
     List<String> before = containers(host, "docs_app");
 
     cli("backup run --wait docs").orThrow();

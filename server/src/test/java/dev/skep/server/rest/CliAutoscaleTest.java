@@ -65,6 +65,7 @@ class CliAutoscaleTest {
           , cpu: 70%    | ''                                | 8 | needs a target
           70%           | 0.7                               | 8 | whole percentage
           70%           | 100%                              | 8 | would never scale up
+          70%           | 91%                               | 8 | would never scale up
           cpus: "1"     | memory: 1g                        | 8 | deploy.resources.reservations.cpus
           cpu: 70%      | requests_per_second: 5            | 8 | add one to x-skep.routes
           min: 2        | scale_up_window: 2h               | 8 | between 0s and 1h

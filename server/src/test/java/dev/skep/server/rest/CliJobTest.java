@@ -3,6 +3,7 @@ package dev.skep.server.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.api.model.Task;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -68,6 +69,44 @@ class CliJobTest {
   }
 
   @Test
+  void diffPredictsNeitherScheduledRunsNorReplacedTasks() throws IOException {
+    apply(STACK);
+    cli.write("shop.yml", STACK.replace("15 4 29 2", "0 * * *").replace("pdf", "csv"));
+
+    assertThat(cli.skep("diff", "-f", "shop.yml", "-s", "shop").out())
+        .contains("(in place)")
+        .doesNotContain("Tasks:");
+  }
+
+  @Test
+  void runThatWaitsForADegradedDependencyReportsTheCause() throws IOException {
+    cli.write(
+        "shop.yml",
+        STACK.replace("environment: [FORMAT=pdf]", "depends_on: [db]")
+            + "services: {db: {image: db, deploy: {placement: {constraints: [node.id == x]}}}}");
+    cli.runOk("apply", "-f", "shop.yml", "-s", "shop");
+
+    cli.runOk("job", "run", "shop_report");
+
+    await()
+        .untilAsserted(() -> {
+          assertThat(cli.runOk("service", "ls")).contains("DependencyFailed");
+          assertThat(cli.runOk("job", "history", "shop_report"))
+              .contains("waiting for service shop_db");
+        });
+  }
+
+  @Test
+  void describeShowsTheScheduleAndAForcedUpdateWarnsThatItStartsNoRun() throws IOException {
+    apply(STACK);
+
+    assertThat(cli.runOk("describe", "service", "shop_report"))
+        .contains("15 4 29 2 *", "Europe/Berlin");
+    assertThat(cli.skep("service", "update", "--force", "-d", "shop_report").err())
+        .contains("skep job run shop_report");
+  }
+
+  @Test
   void exportedAndPrintedFilesDescribeTheSameJob() throws IOException {
     apply(STACK);
     long revision = cli.revision();
@@ -90,7 +129,9 @@ class CliJobTest {
 
     assertThat(cli.runOk("job", "run", "shop_report", "--wait")).contains("Run 1 succeeded");
 
-    assertThat(cli.runOk("job", "history", "shop_report")).contains("manual", "succeeded");
+    assertThat(cli.runOk("job", "history", "shop_report"))
+        .contains("manual", "succeeded")
+        .doesNotContain("ago ago");
     cli.runOk("job", "logs", "shop_report");
     cli.runOk("job", "resume", "shop_report");
     assertThat(cli.runOk("job", "ls")).contains("04:15", "succeeded").doesNotContain("suspended");
@@ -140,5 +181,34 @@ class CliJobTest {
 
     assertThat(result.code()).isNotZero();
     assertThat(result.err()).contains(line, message);
+  }
+
+  @Test
+  void blockedRunReportsItsReasonAndCanBeCanceled() throws IOException {
+    apply(STACK);
+    cli.write(
+        "shop.yml",
+        STACK
+            .replace("node.role == manager", "node.id == x")
+            .replace("Berlin", "Berlin, concurrency: queue"));
+    cli.runOk("apply", "--force", "-f", "shop.yml", "-s", "shop");
+    cli.runOk("job", "run", "shop_report");
+    await().until(() -> cli.runOk("job", "history", "shop_report").contains("no suitable node"));
+    cli.runOk("job", "run", "shop_report");
+    assertThat(cli.runOk("job", "ls")).contains("running");
+
+    cli.runOk("job", "cancel", "shop_report");
+    await().until(() -> cli.skep("job", "cancel", "shop_report").code() == 0);
+
+    await().until(() -> cli.manager().store().state().tasks().noneMatch(Task::shouldRun));
+    assertThat(cli.runOk("describe", "job", "shop_report")).contains("it was canceled");
+    assertThat(cli.skep("job", "cancel", "shop_report").err()).contains("no run in progress");
+  }
+
+  @Test
+  void deployInAJobIsRejectedWithItsReplacement() throws IOException {
+    cli.write("shop.yml", STACK.replace("environment: [FORMAT=pdf]", "deploy: {}"));
+
+    assertThat(cli.skep("apply", "-f", "shop.yml", "-s", "shop").err()).contains("under 'x-skep'");
   }
 }

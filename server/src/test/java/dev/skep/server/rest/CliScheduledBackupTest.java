@@ -152,15 +152,15 @@ class CliScheduledBackupTest {
   }
 
   @Test
-void changingTheRepositoryFailsTheRunInProgress() throws IOException {
-cli.runOk("backup", "run", "nightly");
+  void changingTheRepositoryFailsTheRunInProgress() throws IOException {
+    cli.runOk("backup", "run", "nightly");
 
-assertThat(apply(MANIFEST.replace("bucket", "other")).code()).isZero();
+    assertThat(apply(MANIFEST.replace("bucket", "other")).code()).isZero();
 
-assertThat(cli.runOk("backup", "history", "nightly")).contains("its repository was changed");
-}
+    assertThat(cli.runOk("backup", "history", "nightly")).contains("its repository was changed");
+  }
 
-@Test
+  @Test
   void prunedBackupsDoNotCountTowardTheLimit() throws IOException {
     String others =
         IntStream.range(0, ScheduledBackup.MAX_BACKUPS)

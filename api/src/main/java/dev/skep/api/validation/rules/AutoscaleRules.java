@@ -58,7 +58,7 @@ final class AutoscaleRules {
       String path = PATH + "." + key + "Percent";
       violations.require(base > 0, path, Rule.AUTOSCALE_RESOURCE, key, resource);
       violations.require(
-          limit == 0 || percent / 100.0 * base < limit,
+          limit == 0 || percent / 100.0 * base * (1 + Autoscale.TOLERANCE) < limit,
           path,
           Rule.AUTOSCALE_UNREACHABLE,
           key,

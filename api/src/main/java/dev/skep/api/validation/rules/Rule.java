@@ -107,8 +107,9 @@ public enum Rule {
       "the '%1$s' target is a percentage of a reservation or limit; set"
           + " deploy.resources.reservations.%2$s or deploy.resources.limits.%2$s"),
   AUTOSCALE_UNREACHABLE(
-      "the '%s' target of %s%% is not below the limit in deploy.resources.limits, so the service"
-          + " would never scale up; lower the target or raise the limit"),
+      "the '%s' target of %s%% plus the 10%% tolerance is not below the limit in"
+          + " deploy.resources.limits, so the service would never scale up; lower the target or"
+          + " raise the limit"),
   AUTOSCALE_ROUTE("'requests_per_second' counts the requests of routes; add one to x-skep.routes"),
   AUTOSCALE_WINDOW("'%s' must be between 0s and 1h"),
   BACKUP_ACTION("'backup' requires a 'command', 'stop: true' or both"),

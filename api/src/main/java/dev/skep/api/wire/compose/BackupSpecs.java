@@ -22,6 +22,7 @@ public final class BackupSpecs {
         .putIfNotEmpty("suspend", Tree.of(spec.suspend()))
         .put("repository", RecordMapper.writeSparse(spec.repository()))
         .putIfNotEmpty("volumes", Tree.ofStrings(spec.volumes()))
+        .putIfNotEmpty("exclude", Tree.ofStrings(spec.exclude()))
         .putIfNotEmpty(
             "cluster",
             new JsonObjectBuilder()

@@ -24,7 +24,8 @@ public record AutoscaleView(int min, int max, String load, String message, List<
    * One autoscaling round.
    *
    * @param replicas the number of replicas at the start of the round
-   * @param loadPercent the highest metric as a percentage of its target, or null if it is unknown
+   * @param loadPercent the highest measured load as a percentage of the target of all replicas, or
+   *     null if it is unknown
    */
   public record Sample(Instant at, long replicas, @Nullable Long loadPercent) {}
 }

@@ -37,7 +37,7 @@ public record JobView(
    * @param dueAt the due time, or null for a run on request
    * @param startedAt the start time, or null while the run is queued
    * @param finishedAt the end time, or null if the run has not finished
-   * @param message the cause of a failure, or empty
+   * @param message the cause of a failure, the reason why the run is waiting, or empty
    * @param tasks the IDs of the run's tasks, oldest first
    */
   public record RunView(

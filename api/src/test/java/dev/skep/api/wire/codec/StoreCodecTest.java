@@ -350,6 +350,7 @@ class StoreCodecTest {
             true,
             repository,
             List.of("db-*"),
+            List.of("*.tmp"),
             List.of("age1"),
             Map.of("daily", 7),
             Duration.ofHours(1),

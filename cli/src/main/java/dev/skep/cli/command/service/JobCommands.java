@@ -7,10 +7,10 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.StatusPoller;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.logs.JobLogsCommand;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -21,6 +21,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "job", description = "Manage scheduled and manual jobs")
 public final class JobCommands extends CommandGroup {
   public JobCommands() {
+    commands.put("cancel", Cancel::new);
     commands.put("history", History::new);
     commands.put("logs", JobLogsCommand::new);
     commands.put("ls", Ls::new);
@@ -55,7 +56,6 @@ public final class JobCommands extends CommandGroup {
 
   @Command(name = "run", description = "Start a run of a job now")
   static final class Run extends ClientCommand {
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     @Parameters(paramLabel = "JOB", description = "Name of the job")
     private String name = "";
@@ -73,10 +73,15 @@ public final class JobCommands extends CommandGroup {
       if (!waits) {
         return ok();
       }
-      DaemonClient cluster = clusterClient();
+      StatusPoller poller =
+          new StatusPoller(this, "The run continues. To follow it, run: skep job history " + name);
+      String reported = "";
       while (run.finishedAt() == null) {
-        invocation().sleeper().sleep(POLL_INTERVAL);
-        run = find(cluster.get(path, JobView.class), run);
+        if (!run.message().isEmpty() && !run.message().equals(reported)) {
+          reported = run.message();
+          invocation().printNotice(reported);
+        }
+        run = find(poller.next(path, JobView.class), run);
       }
       if (!run.state().equals("succeeded")) {
         throw CliException.failed(
@@ -100,27 +105,34 @@ public final class JobCommands extends CommandGroup {
     }
   }
 
+  @Command(name = "cancel", description = "Stop the runs of jobs that are in progress")
+  static final class Cancel extends ActionCommand {
+    Cancel() {
+      super("/cancel");
+    }
+  }
+
   @Command(name = "suspend", description = "Stop starting the scheduled runs of jobs")
-  static final class Suspend extends ScheduleCommand {
+  static final class Suspend extends ActionCommand {
     Suspend() {
       super("/suspend");
     }
   }
 
   @Command(name = "resume", description = "Resume the schedules of suspended jobs")
-  static final class Resume extends ScheduleCommand {
+  static final class Resume extends ActionCommand {
     Resume() {
       super("/resume");
     }
   }
 
-  abstract static class ScheduleCommand extends ClientCommand {
+  abstract static class ActionCommand extends ClientCommand {
     @Parameters(paramLabel = "JOB", arity = "1..*", description = "Names of the jobs")
     private List<String> names = new ArrayList<>();
 
     private final String action;
 
-    ScheduleCommand(String action) {
+    ActionCommand(String action) {
       this.action = action;
     }
 

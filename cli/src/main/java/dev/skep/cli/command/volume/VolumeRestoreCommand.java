@@ -65,6 +65,7 @@ final class VolumeRestoreCommand extends ClientCommand {
       println("Canceled the restore of volume " + name);
       return ok();
     }
+    invocation().printNotice("Looking up the snapshot");
     VolumeRestoreRequest request = new VolumeRestoreRequest(backup, snapshot, source, node);
     VolumeRestoreRequest.Started started =
         daemon()

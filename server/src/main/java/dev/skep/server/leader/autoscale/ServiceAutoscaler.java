@@ -109,7 +109,7 @@ final class ServiceAutoscaler {
     @Nullable Long percent =
         next.metrics().stream()
             .filter(metric -> metric.tasks() > 0)
-            .map(metric -> Math.round(100 * metric.ratio()))
+            .map(metric -> Math.round(100 * metric.demand() / next.current()))
             .max(Long::compare)
             .orElse(null);
     samples.addLast(new AutoscaleView.Sample(now, next.current(), percent));

@@ -93,7 +93,10 @@ public record ResticClient(
       throw node.failure("the volume does not exist", false);
     }
     String path = ResticOutput.pathOf(name);
-    return save(path, List.of(Mount.of(Mount.Type.VOLUME, name, path, true)), Bytes.EMPTY, timeout);
+    List<String> arguments = new ArrayList<>(List.of("backup", path));
+    backup.spec().exclude().forEach(pattern -> arguments.add("--exclude=" + pattern));
+    return save(
+        arguments, List.of(Mount.of(Mount.Type.VOLUME, name, path, true)), Bytes.EMPTY, timeout);
   }
 
   /** Encrypts and saves the cluster state, and returns the snapshot's ID. */
@@ -111,14 +114,14 @@ public record ResticClient(
       throw new VolumeException("cannot encrypt the cluster state: " + e.getMessage(), false);
     }
     return save(
-        ResticOutput.CLUSTER_FILE,
+        List.of("backup", ResticOutput.CLUSTER_FILE),
         List.of(),
         Bytes.of(archive.toByteArray()),
         backup.spec().timeout());
   }
 
-  private String save(String path, List<Mount> mounts, Bytes archive, Duration timeout) {
-    return ResticOutput.savedSnapshot(restic(List.of("backup", path), mounts, archive, timeout))
+  private String save(List<String> arguments, List<Mount> mounts, Bytes archive, Duration timeout) {
+    return ResticOutput.savedSnapshot(restic(arguments, mounts, archive, timeout))
         .orElseThrow(() -> node.failure("restic did not report a snapshot", false));
   }
 

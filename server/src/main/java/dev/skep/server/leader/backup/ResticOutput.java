@@ -107,9 +107,9 @@ final class ResticOutput {
     }
     return switch (exit.code()) {
       case INCOMPLETE ->
-          "the snapshot is incomplete; if files changed while they were read, set 'x-skep.backup' on the service";
+          "the snapshot is incomplete; if files changed while they were read, add them to 'exclude', or set 'x-skep.backup.stop' on the service";
       case JobRunner.Exit.TIMED_OUT ->
-          "restic timed out; check that the node can reach the repository";
+          "restic timed out; check the repository's address and credentials, and the node's firewall";
       default -> "restic failed with exit code " + exit.code();
     };
   }

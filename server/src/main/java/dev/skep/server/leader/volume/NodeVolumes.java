@@ -93,7 +93,9 @@ public final class NodeVolumes implements AutoCloseable {
 
   /** Returns an exception whose message names this node. */
   public VolumeException failure(String problem, boolean unreachable) {
-    return new VolumeException("node " + hostname + ": " + problem, unreachable);
+    String prefix = "node " + hostname + ": ";
+    return new VolumeException(
+        problem.startsWith(prefix) ? problem : prefix + problem, unreachable);
   }
 
   @Override

@@ -36,7 +36,7 @@ public final class BackupViews {
         JobViews.nextRun(backup.spec().job(), backup.history()),
         backup.lastSuccess(),
         backup.history().runs().reversed().stream()
-            .map(run -> JobViews.of(run, List.of()))
+            .map(run -> JobViews.of(run, run.message(), List.of()))
             .toList(),
         backup.results().stream().map(result -> of(health.state(), result)).toList(),
         backup.restores().reversed().stream().map(restore -> of(health.state(), restore)).toList(),

@@ -5,6 +5,7 @@ import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.wire.rest.JobView;
@@ -45,18 +46,22 @@ public final class JobViews {
         history.suspended(),
         nextRun(job, history),
         history.runs().reversed().stream()
-            .map(run -> of(run, tasks(state, service, run)))
+            .map(run ->
+                of(
+                    run,
+                    run.isFinished() ? run.message() : waitReason(state, service, run),
+                    tasks(state, service, run)))
             .toList());
   }
 
-  static JobView.RunView of(JobHistory.Run run, List<String> tasks) {
+  static JobView.RunView of(JobHistory.Run run, String message, List<String> tasks) {
     return new JobView.RunView(
         run.number(),
         run.state().wireName(),
         run.due().orElse(null),
         run.startedAt(),
         run.finishedAt(),
-        run.message(),
+        message,
         tasks);
   }
 
@@ -75,5 +80,14 @@ public final class JobViews {
         .sorted(Comparator.comparingLong(task -> task.meta().version()))
         .map(task -> task.id().toString())
         .toList();
+  }
+
+  private static String waitReason(ClusterState state, Service service, JobHistory.Run run) {
+    return state
+        .tasksInSlot(service.id(), SlotKey.numbered(run.number()))
+        .filter(Task::shouldRun)
+        .flatMap(task -> state.waitReason(task.id()).stream())
+        .findFirst()
+        .orElse("");
   }
 }

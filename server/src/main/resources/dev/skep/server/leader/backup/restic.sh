@@ -44,7 +44,7 @@ case $command in
     ;;
   backup)
     code=0
-    output=$(restic backup --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" "$1") || code=$?
+    output=$(restic backup --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" "$@") || code=$?
     echo "$output"
     id=$(echo "$output" | sed -n 's/^snapshot \([0-9a-f]*\) saved$/\1/p')
     if [ "$code" != 0 ] && [ -n "$id" ]; then restic tag --add incomplete "$id"; fi

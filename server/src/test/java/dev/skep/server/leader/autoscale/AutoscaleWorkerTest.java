@@ -50,6 +50,18 @@ class AutoscaleWorkerTest {
   }
 
   @Test
+  void historyDoesNotAttributeLoadToReplicasThatAreNotRunning() throws Exception {
+    leader.deploy(AutoscaleFixture.spec("web", 2, AutoscaleFixture.CPU));
+    leader.node.cores = 1;
+
+    leader.run(2);
+
+    assertThat(status().samples())
+        .extracting(AutoscaleView.Sample::loadPercent)
+        .containsExactly(200L, 100L);
+  }
+
+  @Test
   void scalesByTheRequestRateAndIgnoresACounterReset() throws Exception {
     leader.deploy(Samples.spec(ProxyService.NAME, 1));
     leader.deploy(

@@ -3,6 +3,7 @@ package dev.skep.server.leader.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,9 +11,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Interrupts the exchange of two volumes before each rename. */
+/** Injects failures into the commands of the backup script. */
 class ResticScriptTest {
   /** Replaces mv with a function that ends the script at the call with the given number. */
   private static final String CRASH =
@@ -58,5 +60,22 @@ class ResticScriptTest {
     assertThat(exchange(0)).isFalse();
 
     assertThat(root.resolve("volume/_data/previous")).exists();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "The specified bucket does not exist, true",
+    "connection refused, false",
+    "Access Denied, false"
+  })
+  void openCreatesOnlyAMissingRepositoryAndReportsOtherErrors(String error, boolean creates) {
+    String stubs =
+        "timeout() { echo '%s' >&2; return 137; }; restic() { echo \"$1\"; }\n".formatted(error);
+
+    ExecResult result = Command.of("sh", "-c", stubs + ResticClient.SCRIPT, "sh", "open").run();
+
+    assertThat(result.succeeded()).isEqualTo(creates);
+    assertThat(result.stdout() + result.stderr())
+        .isEqualTo(creates ? "init\nunlock\n" : error + "\n");
   }
 }
