@@ -29,10 +29,10 @@ ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario -Dskep.soak=true -pl agent,s
 LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
 
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
-  soak-scenarios soak-ipvs soak-simulation soak-fuzz mutations
+  soak-scenarios soak-ipvs soak-package soak-simulation soak-fuzz mutations
 
 .PHONY: help build test e2e test-one test-engine test-corpus coverage lint-workflows simulate soak soak-parts \
-  $(SOAK_PARTS) bench dist demo demo-down format clean require-root
+  $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
 
 help: ## List the available targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-22s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -110,6 +110,9 @@ soak-scenarios: require-root ## Run PostgreSQL, Traefik, node failure, and netwo
 soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IPVS
 	@$(INTEGRATION_TESTS) -pl net-overlay -am -Dit.test=GuestIT -Dskep.guest.all=true
 
+soak-package: require-root packages ## Install, upgrade, remove, and purge the deb in a container with systemd (PREVIOUS=DEB upgrades from that package)
+	@server/src/test/package/run target/release/*.deb $(PREVIOUS)
+
 soak-simulation: ## Run the simulations with 10,000 seeds
 	@$(MAKE) simulate SEEDS=10000
 
@@ -124,6 +127,9 @@ bench: dist ## Run the benchmarks and report regressions (ONLY=store,scale selec
 
 dist: ## Build the distribution in target/dist as a directory and a tarball, with a bundled Java runtime
 	@$(MAVEN) -q -T 1C -DskipTests package && server/src/dist/assemble
+
+packages: dist ## Build the deb, the tarball, an SBOM, and checksums for this machine's architecture in target/release
+	@$(MAVEN) -q cyclonedx:makeAggregateBom && server/src/dist/package
 
 demo: dist ## Start a local three-node cluster, deploy a stack, and kill a node (SIMULATED=1 simulates the containers even as root)
 	@$(JDK) && $(DEMO) up target/dist/skep $(if $(SIMULATED),--simulated)

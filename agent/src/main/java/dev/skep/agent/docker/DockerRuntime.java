@@ -50,6 +50,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A container runtime that runs tasks as containers on one Docker Engine. */
 public final class DockerRuntime implements ContainerRuntime {
+  /** The name of the subdirectory on which the tmpfs for secrets and configs is mounted. */
+  public static final String TASK_FILES = "task-files";
+
   /**
    * The engine's error text for a container that is already connected, which happens when a request
    * is retried after a lost response.
@@ -105,7 +108,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.engine = new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
     this.networks = new OverlayNetworks(engine, settings.node(), bridges, settings.procRoot());
     this.previousIdentities = new PreviousIdentityCleaner(engine, settings.node());
-    this.files = new TaskFiles(settings.directory().resolve("task-files"));
+    this.files = new TaskFiles(settings.directory().resolve(TASK_FILES));
     this.localVolumes = new LocalVolumes(engine);
     this.epoch = BootEpoch.of(settings.taskSocket().apiSocket());
   }

@@ -264,6 +264,21 @@ public final class Libc {
     }
   }
 
+  /**
+   * Detaches the mount at a path. Does nothing if the path is missing or is not a mount point.
+   *
+   * @throws KernelException if the operation is not permitted
+   */
+  public static void unmountIfMounted(String path) {
+    try {
+      unmount(path);
+    } catch (KernelException e) {
+      if (e.errno() != Errno.EINVAL && e.errno() != Errno.ENOENT) {
+        throw e;
+      }
+    }
+  }
+
   static void unmount(String path) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment name = arena.allocateFrom(path);

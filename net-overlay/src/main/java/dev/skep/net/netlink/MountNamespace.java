@@ -36,22 +36,12 @@ public final class MountNamespace implements AutoCloseable {
           NetworkNamespace.callOnNewThread(() -> {
             Libc.enterMountNamespace(fd);
             // The kernel does not allow mounting on top of a file that has been deleted.
-            unmountIfMounted(target);
+            Libc.unmountIfMounted(target);
             Libc.attachMount(mount, target, readOnly);
             return true;
           });
     } finally {
       Libc.close(mount);
-    }
-  }
-
-  private static void unmountIfMounted(String target) {
-    try {
-      Libc.unmount(target);
-    } catch (KernelException e) {
-      if (e.errno() != Errno.EINVAL) {
-        throw e;
-      }
     }
   }
 

@@ -87,14 +87,7 @@ final class Daemon implements AutoCloseable {
    * @throws StartupException if the daemon cannot start
    */
   Daemon(Settings settings) throws StartupException {
-    this(
-        settings,
-        settings.simulated()
-            ? address -> HostNetwork.none()
-            : HostNetwork.forLocalHost(
-                settings.socket().resolveSibling("networks"),
-                settings.socket().resolveSibling("sockets"),
-                settings.metrics()));
+    this(settings, hostNetworks(settings));
   }
 
   /**
@@ -207,6 +200,16 @@ final class Daemon implements AutoCloseable {
         .addKeyValue("socket", settings.socket())
         .addKeyValue("data", settings.dataDir())
         .log("skepd is ready");
+  }
+
+  /** Returns the host networking that is selected in the settings. */
+  static HostNetwork.Factory hostNetworks(Settings settings) {
+    return settings.simulated()
+        ? address -> HostNetwork.none()
+        : HostNetwork.forLocalHost(
+            settings.socket().resolveSibling("networks"),
+            settings.socket().resolveSibling("sockets"),
+            settings.metrics());
   }
 
   private static Vertx vertx(RejectionLogger rejections) {

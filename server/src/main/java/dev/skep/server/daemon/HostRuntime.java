@@ -75,19 +75,28 @@ record HostRuntime(
               true,
               new CgroupUsageSource(),
               assignments,
-              LeaseManager.withWatchdogIn(settings.dataDir().resolve("watchdog")),
+              LeaseManager.withWatchdogIn(watchdogDirectory(settings)),
               network,
               dataPath,
               new AgentMetrics(metrics),
               reportsAvailable);
         };
     return new HostRuntime(
-        dockerRuntime(settings, PROBE_NODE_ID, HostNetwork.none()),
+        probeRuntime(settings),
         agents,
         new DigestResolver(
             new DockerImageResolver(settings.engine(), DigestResolver.QUERY_TIMEOUT),
             InstantSource.system()),
         Optional.of(EngineAddress.parse(settings.engine())));
+  }
+
+  /** Returns a runtime for the Docker Engine that has a placeholder node ID. */
+  static ContainerRuntime probeRuntime(Settings settings) {
+    return dockerRuntime(settings, PROBE_NODE_ID, HostNetwork.none());
+  }
+
+  static Path watchdogDirectory(Settings settings) {
+    return settings.dataDir().resolve("watchdog");
   }
 
   private static ContainerRuntime dockerRuntime(Settings settings, Id node, HostNetwork network) {

@@ -237,6 +237,8 @@ record Settings(
             CONFIG + " FILE",
             "Configuration file with these settings as 'key: value' lines",
             DEFAULT_FILE.toString())
+        + formatFlag(
+            "cleanup", "Remove the containers and networks of a stopped daemon and exit", "")
         + formatFlag("help", "Show this help and exit", "")
         + formatFlag("version", "Show the version and exit", "");
   }

@@ -2,6 +2,9 @@ package dev.skep.server.daemon;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.skep.net.netlink.KernelException;
+import dev.skep.net.netlink.UnixDatagram;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -46,9 +49,15 @@ public final class Skepd {
   }
 
   private static void run(List<String> arguments) throws StartupException {
-    Settings settings = Settings.read(arguments, Settings.DEFAULT_FILE);
+    List<String> flags = new ArrayList<>(arguments);
+    boolean cleanup = flags.remove("--cleanup");
+    Settings settings = Settings.read(flags, Settings.DEFAULT_FILE);
     if (LoggerFactory.getLogger("dev.skep") instanceof Logger logger) {
       logger.setLevel(Level.valueOf(settings.logLevel()));
+    }
+    if (cleanup) {
+      HostCleanup.run(settings);
+      return;
     }
     // The start script sets this property.
     @Nullable String cacheWarning = System.getProperty("skep.uncached");
@@ -57,6 +66,19 @@ public final class Skepd {
           "skepd is starting without its class cache, so startup will be slow. {}", cacheWarning);
     }
     serve(new Daemon(settings));
+  }
+
+  /** Reports readiness to systemd, if it started this process. See sd_notify(3). */
+  private static void notifyReady() {
+    @Nullable String socket = System.getenv("NOTIFY_SOCKET");
+    if (socket == null) {
+      return;
+    }
+    try {
+      UnixDatagram.send(socket, "READY=1");
+    } catch (KernelException e) {
+      LOG.warn("cannot report readiness to systemd: {}", e.getMessage());
+    }
   }
 
   /** Blocks until a termination signal has shut down the daemon. */
@@ -71,6 +93,7 @@ public final class Skepd {
                   daemon.close();
                   stopped.countDown();
                 }));
+    notifyReady();
     HeapTrimmer heap = HeapTrimmer.forCurrentProcess();
     try {
       while (!stopped.await(HeapTrimmer.CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
