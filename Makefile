@@ -126,7 +126,7 @@ bench: dist ## Run the benchmarks and report regressions (ONLY=store,scale selec
 	@$(JDK) && bench/run
 
 dist: ## Build the distribution in target/dist as a directory and a tarball, with a bundled Java runtime
-	@$(MAVEN) -q -T 1C -DskipTests package && server/src/dist/assemble
+	@$(MAVEN) -q -T 1C -DskipTests package && server/src/dist/assemble && server/src/dist/assemble-cli
 
 packages: dist ## Build the deb, the tarball, an SBOM, and checksums for this machine's architecture in target/release
 	@$(MAVEN) -q cyclonedx:makeAggregateBom && server/src/dist/package

@@ -44,6 +44,15 @@
       <artifactId>jline-terminal-ffm</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.jimfs</groupId>
+      <artifactId>jimfs</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>dev.skep</groupId>
       <artifactId>skep-api</artifactId>
       <type>test-jar</type>

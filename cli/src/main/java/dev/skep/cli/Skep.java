@@ -1,8 +1,10 @@
 package dev.skep.cli;
 
 import dev.skep.cli.command.RootCommand;
+import dev.skep.cli.command.base.InteractiveTerminal;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.base.StandardOutput;
+import dev.skep.cli.platform.ClientPlatform;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -28,8 +30,10 @@ public final class Skep {
         System.in,
         new StandardOutput(new FileOutputStream(FileDescriptor.out)),
         new StandardOutput(new FileOutputStream(FileDescriptor.err)),
-        isTerminal(),
-        System.getenv(),
+        ClientPlatform.current() == ClientPlatform.LINUX
+            ? isLinuxTerminal()
+            : InteractiveTerminal.prepareOutput(),
+        ClientPlatform.current().normalize(System.getenv()),
         Path.of("").toAbsolutePath(),
         InstantSource.system(),
         Thread::sleep,
@@ -37,16 +41,16 @@ public final class Skep {
   }
 
   /**
-   * Returns whether standard output is a terminal. Reads {@code /proc}, because {@code
-   * java.io.Console} would start a line editor.
+   * Returns whether standard output is a terminal. Reads {@code /proc}, which saves every command
+   * the time to load JLine.
    */
-  private static boolean isTerminal() {
+  private static boolean isLinuxTerminal() {
     try {
       String target = Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString();
       return target.startsWith("/dev/pts/")
           || target.startsWith("/dev/tty")
           || target.equals("/dev/console");
-    } catch (IOException | UnsupportedOperationException e) {
+    } catch (IOException e) {
       return false;
     }
   }

@@ -219,10 +219,25 @@ class LayeringTest {
         "picocli..",
         "com.exceptionfactory.jagged..",
         "org.jline.terminal..",
+        "org.apache.commons.compress..",
         "io.vertx.core..",
         "io.netty..",
         "jdk.net..",
         "javax.security.auth.x500..");
+  }
+
+  @Test
+  void onlyPortableTarUsesApacheCommonsInCli() {
+    noClasses()
+        .that()
+        .resideInAPackage("dev.skep.cli..")
+        .and()
+        .doNotHaveSimpleName("PortableTar")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("org.apache.commons..")
+        .because("the Linux distribution omits these JARs from the classpath of the CLI")
+        .check(SKEP);
   }
 
   @Test

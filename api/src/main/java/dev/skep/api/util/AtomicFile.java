@@ -141,6 +141,9 @@ public final class AtomicFile {
    * Syncs a directory so that file creations, renames and deletions in it survive a power failure.
    */
   public static void syncDirectory(Path directory) throws IOException {
+    if (directory.getFileSystem().getSeparator().equals("\\")) {
+      return; // Java cannot open a directory on Windows.
+    }
     runUninterruptibly(() -> {
       try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
         channel.force(true);

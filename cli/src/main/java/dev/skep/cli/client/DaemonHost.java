@@ -1,5 +1,7 @@
 package dev.skep.cli.client;
 
+import dev.skep.manifests.input.ClientPaths;
+import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -18,7 +20,7 @@ public sealed interface DaemonHost {
   record Unix(Path socket) implements DaemonHost {
     @Override
     public String url() {
-      return "unix://" + socket;
+      return "unix://" + ClientPaths.toUnix(socket);
     }
   }
 
@@ -81,7 +83,8 @@ public sealed interface DaemonHost {
           "invalid host: the URL must not contain a password or token; set SKEP_TOKEN instead");
     }
     if (url.matches("unix:///\\P{Cntrl}+")) {
-      return new Unix(Path.of(url.substring("unix://".length())));
+      return new Unix(
+          ClientPaths.toLocal(url.substring("unix://".length()), FileSystems.getDefault()));
     }
     Matcher ssh = Ssh.URL.matcher(url);
     if (ssh.matches()) {

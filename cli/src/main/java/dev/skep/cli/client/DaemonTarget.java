@@ -1,6 +1,7 @@
 package dev.skep.cli.client;
 
 import dev.skep.api.value.AccessToken;
+import dev.skep.cli.platform.ClientPlatform;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -50,7 +51,8 @@ public record DaemonTarget(
       if (host instanceof DaemonHost.Unix unix) {
         connectors.add(new UnixSocketConnector(unix.socket(), timeout));
       } else if (host instanceof DaemonHost.Ssh ssh) {
-        connectors.add(new SshConnector(ssh, environment, timeout, interactive));
+        connectors.add(
+            new SshConnector(ssh, environment, timeout, interactive, ClientPlatform.current()));
       } else {
         connectors.add(TlsConnector.withToken((DaemonHost.Https) host, token, timeout));
       }

@@ -1,5 +1,7 @@
 package dev.skep.cli.client;
 
+import dev.skep.cli.platform.ClientPlatform;
+import dev.skep.cli.platform.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Connects to a daemon's socket through an {@link SshTunnel}. All connections share one tunnel, so
- * a command logs in only once. A tunnel that has ended is replaced. Thread-safe.
+ * a command logs in only once. Windows uses an {@link SshRelay} instead. A tunnel that has ended is
+ * replaced. Thread-safe.
  */
 final class SshConnector implements Connector {
   /** Timeout for the request that checks a new tunnel, which a daemon serves from memory. */
@@ -19,8 +22,9 @@ final class SshConnector implements Connector {
   private final Map<String, String> environment;
   private final Duration timeout;
   private final boolean interactive;
+  private final ClientPlatform platform;
   private @Nullable Path socket;
-  private @Nullable SshTunnel tunnel;
+  private @Nullable SocketForwarder tunnel;
 
   /**
    * Creates a connector, which starts {@code ssh} on the first connection.
@@ -29,7 +33,12 @@ final class SshConnector implements Connector {
    * @param interactive whether {@code ssh} can prompt the user
    */
   SshConnector(
-      DaemonHost.Ssh host, Map<String, String> environment, Duration timeout, boolean interactive) {
+      DaemonHost.Ssh host,
+      Map<String, String> environment,
+      Duration timeout,
+      boolean interactive,
+      ClientPlatform platform) {
+    this.platform = platform;
     this.host = host;
     this.environment = environment;
     this.timeout = timeout;
@@ -41,10 +50,17 @@ final class SshConnector implements Connector {
     try {
       Path local = localSocket();
       if (tunnel == null || !tunnel.isOpen()) {
-        tunnel = openTunnel(local);
+        Files.deleteIfExists(local);
+        tunnel =
+            platform == ClientPlatform.WINDOWS
+                ? SshRelay.open(host, local, environment)
+                : SshTunnel.open(host, local, environment, interactive);
+        check(tunnel, local);
+      } else if (tunnel.pollFailure()) {
+        check(tunnel, local);
       }
       return UnixChannel.connect(local, describeTarget(), timeout);
-    } catch (IOException e) {
+    } catch (IOException | UnsupportedOperationException e) {
       disconnect();
       throw DaemonException.unreachable(
           "cannot connect to " + describeTarget() + ": " + e.getMessage());
@@ -54,7 +70,7 @@ final class SshConnector implements Connector {
   /** Returns the tunnel's local end, in a directory that only this user can access. */
   private Path localSocket() throws IOException {
     if (socket == null) {
-      Path directory = Files.createTempDirectory("skep-ssh");
+      Path directory = PrivateFiles.createTempDirectory("skep-ssh");
       socket = directory.resolve("socket");
       directory.toFile().deleteOnExit();
       socket.toFile().deleteOnExit();
@@ -62,14 +78,11 @@ final class SshConnector implements Connector {
     return socket;
   }
 
-  /** Opens a tunnel and checks it, because ssh opens the remote socket only on first use. */
-  private SshTunnel openTunnel(Path local) throws IOException {
-    Files.deleteIfExists(local);
-    SshTunnel opened = SshTunnel.open(host, local, environment, interactive);
+  /** Checks a tunnel, because ssh opens the remote socket only on first use. */
+  private void check(SocketForwarder opened, Path local) throws IOException {
     try (DaemonChannel channel =
         UnixChannel.connect(local, describeTarget(), interactive ? CHECK_TIMEOUT : timeout)) {
       HttpRequestSender.request(channel, "GET", DaemonClient.PREFIX + "/info", null);
-      return opened;
     } catch (IOException e) {
       throw new IOException(
           ("%s; check that skepd is running there, that the SSH user is in the group of %s, and"

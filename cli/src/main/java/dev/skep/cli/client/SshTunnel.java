@@ -1,5 +1,6 @@
 package dev.skep.cli.client;
 
+import dev.skep.cli.platform.Executables;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -18,8 +19,11 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** An {@code ssh} process that forwards a local Unix socket to the socket of a remote daemon. */
-final class SshTunnel {
+/**
+ * An {@code ssh} process that forwards a local Unix socket, or its standard streams, to the socket
+ * of a remote daemon.
+ */
+final class SshTunnel implements SocketForwarder {
   private static final String READY = "skep-tunnel-ready";
 
   /**
@@ -79,11 +83,8 @@ final class SshTunnel {
   static SshTunnel open(
       DaemonHost.Ssh host, Path local, Map<String, String> environment, boolean interactive)
       throws IOException {
-    ProcessBuilder builder = new ProcessBuilder(command(host, local, interactive));
-    builder.environment().clear();
-    builder.environment().putAll(environment);
-    builder.environment().remove("SKEP_TOKEN"); // SendEnv could pass it to the host.
-    SshTunnel tunnel = new SshTunnel(builder.start());
+    List<String> forwarding = List.of("-L", local + ":" + host.socket());
+    SshTunnel tunnel = start(host, forwarding, List.of(REMOTE_COMMAND), environment, interactive);
     Duration timeout = interactive ? INTERACTIVE_LOGIN_TIMEOUT : BATCH_LOGIN_TIMEOUT;
     if (!await(inBackground(tunnel::readUntilReady), timeout, false)) {
       throw new IOException(
@@ -93,9 +94,21 @@ final class SshTunnel {
     return tunnel;
   }
 
-  private static List<String> command(DaemonHost.Ssh host, Path local, boolean interactive) {
-    // Unlike ProcessBuilder, env searches the PATH of the environment that it is given.
-    List<String> command = new ArrayList<>(List.of("/usr/bin/env", "ssh"));
+  /** Starts {@code ssh} for one connection on its standard streams. It never prompts. */
+  static SshTunnel openStdio(DaemonHost.Ssh host, Map<String, String> environment)
+      throws IOException {
+    List<String> forwarding = List.of("-W", host.socket());
+    return start(host, forwarding, List.of(), environment, false);
+  }
+
+  private static SshTunnel start(
+      DaemonHost.Ssh host,
+      List<String> forwarding,
+      List<String> remoteCommand,
+      Map<String, String> environment,
+      boolean interactive)
+      throws IOException {
+    List<String> command = new ArrayList<>(List.of(Executables.find("ssh", environment)));
     command.addAll(OPTIONS);
     if (!interactive) {
       command.add("-oBatchMode=yes");
@@ -107,8 +120,29 @@ final class SshTunnel {
       command.addAll(List.of("-p", String.valueOf(host.port())));
     }
     String hostname = host.host().replaceAll("[\\[\\]]", "");
-    command.addAll(List.of("-L", local + ":" + host.socket(), "--", hostname, REMOTE_COMMAND));
-    return command;
+    command.addAll(forwarding);
+    command.addAll(List.of("--", hostname));
+    command.addAll(remoteCommand);
+    ProcessBuilder builder = new ProcessBuilder(command);
+    builder.environment().clear();
+    builder.environment().putAll(environment);
+    builder.environment().remove("SKEP_TOKEN"); // SendEnv could pass it to the host.
+    return new SshTunnel(builder.start());
+  }
+
+  /** Returns the data from the daemon, after {@link #openStdio}. */
+  InputStream input() {
+    return process.getInputStream();
+  }
+
+  /** Returns the buffered stream to the daemon, after {@link #openStdio}. */
+  OutputStream output() {
+    return process.getOutputStream();
+  }
+
+  /** Waits briefly for {@code ssh} to exit, and returns whether it has failed. */
+  boolean awaitFailure() {
+    return !await(process.onExit(), EXIT_TIMEOUT, process).isAlive() && process.exitValue() != 0;
   }
 
   private boolean readUntilReady() throws IOException {
@@ -137,19 +171,21 @@ final class SshTunnel {
     return stream.transferTo(OutputStream.nullOutputStream());
   }
 
-  boolean isOpen() {
+  @Override
+  public boolean isOpen() {
     return process.isAlive();
   }
 
   /** Ends the tunnel and all of its connections, and waits briefly for {@code ssh} to exit. */
-  void close() {
+  @Override
+  public void close() {
     // Process.destroy() would also close the error stream, and discard its unread output.
     process.toHandle().destroy();
     await(process.onExit(), EXIT_TIMEOUT, process);
   }
 
-  /** Closes the tunnel, and returns the error output of ssh, or the fallback if there is none. */
-  String closeAndReadErrors(String fallback) {
+  @Override
+  public String closeAndReadErrors(String fallback) {
     close();
     // This times out if a child process, such as a ProxyCommand, keeps the stream open.
     await(errorsEnded, EXIT_TIMEOUT, 0L);

@@ -76,9 +76,12 @@ final class TlsChannel extends DaemonChannel implements LivenessMonitor.Connecti
   /** Keeps an idle stream open through NAT, and detects a host that has lost the connection. */
   private static void enableKeepAlive(Socket connection) throws IOException {
     connection.setKeepAlive(true);
-    connection.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, 15);
-    connection.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, 5);
-    connection.setOption(ExtendedSocketOptions.TCP_KEEPCOUNT, 3);
+    // Java supports either all three options or none, depending on the operating system.
+    if (connection.supportedOptions().contains(ExtendedSocketOptions.TCP_KEEPIDLE)) {
+      connection.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, 15);
+      connection.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, 5);
+      connection.setOption(ExtendedSocketOptions.TCP_KEEPCOUNT, 3);
+    }
   }
 
   @Override

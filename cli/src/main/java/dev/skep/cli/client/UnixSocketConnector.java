@@ -1,8 +1,11 @@
 package dev.skep.cli.client;
 
+import dev.skep.cli.platform.ClientPlatform;
+import dev.skep.manifests.input.ClientPaths;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -25,7 +28,14 @@ record UnixSocketConnector(Path socket, Duration timeout) implements Connector {
     }
   }
 
-  private static String reason(Exception failure) {
+  private String reason(Exception failure) {
+    if (socket.equals(Path.of(DaemonHost.DEFAULT_SOCKET)) && Files.notExists(socket)) {
+      return (ClientPlatform.current() == ClientPlatform.LINUX
+              ? "is skepd running? start it with 'systemctl start skepd'"
+              : "skepd runs only on Linux")
+          + "\nTo use a remote cluster, run 'skep context create NAME --host ssh://USER@HOST' and"
+          + " 'skep context use NAME'.";
+    }
     String message = String.valueOf(failure.getMessage());
     return switch (failure) {
       case AccessDeniedException _ -> PERMISSION_DENIED;
@@ -40,6 +50,6 @@ record UnixSocketConnector(Path socket, Duration timeout) implements Connector {
 
   @Override
   public String describeTarget() {
-    return "skepd at " + socket;
+    return "skepd at " + ClientPaths.toUnix(socket);
   }
 }

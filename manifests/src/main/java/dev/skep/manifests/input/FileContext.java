@@ -46,9 +46,13 @@ public record FileContext(String directory, Environment variables, ReferencedFil
     return absoluteWithoutHome(expandHome(path));
   }
 
-  /** Resolves a path to an absolute path without expanding {@code ~}. */
+  /**
+   * Resolves a path to an absolute path without expanding {@code ~}. Windows syntax is accepted if
+   * the base directory is on a Windows client.
+   */
   public String absoluteWithoutHome(String path) {
-    return path.startsWith("/") ? path : UnixPath.clean(directory + "/" + path);
+    String unix = ClientPaths.hasWindowsRoot(directory) ? ClientPaths.fromWindows(path) : path;
+    return unix.startsWith("/") ? unix : UnixPath.clean(directory + "/" + unix);
   }
 
   /** Replaces a leading {@code ~} with the home directory if {@code HOME} is set. */

@@ -5,10 +5,11 @@ import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 
 /**
  * Provides the files that a manifest can reference, such as env files and the contents of secrets
@@ -47,8 +48,13 @@ public interface ReferencedFiles {
    * Returns an instance that reads from the local file system with the permissions of this process.
    */
   static ReferencedFiles onDisk() {
+    return onDisk(FileSystems.getDefault());
+  }
+
+  /** Returns an instance that reads from the given file system. */
+  static ReferencedFiles onDisk(FileSystem files) {
     return (path, maxBytes) -> {
-      try (InputStream in = Files.newInputStream(Path.of(path))) {
+      try (InputStream in = Files.newInputStream(ClientPaths.toLocal(path, files))) {
         return Bytes.of(in.readNBytes(maxBytes));
       } catch (AccessDeniedException e) {
         throw new IOException("permission denied", e);

@@ -205,7 +205,8 @@ final class StackCollector {
    * of the referencing file.
    */
   private static String displayName(String referrer, String declared, String path) {
-    boolean relative = !declared.startsWith("/") && !declared.startsWith("~");
+    boolean relative =
+        !declared.startsWith("/") && !declared.startsWith("~") && !declared.startsWith(":", 1);
     int slash = referrer.lastIndexOf('/');
     return relative ? referrer.substring(0, slash + 1) + declared : path;
   }

@@ -14,10 +14,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.commons.compress.archivers.zip.ZipFile;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -86,6 +88,8 @@ class DistributionIT {
       assertThat(loaded(cliClassLog, "com.networknt.")).isEmpty();
       assertThat(run(skep(unpacked, "swarm", "init", socket), 1))
           .contains("already part of a swarm");
+
+      assertPortableCliWorks(socket);
     }
     assertThat(loaded(workerClassLog, "io.atomix.")).isEmpty();
     assertThat(loaded(workerClassLog, "dev.skep.controllers.runtime.")).isEmpty();
@@ -104,6 +108,29 @@ class DistributionIT {
         .endsWith("shared objects file (top)");
     assertThat(cacheHitRatio(workerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
     assertThat(cacheHitRatio(managerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
+  }
+
+  /** Unpacks skep-cli.zip, and runs its launcher through a relative symbolic link. */
+  private static void assertPortableCliWorks(String socket) throws Exception {
+    Path directory = files.resolve("my laptop");
+    run(List.of("src/dist/assemble-cli", directory.toString()));
+    try (ZipFile zip = ZipFile.builder().setPath(directory.resolve("skep-cli.zip")).get()) {
+      for (var entry : Collections.list(zip.getEntries())) {
+        Path file = directory.resolve(entry.getName());
+        Files.createDirectories(file.getParent());
+        Files.copy(zip.getInputStream(entry), file);
+        Files.setAttribute(file, "unix:mode", entry.getUnixMode());
+      }
+    }
+    String skep =
+        Files.createSymbolicLink(directory.resolve("skep"), Path.of("skep-cli/bin/skep"))
+            .toString();
+
+    assertThat(run(List.of(skep, "service", "ls", socket)))
+        .contains("all_web")
+        .doesNotContainPattern(JVM_MESSAGE);
+    assertThat(run(List.of("env", "JAVA_HOME=/missing", skep), 1)).contains("requires Java 25");
+    assertThat(directory.resolve("skep-cli/bin/skep.cmd")).content().startsWith("@echo off\r\n");
   }
 
   /** Checks that the release's runtime image and libraries include all that Git sources need. */

@@ -2,6 +2,8 @@ package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
 import dev.skep.api.state.ClusterState;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
@@ -16,6 +18,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -27,6 +30,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the CLI against the native API on a real socket, with real admission and controllers. */
 class CliEndToEndTest {
@@ -78,6 +83,10 @@ class CliEndToEndTest {
   }
 
   private int skep(Map<String, String> environment, String... arguments) {
+    return skep(files.resolve("Hello World"), environment, arguments);
+  }
+
+  private int skep(Path directory, Map<String, String> environment, String... arguments) {
     out.reset();
     err.reset();
     String[] all = java.util.Arrays.copyOf(arguments, arguments.length + 1);
@@ -89,7 +98,7 @@ class CliEndToEndTest {
             new PrintStream(err, false, StandardCharsets.UTF_8),
             false,
             environment,
-            files.resolve("Hello World"),
+            directory,
             clock,
             sleeper,
             action -> () -> {}),
@@ -106,6 +115,55 @@ class CliEndToEndTest {
 
   private void init() {
     assertThat(skep("swarm", "init", "--advertise-addr", "10.0.0.1")).as(err()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"C:\\", "\\\\host\\share\\"})
+  void windowsPathsAndLineEndingsProduceSameStack(String root) throws IOException {
+    String stack =
+        """
+        services:
+          web:
+            image: web:1
+            env_file: %s
+            configs: [motd]
+            labels:
+              note: |
+                one
+                two
+        configs:
+          motd:
+            file: %s
+        """;
+    init();
+    Files.writeString(files.resolve("web.env"), "A=1\n");
+    Files.writeString(
+        files.resolve("Hello World/stack.yml"), stack.formatted("../web.env", "motd.txt"));
+    assertThat(skep("apply", "-f", "stack.yml")).as(err()).isZero();
+
+    try (FileSystem windows =
+        Jimfs.newFileSystem(
+            Configuration.windows().toBuilder()
+                .setRoots(root, "D:\\")
+                .setWorkingDirectory(root)
+                .build())) {
+      Path directory = Files.createDirectory(windows.getPath(root, "Hello World"));
+      Map<String, String> environment = Map.of("HOME", "D:\\ann");
+      Files.writeString(
+          Files.createDirectory(windows.getPath("D:\\ann")).resolve("motd"), "welcome");
+      Files.writeString(directory.resolveSibling("web.env"), "\uFEFFA=1\r\n");
+      for (String motd : List.of("D:\\ann\\motd", "D:/ann/motd", "~/motd")) {
+        Files.writeString(
+            directory.resolve("stack.yml"),
+            "\uFEFF" + stack.formatted("..\\web.env", motd).replace("\n", "\r\n"));
+        assertThat(skep(directory, environment, "apply", "-f", ".\\stack.yml")).as(err()).isZero();
+        assertThat(out()).contains("Unchanged").doesNotContain("Creating", "Updating");
+      }
+      assertThat(skep(directory, environment, "apply", "-R", "-f", root)).as(err()).isZero();
+      assertThat(out()).doesNotContain("Creating", "Updating service");
+      assertThat(skep(directory, environment, "apply", "-f", "a?.yml")).isEqualTo(2);
+      assertThat(err()).contains("invalid file path");
+    }
   }
 
   @Test

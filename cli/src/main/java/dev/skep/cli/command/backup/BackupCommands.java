@@ -12,6 +12,7 @@ import dev.skep.cli.command.base.DurationConverter;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.base.NodeOptions;
 import dev.skep.cli.command.base.Subcommand;
+import dev.skep.cli.platform.PrivateFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -66,7 +67,7 @@ public final class BackupCommands extends CommandGroup {
 
   /** Writes a new file that only its owner can read. The file appears only when it is complete. */
   private static void writeNew(Path file, InputStream content) throws IOException {
-    Path partial = Files.createTempFile(file.getParent(), ".skep-", ".partial");
+    Path partial = PrivateFiles.createTempFile(file.resolveSibling(""), ".skep-", ".partial");
     // An interrupt ends the process without running the finally block.
     partial.toFile().deleteOnExit();
     try {

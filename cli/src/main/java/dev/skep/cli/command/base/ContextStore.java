@@ -6,17 +6,18 @@ import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.client.DaemonHost;
+import dev.skep.cli.platform.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,6 +33,7 @@ public final class ContextStore {
   private static final String SUFFIX = ".json";
   private static final String CURRENT = "current";
 
+  private final Optional<Path> home;
   private final Optional<Path> directory;
 
   /**
@@ -52,14 +54,22 @@ public final class ContextStore {
 
   /** Opens the store in {@code $XDG_CONFIG_HOME}, or else in {@code $HOME/.config}. */
   public ContextStore(Map<String, String> environment) {
-    String config = environment.getOrDefault("XDG_CONFIG_HOME", "");
-    String home = environment.getOrDefault("HOME", "");
-    if (config.startsWith("/")) {
-      directory = Optional.of(Path.of(config, "skep", "contexts"));
-    } else if (home.startsWith("/")) {
-      directory = Optional.of(Path.of(home, ".config", "skep", "contexts"));
-    } else {
-      directory = Optional.empty();
+    this(environment, FileSystems.getDefault());
+  }
+
+  ContextStore(Map<String, String> environment, FileSystem files) {
+    home = absolutePath(environment.getOrDefault("HOME", ""), files);
+    directory =
+        absolutePath(environment.getOrDefault("XDG_CONFIG_HOME", ""), files)
+            .or(() -> home.map(path -> path.resolve(".config")))
+            .map(config -> config.resolve("skep", "contexts"));
+  }
+
+  private static Optional<Path> absolutePath(String value, FileSystem files) {
+    try {
+      return Optional.of(files.getPath(value)).filter(Path::isAbsolute);
+    } catch (InvalidPathException e) {
+      throw CliException.failed("invalid path in HOME or XDG_CONFIG_HOME: " + e.getMessage());
     }
   }
 
@@ -100,10 +110,12 @@ public final class ContextStore {
     }
     Path file = existingFile(name);
     try {
-      Set<PosixFilePermission> ownerOnly = PosixFilePermissions.fromString("rwx------");
-      if (!ownerOnly.containsAll(Files.getPosixFilePermissions(file))) {
-        throw CliException.failed(
-            "other users can access the context '%s'; run 'chmod 600 %s'".formatted(name, file));
+      if (!PrivateFiles.isPrivate(file, home)) {
+        String fix =
+            PrivateFiles.isPosix(file)
+                ? "run 'chmod 600 " + file + "'"
+                : "run 'skep context rm " + name + "' and create it again";
+        throw CliException.failed("other users can access the context '" + name + "'; " + fix);
       }
       Tree json = JsonReader.read(Files.readString(file));
       return new Context(
@@ -153,16 +165,18 @@ public final class ContextStore {
     }
   }
 
-  /** Replaces a file atomically. Temporary files are created with mode 600. */
+  /** Replaces a file atomically. */
   private void write(String file, String content) {
     try {
-      Files.createDirectories(
-          directory(),
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      Path temporary = Files.createTempFile(directory(), ".", ".tmp");
+      PrivateFiles.createDirectories(directory());
+      Path temporary = PrivateFiles.createTempFile(directory(), ".", ".tmp");
       try {
         Files.writeString(temporary, content + "\n");
-        Files.move(temporary, path(file), StandardCopyOption.ATOMIC_MOVE);
+        Files.move(
+            temporary,
+            path(file),
+            StandardCopyOption.ATOMIC_MOVE,
+            StandardCopyOption.REPLACE_EXISTING);
       } finally {
         Files.deleteIfExists(temporary);
       }

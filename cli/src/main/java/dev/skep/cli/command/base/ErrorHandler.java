@@ -3,6 +3,7 @@ package dev.skep.cli.command.base;
 import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonException;
+import java.nio.file.InvalidPathException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -21,6 +22,11 @@ public final class ErrorHandler {
       case DaemonException daemonError -> {
         print(invocation, daemonError.error().message());
         yield exitCodeFor(daemonError).number();
+      }
+      case InvalidPathException invalid -> {
+        // The path is omitted, because users sometimes pass a credential in its place.
+        print(invocation, "invalid file path: " + invalid.getReason());
+        yield ExitCode.USAGE.number();
       }
       case InterruptedException ignored -> ExitCode.FAILED.number();
       default -> {

@@ -2,6 +2,7 @@ package dev.skep.cli.command.base;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.skep.cli.platform.ClientPlatform;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,25 +19,39 @@ import org.jline.terminal.impl.ffm.FfmTerminalProvider;
 import org.jline.terminal.spi.SystemStream;
 import org.jline.terminal.spi.TerminalProvider;
 
-/** Controls the terminal on standard input through JLine. */
+/** Controls the terminal on standard input through JLine, or through the console API on Windows. */
 public final class InteractiveTerminal {
   /** The size of a terminal, in characters. */
   public record Size(int rows, int columns) {}
 
   private InteractiveTerminal() {}
 
+  /** Prepares standard output for escape sequences, and returns whether it is a terminal. */
+  public static boolean prepareOutput() {
+    if (ClientPlatform.current() == ClientPlatform.WINDOWS) {
+      return WindowsConsole.prepareOutput();
+    }
+    return new FfmTerminalProvider().isSystemStream(SystemStream.Output);
+  }
+
   /** Returns whether standard input is a terminal. */
   public static boolean isStdinTerminal() {
+    if (ClientPlatform.current() == ClientPlatform.WINDOWS) {
+      return WindowsConsole.isStdinConsole();
+    }
     return new FfmTerminalProvider().isSystemStream(SystemStream.Input);
   }
 
   /**
-   * Switches to raw mode, so that every key, including Ctrl-C, is delivered as input. JLine
-   * restores the previous settings when the result is closed or a signal terminates the process.
+   * Switches to raw mode, so that every key, including Ctrl-C, is delivered as input. The previous
+   * settings are restored when the result is closed or a signal terminates the process.
    *
    * @param onResize receives the initial size and every later change, on a dedicated thread
    */
-  public static Terminal enterRawMode(Consumer<Size> onResize) throws IOException {
+  public static Closeable enterRawMode(Consumer<Size> onResize) throws IOException {
+    if (ClientPlatform.current() == ClientPlatform.WINDOWS) {
+      return WindowsConsole.enterRawMode(onResize);
+    }
     TerminalProvider provider = new FfmTerminalProvider();
     Terminal terminal = open(provider);
     terminal.enterRawMode();
@@ -68,6 +83,9 @@ public final class InteractiveTerminal {
 
   /** Hides typed input, such as a key, until the result is closed or the process terminates. */
   public static Closeable disableEcho() throws IOException {
+    if (ClientPlatform.current() == ClientPlatform.WINDOWS) {
+      return WindowsConsole.disableEcho();
+    }
     Terminal terminal = open(new FfmTerminalProvider());
     terminal.echo(false);
     return terminal;

@@ -78,7 +78,8 @@ public record Invocation(
   public void flushOutput() {
     if (out.checkError()) {
       String reason = StandardOutput.errorOf(out);
-      throw reason.equals("Broken pipe")
+      // Windows reports "The pipe is being closed" or "The pipe has been ended".
+      throw reason.equals("Broken pipe") || reason.startsWith("The pipe ")
           ? new CliException(ExitCode.BROKEN_PIPE, "")
           : CliException.failed("cannot write to standard output: " + reason);
     }

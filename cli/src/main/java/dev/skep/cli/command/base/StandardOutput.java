@@ -6,10 +6,12 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An output stream of the CLI. It writes UTF-8 regardless of the locale, and is buffered so that a
- * table is printed in a single write. Unlike its superclass, it records why a write failed.
+ * An output stream of the CLI. It writes UTF-8 and LF line endings on every platform, and is
+ * buffered so that a table is printed in a single write. Unlike its superclass, it records why a
+ * write failed.
  */
 public final class StandardOutput extends PrintStream {
   private static final int BUFFER_BYTES = 16 * 1024;
@@ -24,6 +26,21 @@ public final class StandardOutput extends PrintStream {
   private StandardOutput(ErrorRecorder recorder) {
     super(new BufferedOutputStream(recorder, BUFFER_BYTES), false, StandardCharsets.UTF_8);
     this.recorder = recorder;
+  }
+
+  @Override
+  public void println() {
+    print('\n');
+  }
+
+  @Override
+  public void println(@Nullable String line) {
+    print(line + "\n");
+  }
+
+  @Override
+  public void println(@Nullable Object line) {
+    println(String.valueOf(line));
   }
 
   /** Returns the reason for a stream's last failed write, such as {@code Broken pipe}. */

@@ -86,9 +86,15 @@ public final class ConfigCommand extends CommandGroup implements Callable<Intege
     NormalizeResult result =
         format == Format.DOCKER_API
             ? ManifestReader.requests(
-                loaded.sources(), loaded.environment(), ReferencedFiles.onDisk(), options)
+                loaded.sources(),
+                loaded.environment(),
+                ReferencedFiles.onDisk(loaded.directory().getFileSystem()),
+                options)
             : ManifestReader.normalize(
-                loaded.sources(), loaded.environment(), ReferencedFiles.onDisk(), options);
+                loaded.sources(),
+                loaded.environment(),
+                ReferencedFiles.onDisk(loaded.directory().getFileSystem()),
+                options);
     new ProblemFormatter(loaded.sources(), Map.of())
         .print(result.problems().stream().map(ManifestProblem::of).toList(), invocation().err());
     boolean rejected = parseOptions.treatsWarningsAsErrors() && !result.problems().isEmpty();

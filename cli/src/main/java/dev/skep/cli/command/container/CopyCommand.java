@@ -3,6 +3,7 @@ package dev.skep.cli.command.container;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.platform.ClientPlatform;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -32,10 +33,12 @@ public final class CopyCommand extends ClientCommand {
           "Destination: TASK:PATH, a local path, or - to write a tar archive to standard output")
   private String to = "";
 
+  private final ClientPlatform platform = ClientPlatform.current();
+
   @Override
   public Integer call() {
-    CopyLocation source = CopyLocation.parse(from);
-    CopyLocation target = CopyLocation.parse(to);
+    CopyLocation source = CopyLocation.parse(from, platform);
+    CopyLocation target = CopyLocation.parse(to, platform);
     if (source.isInContainer() == target.isInContainer()) {
       throw CliException.usage(
           "exactly one of the two paths must be in a container: use TASK:PATH, for example"
@@ -76,8 +79,10 @@ public final class CopyCommand extends ClientCommand {
         content.transferTo(invocation().out());
       } else if (intoDirectory) {
         TarProcess.unpack(content, path, source.name());
-      } else {
+      } else if (platform == ClientPlatform.LINUX) {
         TarProcess.unpackAs(content, directory, target.name());
+      } else {
+        PortableTar.unpackAs(content, directory, source.name(), target.name());
       }
     }
   }
@@ -99,11 +104,14 @@ public final class CopyCommand extends ClientCommand {
     boolean intoDirectory = daemon.exists(archive + DaemonClient.encode(target.path() + "/."));
     String directory = intoDirectory ? target.path() : target.parent();
     String name = intoDirectory ? source.name() : target.name();
-    TarProcess.pack(
-        file,
-        name,
+    TarProcess.ArchiveConsumer upload =
         packed ->
             daemon.write(
-                archive + DaemonClient.encode(directory) + NO_OVERWRITE_DIR_NON_DIR, packed));
+                archive + DaemonClient.encode(directory) + NO_OVERWRITE_DIR_NON_DIR, packed);
+    if (platform == ClientPlatform.LINUX) {
+      TarProcess.pack(file, name, upload);
+    } else {
+      PortableTar.pack(file, name, upload);
+    }
   }
 }

@@ -1,5 +1,7 @@
 package dev.skep.cli.command.container;
 
+import dev.skep.cli.platform.ClientPlatform;
+
 /**
  * The source or destination argument of {@code skep cp}.
  *
@@ -19,6 +21,17 @@ record CopyLocation(String task, String path) {
     return local
         ? new CopyLocation("", text)
         : new CopyLocation(text.substring(0, colon), text.substring(colon + 1));
+  }
+
+  /** Parses an argument. On Windows, a local path can also have a drive and backslashes. */
+  static CopyLocation parse(String text, ClientPlatform platform) {
+    if (platform == ClientPlatform.WINDOWS) {
+      String slashes = text.replace('\\', '/');
+      if (slashes.matches("[a-zA-Z]:/.*") || !parse(slashes).isInContainer()) {
+        return new CopyLocation("", slashes);
+      }
+    }
+    return parse(text);
   }
 
   boolean isInContainer() {

@@ -128,14 +128,17 @@ public final class ExecCommand extends ClientCommand {
 
   private void attach(DaemonClient daemon, String execPath, HijackedConnection connection)
       throws IOException {
-    if (interactive) {
-      Thread.ofPlatform().daemon().start(() -> forwardInput(connection));
+    Thread input = Thread.ofPlatform().daemon().unstarted(() -> forwardInput(connection));
+    if (interactive && !terminal) {
+      input.start();
     }
     OutputStream out = new CheckedOutput(invocation().out());
     if (!terminal) {
       StreamDemultiplexer.copy(connection.input(), out, new CheckedOutput(invocation().err()));
     } else if (interactive) {
       try (var _ = InteractiveTerminal.enterRawMode(size -> resize(daemon, execPath, size))) {
+        // On Windows, a read that starts before raw mode waits for a whole line.
+        input.start();
         connection.input().transferTo(out);
       }
     } else {

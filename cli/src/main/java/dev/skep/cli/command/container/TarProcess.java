@@ -2,6 +2,8 @@ package dev.skep.cli.command.container;
 
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.platform.ClientPlatform;
+import dev.skep.cli.platform.Executables;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -11,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Creates and extracts archives with the {@code tar} command, which is available everywhere and
- * preserves links, modes and timestamps.
+ * Creates and extracts archives with the {@code tar} command, which preserves links, modes and
+ * timestamps. {@link #pack} and {@link #unpackAs} require GNU tar.
  */
 final class TarProcess {
   private TarProcess() {}
@@ -33,12 +35,11 @@ final class TarProcess {
     Path name = absolute.getParent() == null ? Path.of(".") : absolute.getFileName();
     Process tar =
         start(
+            directory,
             "-c",
             "--owner=0",
             "--group=0",
             "--numeric-owner",
-            "-C",
-            directory.toString(),
             renameOption(entryName),
             "--",
             name.toString());
@@ -54,8 +55,12 @@ final class TarProcess {
    *     archive is extracted
    */
   static void unpack(InputStream archive, Path directory, String name) throws IOException {
-    boolean all = name.isEmpty() || name.equals(".") || name.equals("..");
-    unpack(archive, directory, all ? List.of() : List.of("--", name));
+    unpack(archive, directory, selectsAll(name) ? List.of() : List.of("--", name));
+  }
+
+  /** Returns whether a name refers to a whole archive instead of a top-level entry. */
+  static boolean selectsAll(String name) {
+    return name.isEmpty() || name.equals(".") || name.equals("..");
   }
 
   /**
@@ -70,10 +75,9 @@ final class TarProcess {
   private static void unpack(InputStream archive, Path directory, List<String> extraArguments)
       throws IOException {
     List<String> arguments =
-        new ArrayList<>(
-            List.of("-x", "--no-same-owner", "--no-same-permissions", "-C", directory.toString()));
+        new ArrayList<>(List.of("-x", "--no-same-owner", "--no-same-permissions"));
     arguments.addAll(extraArguments);
-    Process tar = start(arguments.toArray(String[]::new));
+    Process tar = start(directory, arguments.toArray(String[]::new));
     try (OutputStream in = tar.getOutputStream()) {
       archive.transferTo(in);
     } catch (IOException e) {
@@ -94,10 +98,18 @@ final class TarProcess {
     return "--transform=flags=rh;s,^[^/]*," + name.replaceAll("([\\\\&,])", "\\\\$1") + ",";
   }
 
-  private static Process start(String... arguments) throws IOException {
-    List<String> command = new ArrayList<>(List.of("tar"));
+  private static Process start(Path directory, String... arguments) throws IOException {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                Executables.find("tar", ClientPlatform.current().normalize(System.getenv())),
+                "-f",
+                "-"));
     command.addAll(List.of(arguments));
-    return new ProcessBuilder(command).redirectError(Redirect.INHERIT).start();
+    return new ProcessBuilder(command)
+        .directory(directory.toFile())
+        .redirectError(Redirect.INHERIT)
+        .start();
   }
 
   private static void awaitExit(Process tar) {

@@ -59,7 +59,12 @@ final class ManifestDirectory {
           .forEach(path ->
               manifests.put(
                   path.normalize(),
-                  Path.of(name).resolve(directory.relativize(path)).normalize().toString()));
+                  directory
+                      .getFileSystem()
+                      .getPath(name)
+                      .resolve(directory.relativize(path))
+                      .normalize()
+                      .toString()));
     } catch (IOException | UncheckedIOException e) {
       throw CliException.failed("open " + name + ": " + e.getMessage());
     }
@@ -68,7 +73,8 @@ final class ManifestDirectory {
 
   private static ManifestFilter filter(String name, Path directory) {
     Path file = directory.resolve(ManifestFilter.IGNORE_FILE);
-    String displayName = Path.of(name, ManifestFilter.IGNORE_FILE).normalize().toString();
+    String displayName =
+        directory.getFileSystem().getPath(name, ManifestFilter.IGNORE_FILE).normalize().toString();
     byte[] content = Files.exists(file) ? ManifestFiles.readFile(displayName, file) : new byte[0];
     try {
       return ManifestFilter.parse(displayName, new String(content, StandardCharsets.UTF_8));

@@ -5,6 +5,7 @@ import dev.skep.api.value.NameRules;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.manifests.ManifestReader;
+import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.input.Source;
 import dev.skep.manifests.interpolate.DotEnv;
@@ -163,14 +164,18 @@ public final class ManifestFiles {
         unread.putAll(ManifestDirectory.find(file, path, true));
       }
     }
-    collect(invocation).forEach(file -> unread.remove(Path.of(file.path())));
+    collect(invocation)
+        .forEach(file ->
+            unread.remove(
+                ClientPaths.toLocal(file.path(), invocation.directory().getFileSystem())));
     return new UnreadManifests(unread, environment(invocation));
   }
 
   /** Decodes a manifest that was either listed explicitly or found in a directory. */
   static ManifestFile manifest(String name, byte[] content, Path path, boolean explicit) {
-    Source source = Source.decode(name, content);
-    return new ManifestFile(source.name(), source.text(), path.normalize().toString(), explicit);
+    Source source = Source.decode(name.replace(path.getFileSystem().getSeparator(), "/"), content);
+    return new ManifestFile(
+        source.name(), source.text(), ClientPaths.toUnix(path.normalize()), explicit);
   }
 
   /**
@@ -207,7 +212,7 @@ public final class ManifestFiles {
 
   private static String nameOf(List<Source> sources, Path directory, Environment environment) {
     return ManifestReader.findStackName(sources, environment)
-        .orElseGet(() -> DefaultStackName.of(directory.toString()));
+        .orElseGet(() -> DefaultStackName.of(ClientPaths.toUnix(directory)));
   }
 
   /**

@@ -19,6 +19,7 @@ import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.registry.DockerCredentialStore;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.support.FeatureCheck;
@@ -167,7 +168,7 @@ public final class ManifestUpload {
             .map(file ->
                 new ApplyRequest.File(file.name(), file.text(), file.path(), file.explicit()))
             .toList(),
-        manifest.directory(invocation).toString(),
+        ClientPaths.toUnix(manifest.directory(invocation)),
         manifest.stack(),
         inputs.variables(),
         referenced,

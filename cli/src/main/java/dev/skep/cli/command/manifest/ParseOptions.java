@@ -5,6 +5,7 @@ import dev.skep.cli.command.base.Invocation;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.support.FeatureCheck;
@@ -46,7 +47,7 @@ public final class ParseOptions {
   public ReadOptions toReadOptions(ManifestFiles.LoadedStack loaded, FeatureCheck features) {
     return new ReadOptions(
         loaded.stack(),
-        loaded.directory().toString(),
+        ClientPaths.toUnix(loaded.directory()),
         features,
         strict ? Dialect.DOCKER_STACK : Dialect.COMPOSE_SPEC,
         Set.copyOf(profiles));
@@ -59,7 +60,7 @@ public final class ParseOptions {
       return ManifestReader.read(
           loaded.sources(),
           loaded.environment(),
-          ReferencedFiles.onDisk(),
+          ReferencedFiles.onDisk(invocation.directory().getFileSystem()),
           toReadOptions(loaded, features).withoutManifest());
     }
     if (strict) {
@@ -68,7 +69,7 @@ public final class ParseOptions {
     return ApplySetReader.read(
         manifest.collect(invocation),
         manifest.environment(invocation),
-        ReferencedFiles.onDisk(),
+        ReferencedFiles.onDisk(invocation.directory().getFileSystem()),
         new ReadOptions(manifest.stack(), "", features, Dialect.COMPOSE_SPEC, Set.copyOf(profiles))
             .withoutManifest());
   }

@@ -3,6 +3,7 @@ package dev.skep.cli.command.manifest;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ManifestProblem;
+import dev.skep.manifests.input.ClientPaths;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -76,9 +77,9 @@ final class SarifFormatter {
    * in the repository.
    */
   private static String uri(String file, Path directory) {
-    Path path = directory.resolve(file).normalize();
+    Path path = directory.resolve(ClientPaths.toLocal(file, directory.getFileSystem())).normalize();
     String uriPath =
-        path.startsWith(directory) ? directory.relativize(path).toString() : path.toString();
+        ClientPaths.toUnix(path.startsWith(directory) ? directory.relativize(path) : path);
     try {
       return new URI(path.startsWith(directory) ? null : "file", null, uriPath, null)
           .toASCIIString();

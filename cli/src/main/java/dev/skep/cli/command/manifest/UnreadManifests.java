@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.kinds.DefaultStackName;
@@ -75,7 +76,7 @@ record UnreadManifests(SortedMap<Path, String> files, Environment environment) {
     return ApplySetReader.readNames(List.of(file), environment, options)
             instanceof ReadResult.Accepted accepted
         ? ManifestUpload.objects(accepted.state())
-        : List.of(stack(DefaultStackName.of(String.valueOf(path.getParent()))));
+        : List.of(stack(DefaultStackName.of(ClientPaths.toUnix(path.resolveSibling("")))));
   }
 
   private static ApplySetDeleteRequest.Item stack(String name) {

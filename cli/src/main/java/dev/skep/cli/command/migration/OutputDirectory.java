@@ -2,10 +2,10 @@ package dev.skep.cli.command.migration;
 
 import dev.skep.api.Bytes;
 import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.platform.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,9 +47,7 @@ record OutputDirectory(Path directory, boolean force) {
                 + " them");
       }
       // Restrict access, because environment variables and configs may contain passwords.
-      Files.createDirectories(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      PrivateFiles.createDirectories(directory);
       for (Map.Entry<String, Bytes> file : changed.entrySet()) {
         Path path = resolveInside(file.getKey());
         Files.createDirectories(path.resolveSibling("."));

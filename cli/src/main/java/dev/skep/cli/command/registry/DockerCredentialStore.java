@@ -8,6 +8,7 @@ import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.RegistryView.Login;
 import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.platform.Executables;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
  * Docker's configuration file or in a credential helper.
  */
 public final class DockerCredentialStore {
+  private final Map<String, String> environment;
   private final Path file;
   private final DockerConfigFile config;
 
@@ -33,6 +35,7 @@ public final class DockerCredentialStore {
    *     file
    */
   public DockerCredentialStore(Map<String, String> environment) {
+    this.environment = environment;
     this.file = DockerConfigFile.locate(environment);
     try {
       this.config = DockerConfigFile.read(file);
@@ -81,11 +84,13 @@ public final class DockerCredentialStore {
   /**
    * Queries a Docker credential helper, which reads the server from standard input and prints JSON.
    */
-  private static Optional<RegistryAuth> queryHelper(String helper, String server) {
+  private Optional<RegistryAuth> queryHelper(String helper, String server) {
     String name = "docker-credential-" + helper;
     try {
       Process process =
-          new ProcessBuilder(name, "get").redirectError(ProcessBuilder.Redirect.DISCARD).start();
+          new ProcessBuilder(Executables.find(name, environment), "get")
+              .redirectError(ProcessBuilder.Redirect.DISCARD)
+              .start();
       try (var in = process.getOutputStream()) {
         in.write(server.getBytes(StandardCharsets.UTF_8));
       }

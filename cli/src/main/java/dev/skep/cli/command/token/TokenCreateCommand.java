@@ -6,13 +6,13 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.DurationConverter;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.platform.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -119,8 +119,7 @@ final class TokenCreateCommand extends ClientCommand {
   private TokenView.Credentials createWithContext(Path file) {
     Path path = invocation().directory().resolve(file);
     try {
-      Files.createFile(
-          path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      PrivateFiles.createFile(path);
     } catch (IOException e) {
       throw CliException.failed("cannot create " + file + ": " + describe(e));
     }

@@ -1,0 +1,20 @@
+package dev.skep.cli.client;
+
+/** Forwards the connections of a local Unix socket to a remote daemon. */
+interface SocketForwarder {
+  /** Returns whether new connections are forwarded. */
+  boolean isOpen();
+
+  /**
+   * Returns whether a connection has failed since the last call although the local socket is open.
+   */
+  default boolean pollFailure() {
+    return false;
+  }
+
+  /** Stops forwarding and ends all connections. */
+  void close();
+
+  /** Stops forwarding, and returns the error output of ssh, or the fallback if there is none. */
+  String closeAndReadErrors(String fallback);
+}

@@ -1,0 +1,5 @@
+/** Handles the differences between Linux, macOS and Windows in files, programs and variables. */
+@NullMarked
+package dev.skep.cli.platform;
+
+import org.jspecify.annotations.NullMarked;
