@@ -638,7 +638,7 @@ public class SwarmWorkflowsIT {
 
     runSkep("node", "update", "--availability", "drain", lost.name());
     cluster().await("the drained host to be empty", () -> containers(lost, "each").isEmpty());
-    assertThat(running("each")).hasSize(2);
+    cluster().await("2 containers to remain", () -> running("each").size() == 2);
     runSkep("node", "update", "--availability", "active", lost.name());
     awaitContainersPerHost("each", 1, 1, 1);
     runSkep("service", "rm", "each");
