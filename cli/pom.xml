@@ -61,13 +61,6 @@
   </dependencies>
 
   <build>
-    <resources>
-      <resource>
-        <!-- Filtering writes the project version into the version resource. -->
-        <directory>src/main/resources</directory>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

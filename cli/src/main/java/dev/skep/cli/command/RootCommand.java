@@ -1,8 +1,8 @@
 package dev.skep.cli.command;
 
+import dev.skep.api.value.SkepVersion;
 import dev.skep.cli.command.backup.BackupCommands;
 import dev.skep.cli.command.base.CliException;
-import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ConnectionOptions;
@@ -158,7 +158,7 @@ public final class RootCommand extends CommandGroup {
             .setExecutionExceptionHandler(
                 (failure, line, parsed) -> ErrorHandler.report(failure, invocation));
     skep.getCommandSpec()
-        .versionProvider(() -> new String[] {"skep version " + CliVersion.CURRENT});
+        .versionProvider(() -> new String[] {"skep version " + SkepVersion.current()});
     HelpPage.install(skep, root::heading);
     try {
       Suggestions.checkCommands(skep, ordered);

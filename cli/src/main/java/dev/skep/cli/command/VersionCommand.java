@@ -1,8 +1,8 @@
 package dev.skep.cli.command;
 
+import dev.skep.api.value.SkepVersion;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ClientCommand;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 final class VersionCommand extends ClientCommand {
   @Override
   public Integer call() {
-    println("Client: skep " + CliVersion.CURRENT);
+    println("Client: skep " + SkepVersion.current());
     @Nullable String uncachedReason = System.getProperty("skep.uncached");
     if (uncachedReason != null) {
       println("Startup is slow because the class cache is not in use. " + uncachedReason);

@@ -1,10 +1,10 @@
 package dev.skep.cli.command;
 
+import dev.skep.api.value.SkepVersion;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.cli.client.ScriptedDaemon;
-import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.help.HelpPage;
 import dev.skep.manifests.values.CommandLine;
@@ -84,7 +84,7 @@ class HelpTest {
   @ValueSource(strings = {"--version", "-v"})
   void printsVersionWithoutDaemon(String option) {
     assertThat(skep(option))
-        .isEqualTo(new Result(0, "skep version " + CliVersion.CURRENT + "\n", ""));
+        .isEqualTo(new Result(0, "skep version " + SkepVersion.current() + "\n", ""));
   }
 
   @Test

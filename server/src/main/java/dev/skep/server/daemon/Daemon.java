@@ -1,5 +1,6 @@
 package dev.skep.server.daemon;
 
+import dev.skep.api.value.SkepVersion;
 import dev.skep.agent.docker.TaskSocket;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
@@ -169,7 +170,7 @@ final class Daemon implements AutoCloseable {
               System::nanoTime);
       Operations monitor = ops.forPrincipal(Principal.METRICS);
       NodeMetrics.register(
-          metrics, monitor, settings.dataDir(), engineMonitor::imageDisk, Skepd.VERSION);
+          metrics, monitor, settings.dataDir(), engineMonitor::imageDisk, SkepVersion.current());
       MetricsHandler metricsHandler =
           new MetricsHandler(vertx, metrics, ScrapeTargets.of(vertx, monitor));
       metricsHandler.addTo(router);
@@ -196,7 +197,7 @@ final class Daemon implements AutoCloseable {
       throw e;
     }
     LOG.atInfo()
-        .addKeyValue("version", Skepd.VERSION)
+        .addKeyValue("version", SkepVersion.current())
         .addKeyValue("socket", settings.socket())
         .addKeyValue("data", settings.dataDir())
         .log("skepd is ready");

@@ -1,5 +1,6 @@
 package dev.skep.server.daemon;
 
+import dev.skep.api.value.SkepVersion;
 import dev.skep.agent.Agent;
 import dev.skep.agent.docker.DockerImageResolver;
 import dev.skep.agent.docker.DockerRuntime;
@@ -105,7 +106,7 @@ record HostRuntime(
             node,
             settings.engine(),
             settings.dataDir(),
-            Skepd.VERSION,
+            SkepVersion.current(),
             Path.of("/proc"),
             settings.taskSocket()),
         network.bridges());
@@ -144,7 +145,7 @@ record HostRuntime(
         Map.of(),
         List.of(),
         "simulated",
-        Skepd.VERSION,
+        SkepVersion.current(),
         "",
         List.of(),
         VolumeInventory.EMPTY,

@@ -1,5 +1,7 @@
 package dev.skep.server.daemon;
 
+import dev.skep.api.value.SkepVersion;
+import dev.skep.api.state.ClusterState;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.skep.net.netlink.KernelException;
@@ -13,9 +15,6 @@ import org.slf4j.LoggerFactory;
 
 /** The entry point of the daemon. */
 public final class Skepd {
-  /** The version of this build. A test checks that it matches the Maven project version. */
-  public static final String VERSION = "0.1.0-SNAPSHOT";
-
   private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(Skepd.class);
 
   private Skepd() {}
@@ -32,7 +31,8 @@ public final class Skepd {
       return;
     }
     if (flags.contains("--version")) {
-      System.out.println("skepd version " + VERSION);
+      System.out.println("skepd version " + SkepVersion.current());
+      System.out.println("feature level " + ClusterState.FEATURE_LEVEL);
       return;
     }
     try {

@@ -1,5 +1,6 @@
 package dev.skep.server.daemon;
 
+import dev.skep.api.value.SkepVersion;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -43,7 +44,7 @@ class DistributionIT {
   private static final String JVM_MESSAGE =
       "\\[(warning|error) *]|\\[(aot|cds)|VM warning|WARNING: |SLF4J";
 
-  private static final String API_JAR = "skep-api-0.1.0-SNAPSHOT.jar";
+  private static final String API_JAR = "skep-api-" + SkepVersion.current() + ".jar";
 
   @TempDir private static Path files;
   private static Path unpacked;

@@ -3,7 +3,6 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.cli.command.base.CliVersion;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -92,11 +91,6 @@ class SettingsTest {
     }
     assertThat(Settings.help()).contains("(default: 80)", "Show the version and exit");
     assertThat(Settings.help().lines()).allMatch(line -> line.length() <= 100);
-  }
-
-  @Test
-  void daemonAndCliReportSameVersion() {
-    assertThat(Skepd.VERSION).isEqualTo(CliVersion.CURRENT);
   }
 
   private static void assertRejected(String message, String... arguments) {

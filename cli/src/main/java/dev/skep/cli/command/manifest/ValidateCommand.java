@@ -1,5 +1,6 @@
 package dev.skep.cli.command.manifest;
 
+import dev.skep.api.value.SkepVersion;
 import static dev.skep.api.value.Strings.pluralize;
 
 import dev.skep.api.wire.json.JsonObjectBuilder;
@@ -7,7 +8,6 @@ import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ManifestProblem;
-import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Subcommand;
 import dev.skep.manifests.ReadResult;
@@ -64,7 +64,7 @@ public final class ValidateCommand extends Subcommand implements Callable<Intege
       case sarif ->
           println(
               JsonWriter.pretty(
-                  SarifFormatter.of(problems, invocation().directory(), CliVersion.CURRENT)));
+                  SarifFormatter.of(problems, invocation().directory(), SkepVersion.current())));
     }
     return (valid ? ExitCode.OK : ExitCode.FAILED).number();
   }
