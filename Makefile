@@ -31,7 +31,7 @@ LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInli
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
   soak-scenarios soak-ipvs soak-package soak-simulation soak-fuzz mutations
 
-.PHONY: help build test e2e test-one test-engine test-corpus coverage lint-workflows simulate soak soak-parts \
+.PHONY: help build test e2e test-one golden test-engine test-corpus coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
 
 help: ## List the available targets
@@ -52,6 +52,10 @@ test-one: ## Run one test class or method (TEST=RestartControllerTest, TEST=Netw
 	  { echo 'no such test class: $(TEST)' >&2; exit 2; }
 	@$(if $(findstring IT,$(TEST)),$(INTEGRATION_TESTS) '-Dit.test=$(TEST)',$(UNIT_TESTS) '-Dtest=$(TEST)') \
 	  -Dskep.test.excluded=corpus
+
+golden: ## Rewrite the schema listing and golden data of the current, unreleased feature level
+	@$(UNIT_TESTS) -pl api -Dtest=StoredSchemaTest -Dskep.golden.write=true
+	@$(INTEGRATION_TESTS) -pl server -am -Dit.test=GoldenDataIT -Dskep.golden.write=true
 
 test-engine: ## Run the tests that need one Docker Engine on your own engine, with Testcontainers (needs no root)
 	@$(INTEGRATION_TESTS) -Dgroups=engine

@@ -26,7 +26,7 @@ jobs:
       - run: make packages
       - name: Check that the tag matches the version
         if: github.ref_type == 'tag'
-        run: diff <(target/dist/skep/bin/skepd --version) <(echo "skepd version ${GITHUB_REF_NAME#v}")
+        run: diff <(target/dist/skep/bin/skepd --version | sed -n 1p) <(echo "skepd version ${GITHUB_REF_NAME#v}")
       - run: sudo server/src/test/package/run target/release/*.deb
       - uses: actions/upload-artifact@v4
         with:

@@ -1131,6 +1131,35 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/ClusterView" }
         default: { $ref: "#/components/responses/Error" }
+  /cluster/version:
+    get:
+      tags: [nodes]
+      operationId: inspectClusterVersion
+      summary: Get the feature level and the versions of the nodes
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The feature level and the versions of the nodes.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ClusterVersionView" }
+        default: { $ref: "#/components/responses/Error" }
+  /cluster/finalize:
+    post:
+      tags: [nodes]
+      operationId: finalizeUpgrade
+      summary: Raise the feature level
+      description: |
+        Raises the feature level to the highest level that any node supports, which prevents a downgrade. The request
+        changes nothing if the cluster has reached that level. Otherwise, all nodes must be ready and support it.
+      responses:
+        "200":
+          description: The feature level and the versions of the nodes.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ClusterVersionView" }
+        default: { $ref: "#/components/responses/Error" }
   /networks:
     get:
       tags: [networks]
@@ -2708,7 +2737,7 @@ components:
     DaemonInfoClusterStats:
       description: Cluster statistics, including object counts.
       type: object
-      required: [revision, term, nodes, managers, stacks, services, tasks]
+      required: [revision, term, nodes, managers, stacks, services, tasks, featureLevel]
       properties:
         revision:
           type: integer
@@ -2733,6 +2762,10 @@ components:
         tasks:
           type: integer
           format: int32
+        featureLevel:
+          type: integer
+          format: int32
+          description: The cluster's feature level.
     HealthView:
       description: The health condition of a stack, service, node, Git source or cluster.
       type: object
@@ -5352,6 +5385,35 @@ components:
         content:
           type: string
           description: The content, encoded in base64 (RFC 4648).
+    ClusterVersionView:
+      description: The feature level of the cluster and the versions of its nodes.
+      type: object
+      required: [featureLevel, nodes]
+      properties:
+        featureLevel:
+          type: integer
+          format: int32
+          description: The highest level of features that the cluster may store.
+        nodes:
+          type: array
+          items: { $ref: "#/components/schemas/ClusterVersionViewNodeVersion" }
+          description: All nodes, sorted by hostname.
+    ClusterVersionViewNodeVersion:
+      description: The build that a node reported in its latest session.
+      type: object
+      required: [id, hostname, version, featureLevel]
+      properties:
+        id:
+          type: string
+        hostname:
+          type: string
+        version:
+          type: string
+          description: The version of skepd, or empty if the node has not reported it.
+        featureLevel:
+          type: integer
+          format: int32
+          description: The highest level that the node supports, or 0 if it has not reported it.
     ClusterView:
       description: The cluster's settings.
       type: object

@@ -14,6 +14,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
@@ -102,7 +103,8 @@ final class SyntheticCluster {
             VolumeInventory.EMPTY,
             null,
             false,
-            null);
+            null,
+            FeatureLevel.supported());
     return new Node(
         Metadata.of(nodeId(number), name, labels),
         Node.Role.WORKER,

@@ -46,6 +46,16 @@ public final class SkepdCommand {
             SkepdCommand::runTraining);
   }
 
+  /** Returns the command line with a directory whose classes replace those of this build. */
+  public static List<String> withOverlay(Path classes) {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(JVM_OPTIONS);
+    String classPath = classes + File.pathSeparator + System.getProperty("java.class.path");
+    command.addAll(List.of("-cp", classPath, Skepd.class.getName()));
+    return command;
+  }
+
   private static void runTraining(List<String> command) throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory("skepd-training");
     Path socket = directory.resolve("s");

@@ -8,6 +8,7 @@ import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage;
@@ -57,7 +58,8 @@ final class DispatcherSession {
 
   void welcome(Cluster.Spec spec) {
     connection.send(
-        new SessionMessage.Welcome(spec.heartbeatPeriod(), spec.lease(), List.of(), null, 0));
+        new SessionMessage.Welcome(
+            spec.heartbeatPeriod(), spec.lease(), List.of(), null, 0, FeatureLevel.INITIAL));
     List<AssignedTask> all = assigned(store.state(), node);
     all.forEach(task -> sent.add(task.id()));
     connection.send(new Assignments(++sequence, true, all, List.of(), List.of()));

@@ -10,6 +10,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Change;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.CommitResult;
@@ -118,7 +119,8 @@ final class SimWorld {
         VolumeInventory.EMPTY,
         null,
         true,
-        null);
+        null,
+        FeatureLevel.supported());
   }
 
   private void initialize() {

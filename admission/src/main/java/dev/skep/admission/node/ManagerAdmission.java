@@ -27,8 +27,9 @@ public final class ManagerAdmission {
     }
     switch (role) {
       case WORKER -> checkDemotion(state, node, tx);
-      // The address can be validated only if the node has reported one.
       case MANAGER -> {
+        FeatureLevelAdmission.checkNode(state, node.description());
+        // The address can be validated only if the node has reported one.
         if (node.standby() != null) {
           ManagerAddressRules.check(state, node, node.standby());
         }

@@ -11,6 +11,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.Ipv4;
@@ -61,6 +62,7 @@ public final class NodeAdmission {
                 Metadata.of(clusterId(request.transaction()), Cluster.NAME, Map.of()), spec, trust)
             .withUnlockKey(unlockKey);
     Node node = nodeOf(firstNode);
+    tx.mutate(new Mutation.RaiseFeatureLevel(FeatureLevel.of(node.description())));
     tx.create(cluster);
     tx.create(node);
     return tx.event(
@@ -90,6 +92,7 @@ public final class NodeAdmission {
     if (state.node(desired.id()).isPresent()) {
       throw Rejection.alreadyExists("node " + desired.id() + " is already a member of the cluster");
     }
+    FeatureLevelAdmission.checkNode(state, desired.description());
     Node node = nodeOf(desired);
     if (node.manager() != null) {
       ManagerAddressRules.check(state, node, node.manager());

@@ -10,6 +10,7 @@ import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.EngineFeature;
 import dev.skep.api.model.Node;
+import dev.skep.api.state.FeatureLevel;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -51,7 +52,8 @@ final class EngineInfo {
         null,
         null,
         true,
-        null);
+        null,
+        FeatureLevel.supported());
   }
 
   /** Rejects a container that uses a feature that the engine would silently ignore. */

@@ -1,6 +1,7 @@
 package dev.skep.agent.docker;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.state.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,8 @@ final class HostInfo {
         .withNanoCpus(Runtime.getRuntime().availableProcessors() * NANOS_PER_CPU)
         .withMemoryBytes(memoryBytes())
         .withRuntime("docker")
-        .withSkepVersion(skepVersion);
+        .withSkepVersion(skepVersion)
+        .withFeatureLevel(FeatureLevel.supported());
   }
 
   /**

@@ -269,6 +269,8 @@ public record Node(
    *     for it; false if its runtime has no images
    * @param tls the roots in the certificate chain of the node's latest session, as verified by the
    *     leader, or null if the node has never connected
+   * @param featureLevel the highest feature level that the agent's version supports, or 0 if it is
+   *     unknown
    */
   @Withers
   public record Description(
@@ -288,7 +290,8 @@ public record Node(
       @Nullable VolumeInventory volumes,
       @Nullable NodeNetworkStatus network,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean pullsBeforeUpdates,
-      @Nullable Tls tls)
+      @Nullable Tls tls,
+      int featureLevel)
       implements NodeDescriptionBuilder.With {
     public Description {
       genericResources = Immutable.map(genericResources);
@@ -302,7 +305,7 @@ public record Node(
     public static Description unknown(String hostname) {
       return new Description(
           hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null,
-          null, false, null);
+          null, false, null, 0);
     }
 
     /**

@@ -49,9 +49,6 @@ import org.jspecify.annotations.Nullable;
  * order must sort them.
  */
 public final class ClusterState {
-  /** Highest feature level of mutations and storage formats that this build supports. */
-  public static final int FEATURE_LEVEL = 2;
-
   /**
    * Number of transaction outcomes retained to deduplicate retries. Retries arrive within seconds,
    * and this size covers ten seconds at 1,000 commits per second.
@@ -115,6 +112,11 @@ public final class ClusterState {
   /** Returns the node ID of the most recent leader, or empty if there has been no leader. */
   public Optional<Id> leader() {
     return Optional.ofNullable(tables.leader());
+  }
+
+  /** Returns the cluster's {@linkplain FeatureLevel feature level}, which never decreases. */
+  public int featureLevel() {
+    return tables.featureLevel();
   }
 
   /** Returns the commit time of this state. Commit times never decrease within a term. */

@@ -111,8 +111,19 @@ final class Commit {
         yield null;
       }
       case Mutation.StartTerm start -> draft.startTerm(start);
-      case Mutation.RaiseFeatureLevel raise -> draft.raiseFeatureLevel(raise.level());
+      case Mutation.RaiseFeatureLevel raise -> raiseFeatureLevel(raise.level());
     };
+  }
+
+  /** Checks the nodes again, because one may have joined or been downgraded since admission. */
+  private @Nullable String raiseFeatureLevel(int level) {
+    for (Node node : before.nodesById()) {
+      Optional<String> outdated = FeatureLevel.checkNode(node.description(), level);
+      if (outdated.isPresent()) {
+        return outdated.get();
+      }
+    }
+    return draft.raiseFeatureLevel(level);
   }
 
   private @Nullable String put(Resource resource) {

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A single modification of the cluster state. The type name and semantics of each mutation are part
- * of the Raft log format. A released mutation must never change, and adding one requires raising
- * {@link ClusterState#FEATURE_LEVEL}.
+ * of the Raft log format. A released mutation must never change, and adding one requires a new
+ * {@link FeatureLevel}.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({
@@ -185,8 +185,8 @@ public sealed interface Mutation {
   }
 
   /**
-   * Raises the cluster's feature level once all managers support it. Leaders may then use the
-   * features that the level adds.
+   * Raises the cluster's feature level. It has no effect if the cluster has reached the level. The
+   * transaction is rejected if a node does not support it.
    */
   record RaiseFeatureLevel(int level) implements Mutation {}
 }

@@ -3,6 +3,7 @@ package dev.skep.api.state;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
@@ -25,6 +26,8 @@ final class PutRules {
   static @Nullable String check(StateDraft state, Resource resource, Optional<Resource> existing) {
     return switch (resource) {
       case Task task -> checkTask(state, task, existing.isPresent());
+      case Node node when existing.isEmpty() ->
+          FeatureLevel.checkNode(node.description(), state.featureLevel()).orElse(null);
       case Service service -> checkService(state, service);
       case Cluster cluster -> checkContents(state, cluster);
       case ServiceRevision revision when existing.isPresent() ->

@@ -314,11 +314,15 @@ final class StateDraft {
                     message)));
   }
 
+  int featureLevel() {
+    return featureLevel;
+  }
+
   @Nullable String raiseFeatureLevel(int level) {
-    if (level > ClusterState.FEATURE_LEVEL) {
+    if (level > FeatureLevel.supported()) {
       throw new UnknownFeatureException(
           "the cluster uses feature level %s, but this build supports only level %s"
-              .formatted(level, ClusterState.FEATURE_LEVEL));
+              .formatted(level, FeatureLevel.supported()));
     }
     featureLevel = Math.max(featureLevel, level);
     return null;

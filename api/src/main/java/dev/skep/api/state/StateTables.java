@@ -44,7 +44,7 @@ public record StateTables(
           Revision.ZERO,
           0,
           null,
-          ClusterState.FEATURE_LEVEL,
+          FeatureLevel.INITIAL,
           Instant.EPOCH,
           ResourceMaps.EMPTY,
           HashMap.empty(),

@@ -1,9 +1,10 @@
 package dev.skep.api.value;
 
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.io.UncheckedIOException;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+
 /** The version of this build, which Maven copies from the project version into a resource. */
 public final class SkepVersion {
   private static final String CURRENT = read();

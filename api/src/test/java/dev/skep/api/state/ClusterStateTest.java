@@ -448,7 +448,7 @@ class ClusterStateTest {
 
   @Test
   void unknownFeatureLevelRequiresUpgrade() {
-    assertThatThrownBy(() -> apply(new Mutation.RaiseFeatureLevel(ClusterState.FEATURE_LEVEL + 1)))
+    assertThatThrownBy(() -> apply(new Mutation.RaiseFeatureLevel(FeatureLevel.supported() + 1)))
         .isInstanceOf(UnknownFeatureException.class)
         .hasMessageContaining("upgrade skepd");
   }

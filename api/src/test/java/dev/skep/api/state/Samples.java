@@ -59,7 +59,8 @@ public final class Samples {
             VolumeInventory.EMPTY,
             null,
             false,
-            null);
+            null,
+            0);
     return new Node(
         Metadata.of(id(name), name, Map.of()),
         Node.Role.MANAGER,

@@ -55,6 +55,7 @@ public final class InfoFormatter {
     }
     out.add(" Is Leader: " + info.leader());
     out.add(" ClusterID: " + info.clusterId());
+    out.add(" Feature Level: " + cluster.featureLevel());
     out.add(" Managers: " + cluster.managers());
     out.add(" Nodes: " + cluster.nodes());
     out.add(" Stacks: " + cluster.stacks());

@@ -19,6 +19,7 @@ public final class NodeTable {
           new Column<>("AVAILABILITY", node -> DockerFormat.capitalize(node.availability())),
           new Column<>("MANAGER STATUS", NodeTable::managerStatus),
           new Column<>("ENGINE VERSION", node -> engine(node.host())),
+          new Column<>("SKEP VERSION", node -> node.host().skepVersion()),
           new Column<>("HEALTH", node -> HealthFormatter.summary(node.health())));
   private static final List<Column<NodeView>> WIDE_COLUMNS =
       List.of(

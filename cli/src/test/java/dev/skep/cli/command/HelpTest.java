@@ -1,9 +1,9 @@
 package dev.skep.cli.command;
 
-import dev.skep.api.value.SkepVersion;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.value.SkepVersion;
 import dev.skep.cli.client.ScriptedDaemon;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.help.HelpPage;

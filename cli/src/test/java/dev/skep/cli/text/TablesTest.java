@@ -130,10 +130,10 @@ class TablesTest {
     assertThat(table)
         .hasToString(
             """
-            ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   HEALTH
-            frgnbfjsv0bl996k7etnusp12 *   node-001   Ready     Active         Leader           20.10.24         Healthy
-            9k73v1zdza1m2kk68sxdfdv1x     node-2     Unknown   Active                          simulated        Healthy
-            iyx6ltb7er731t6tykhu5lndw     node-010   Down      Active         Unreachable      20.10.24         Degraded (Down)
+            ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   SKEP VERSION   HEALTH
+            frgnbfjsv0bl996k7etnusp12 *   node-001   Ready     Active         Leader           20.10.24         0.1.0          Healthy
+            9k73v1zdza1m2kk68sxdfdv1x     node-2     Unknown   Active                          simulated        0.1.0          Healthy
+            iyx6ltb7er731t6tykhu5lndw     node-010   Down      Active         Unreachable      20.10.24         0.1.0          Degraded (Down)
             """);
   }
 
@@ -159,9 +159,9 @@ class TablesTest {
     assertThat(table)
         .hasToString(
             """
-            ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   HEALTH    ALARM
-            iyx6ltb7er731t6tykhu5lndw *   node-1     Ready     Active         Leader           20.10.24         Healthy\s\s\s
-            frgnbfjsv0bl996k7etnusp12     node-2     Ready     Active         Unreachable      20.10.24         Healthy   the disk is full
+            ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   SKEP VERSION   HEALTH    ALARM
+            iyx6ltb7er731t6tykhu5lndw *   node-1     Ready     Active         Leader           20.10.24         0.1.0          Healthy\s\s\s
+            frgnbfjsv0bl996k7etnusp12     node-2     Ready     Active         Unreachable      20.10.24         0.1.0          Healthy   the disk is full
             """);
   }
 

@@ -42,7 +42,8 @@ class ConstraintTest {
                 VolumeInventory.EMPTY,
                 null,
                 false,
-                null));
+                null,
+                current.featureLevel()));
   }
 
   @ParameterizedTest(name = "{0}: {1}")

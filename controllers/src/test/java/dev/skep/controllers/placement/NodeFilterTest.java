@@ -288,7 +288,8 @@ class NodeFilterTest {
             VolumeInventory.EMPTY,
             null,
             false,
-            null));
+            null,
+            current.featureLevel()));
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")

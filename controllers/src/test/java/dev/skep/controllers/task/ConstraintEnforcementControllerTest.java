@@ -228,7 +228,8 @@ class ConstraintEnforcementControllerTest {
         VolumeInventory.EMPTY,
         null,
         false,
-        null);
+        null,
+        current.featureLevel());
   }
 
   @Test

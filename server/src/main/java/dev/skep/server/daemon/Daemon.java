@@ -1,10 +1,10 @@
 package dev.skep.server.daemon;
 
-import dev.skep.api.value.SkepVersion;
 import dev.skep.agent.docker.TaskSocket;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
 import dev.skep.api.util.Futures;
+import dev.skep.api.value.SkepVersion;
 import dev.skep.server.audit.FileAuditLog;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;
@@ -98,6 +98,7 @@ final class Daemon implements AutoCloseable {
    */
   Daemon(Settings settings, HostNetwork.Factory networks) throws StartupException {
     try {
+      DataDirectory.checkFeatureLevel(settings.dataDir());
       resources.push(DataDirectory.lock(settings.dataDir()));
       FileAuditLog auditLog =
           new FileAuditLog(settings.dataDir().resolve("audit"), InstantSource.system());

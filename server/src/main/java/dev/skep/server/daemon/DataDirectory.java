@@ -1,6 +1,9 @@
 package dev.skep.server.daemon;
 
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.util.AtomicFile;
+import dev.skep.api.value.SkepVersion;
+import dev.skep.server.cluster.membership.MemberFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,11 +16,33 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/** Locks the data directory for the lifetime of the process. */
+/** Checks the data directory, and locks it for the lifetime of the process. */
 final class DataDirectory {
   private static final String LOCK_FILE = "lock";
 
   private DataDirectory() {}
+
+  /**
+   * Checks that this build can use the directory, without changing any file.
+   *
+   * @throws StartupException if the node's cluster is at a feature level that is not supported
+   */
+  static void checkFeatureLevel(Path path) throws StartupException {
+    int level;
+    try {
+      level = new MemberFiles(path).featureLevel();
+    } catch (IOException e) {
+      throw StartupException.failure(
+          "cannot read the cluster's feature level: "
+              + e.getMessage()
+              + "; delete the file, and start the version of skepd that the managers run");
+    }
+    if (level > FeatureLevel.supported()) {
+      throw StartupException.failure(
+          "the cluster is at feature level %s, but skepd %s supports only level %s; a downgrade is not possible after 'skep cluster finalize', so install the newer version again (the data in %s is unchanged)"
+              .formatted(level, SkepVersion.current(), FeatureLevel.supported(), path));
+    }
+  }
 
   /**
    * Creates the directory if necessary and locks it. The kernel releases the lock when the process

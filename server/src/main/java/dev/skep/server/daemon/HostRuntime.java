@@ -1,6 +1,5 @@
 package dev.skep.server.daemon;
 
-import dev.skep.api.value.SkepVersion;
 import dev.skep.agent.Agent;
 import dev.skep.agent.docker.DockerImageResolver;
 import dev.skep.agent.docker.DockerRuntime;
@@ -13,6 +12,8 @@ import dev.skep.agent.usage.SimulatedUsageSource;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.FeatureLevel;
+import dev.skep.api.value.SkepVersion;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.metrics.AgentMetrics;
@@ -151,14 +152,17 @@ record HostRuntime(
         VolumeInventory.EMPTY,
         null,
         false,
-        null);
+        null,
+        FeatureLevel.supported());
   }
 
   /**
    * Returns the node description to report until the container engine responds for the first time.
    */
   static Node.Description unknownHost() {
-    return Node.Description.unknown(hostname());
+    return Node.Description.unknown(hostname())
+        .withSkepVersion(SkepVersion.current())
+        .withFeatureLevel(FeatureLevel.supported());
   }
 
   private static String architecture() {

@@ -1,9 +1,9 @@
 package dev.skep.server.daemon;
 
-import dev.skep.api.value.SkepVersion;
-import dev.skep.api.state.ClusterState;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.skep.api.state.FeatureLevel;
+import dev.skep.api.value.SkepVersion;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.UnixDatagram;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ public final class Skepd {
     }
     if (flags.contains("--version")) {
       System.out.println("skepd version " + SkepVersion.current());
-      System.out.println("feature level " + ClusterState.FEATURE_LEVEL);
+      System.out.println("feature level " + FeatureLevel.supported());
       return;
     }
     try {

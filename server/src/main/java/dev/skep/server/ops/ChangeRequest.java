@@ -4,6 +4,7 @@ import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.PolicyViolation;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.policy.PolicyReview;
@@ -15,6 +16,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Revision;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.json.Position;
@@ -213,6 +215,10 @@ record ChangeRequest(
             state,
             ImpactReview.withEligibilityCheck(authorized(admission)).evaluate(state, request),
             cluster.schemaValidator());
+    Optional<String> unsupported = FeatureLevel.checkTransaction(state, admitted.transaction());
+    if (unsupported.isPresent()) {
+      throw Rejection.failedPrecondition(unsupported.get());
+    }
     return ImpactReview.previewTasks(state, admitted, request.receivedAt())
         .thenApply(tasks -> toReport(state.revision(), tasks, admitted, state, warnings));
   }

@@ -2,10 +2,13 @@ package dev.skep.server.ops;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.node.FeatureLevelAdmission;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ClusterVersionView;
+import dev.skep.server.ops.view.InfoViews;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,5 +86,13 @@ public final class NodeOperations {
         .change()
         .withForce(force)
         .commit((state, request) -> NodeAdmission.remove(state, request, ref, force));
+  }
+
+  /** Raises the cluster's feature level to that of its nodes, which prevents a downgrade. */
+  public CompletionStage<ClusterVersionView> finalizeUpgrade() {
+    return authorizer
+        .change()
+        .submit(FeatureLevelAdmission::raise)
+        .thenApply(result -> InfoViews.versions(result.committed().state()));
   }
 }

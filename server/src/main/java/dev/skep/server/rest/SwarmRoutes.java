@@ -20,6 +20,7 @@ import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.ops.AutolockOperations;
 import dev.skep.server.ops.view.CaViews;
+import dev.skep.server.ops.view.InfoViews;
 import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Read;
@@ -48,6 +49,8 @@ final class SwarmRoutes {
         new Command(POST, "/swarm/init", SwarmRoutes::init),
         new Command(POST, "/swarm/join", SwarmRoutes::join),
         new Command(POST, "/swarm/update", SwarmRoutes::update),
+        new Read("/cluster/version", (state, _) -> InfoViews.versions(state)),
+        new Command(POST, "/cluster/finalize", context -> context.ops().nodes().finalizeUpgrade()),
         new Read("/swarm/ca", (state, _) -> CaViews.of(state)),
         new Command(
             POST,

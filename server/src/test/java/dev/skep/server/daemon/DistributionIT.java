@@ -1,9 +1,9 @@
 package dev.skep.server.daemon;
 
-import dev.skep.api.value.SkepVersion;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.api.value.SkepVersion;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.HostedAcmeServer;

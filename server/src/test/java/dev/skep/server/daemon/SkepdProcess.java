@@ -12,7 +12,9 @@ import dev.skep.api.wire.rest.SwarmInitRequest;
 import dev.skep.api.wire.rest.SwarmJoinRequest;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.SkepdCommand;
+import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -22,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * A real skepd process with the simulated runtime on the loopback interface, and a client for its
@@ -33,7 +36,7 @@ final class SkepdProcess implements AutoCloseable {
   final Path socket;
   final DaemonClient api;
   final String listen;
-  private final List<String> executable;
+  private List<String> executable;
   private final Path directory;
   private final List<String> runtime;
   private final String raft;
@@ -228,6 +231,44 @@ final class SkepdProcess implements AutoCloseable {
 
   private void signal(String name) throws IOException, InterruptedException {
     new ProcessBuilder("kill", "-" + name, String.valueOf(process.pid())).start().waitFor();
+  }
+
+  /** Starts another build with the same files and addresses. The process must have exited. */
+  void restartWith(List<String> command) throws IOException {
+    executable = command;
+    restart();
+  }
+
+  /** Waits for the process to exit by itself, and returns the exit code. */
+  int awaitExit() {
+    return process.onExit().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join().exitValue();
+  }
+
+  /** Runs a CLI command in the directory that contains the data directory. */
+  ExecResult skep(String... arguments) {
+    return new InProcessCli(directory, Map.of("SKEP_SOCKET", socket.toString())).run(arguments);
+  }
+
+  /** Writes until the first log segment is deleted, so that a restart must load a snapshot. */
+  void compactLog() throws IOException {
+    String node = info().nodeId();
+    // Exceed one 8 MiB segment with entries that are too small for the store to compress.
+    for (int i = 0; i < 150; i++) {
+      skep("node", "update", "--label-add", "pad=" + "x".repeat(60_000) + i, node).orThrow();
+    }
+    Path raft = data().resolve("member/store/raft");
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .until(() ->
+            Files.exists(raft.resolve("store-2.log"))
+                && !Files.exists(raft.resolve("store-1.log")));
+    skep("node", "update", "--label-rm", "pad", node).orThrow();
+  }
+
+  /** Returns a command that starts a simulated node with the given hostname. */
+  static List<String> named(String hostname, List<String> command) {
+    return Stream.concat(Stream.of("env", "SKEPD_SIMULATED_HOSTNAME=" + hostname), command.stream())
+        .toList();
   }
 
   void restart() throws IOException {

@@ -12,6 +12,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Backup;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
@@ -237,7 +238,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         VolumeInventory.EMPTY,
         null,
         false,
-        null);
+        null,
+        FeatureLevel.supported());
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.skep.store.atomix;
 
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
@@ -259,6 +260,10 @@ public final class AtomixStore implements Store {
 
   @Override
   public CompletionStage<CommitResult> commit(Transaction transaction) {
+    Optional<String> unsupported = FeatureLevel.checkTransaction(state(), transaction);
+    if (unsupported.isPresent()) {
+      return CompletableFuture.failedStage(new StoreException.Rejected(unsupported.get()));
+    }
     LogEntry entry = new LogEntry(transaction, clock.instant());
     byte[] encoded = StoreCodec.encode(entry);
     try {

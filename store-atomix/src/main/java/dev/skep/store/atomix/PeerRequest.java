@@ -59,7 +59,9 @@ final class PeerRequest {
 
     static Response decode(byte[] bytes) {
       ByteBuffer in = ByteBuffer.wrap(bytes);
-      Status status = STATUSES[in.get()];
+      int code = Byte.toUnsignedInt(in.get());
+      // A newer leader may send a status that this version does not know.
+      Status status = code < STATUSES.length ? STATUSES[code] : Status.UNKNOWN;
       byte[] body = new byte[in.remaining()];
       in.get(body);
       return new Response(status, body);

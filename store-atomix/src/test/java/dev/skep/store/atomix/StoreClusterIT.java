@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Samples;
@@ -285,7 +286,7 @@ class StoreClusterIT {
     Transaction newer =
         Transaction.of(
             Id.random(random),
-            List.of(new Mutation.RaiseFeatureLevel(ClusterState.FEATURE_LEVEL + 1)));
+            List.of(new Mutation.RaiseFeatureLevel(FeatureLevel.supported() + 1)));
     leader.commit(newer);
     // Expect only two of the three managers to fail. Once the quorum is lost, the last manager is
     // never notified that the entry was committed.

@@ -144,13 +144,15 @@ public sealed interface SessionMessage {
    * @param time the cluster's time when the message was sent; null for builds that do not send it
    * @param reconnectWindowMillis the period over which the nodes spread their reconnections after
    *     they lose the leader, or 0 if they reconnect immediately
+   * @param featureLevel the cluster's feature level
    */
   record Welcome(
       Duration heartbeatPeriod,
       Duration lease,
       List<ManagerAddress> managers,
       @Nullable Instant time,
-      long reconnectWindowMillis)
+      long reconnectWindowMillis,
+      int featureLevel)
       implements SessionMessage {
     public Welcome {
       managers = List.copyOf(managers);

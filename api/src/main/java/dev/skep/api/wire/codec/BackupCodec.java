@@ -60,6 +60,7 @@ public final class BackupCodec {
    *
    * @param cluster the cluster's ID
    * @param skepVersion the version of the manager that created the backup
+   * @param featureLevel the feature level that skepd must support to restore the backup
    * @param stacks the number of stacks that have services
    * @param services the number of services that are not being removed
    */
@@ -67,6 +68,7 @@ public final class BackupCodec {
       Id cluster,
       Instant createdAt,
       String skepVersion,
+      int featureLevel,
       Revision revision,
       int nodes,
       int stacks,
@@ -125,6 +127,7 @@ public final class BackupCodec {
         clusters.getFirst(),
         headers.createdAt(),
         headers.skepVersion(),
+        headers.snapshot().featureLevel(),
         headers.snapshot().revision(),
         counts.getOrDefault(Kind.NODE, 0),
         stacks.size(),

@@ -2,6 +2,7 @@ package dev.skep.api.wire.codec;
 
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Snapshot;
 import dev.skep.api.state.TransactionOutcome;
@@ -134,7 +135,7 @@ public final class StoreCodec {
     checkFormat(in.read(), "snapshot");
     try (JsonParser parser = Mappers.STRICT.createParser(in)) {
       Snapshot.Header header = HEADER_READER.readValue(parser);
-      if (header.featureLevel() > ClusterState.FEATURE_LEVEL) {
+      if (header.featureLevel() > FeatureLevel.supported()) {
         throw new UnknownFeatureException(
             "the snapshot requires feature level " + header.featureLevel());
       }

@@ -1,6 +1,7 @@
 package dev.skep.api.wire.rest;
 
 import java.util.List;
+
 /**
  * The feature level of the cluster and the versions of its nodes.
  *

@@ -78,7 +78,15 @@ public record DaemonInfo(
    *
    * @param revision the latest revision applied on this manager
    * @param term the term of the leader that wrote the latest revision
+   * @param featureLevel the cluster's feature level
    */
   public record ClusterStats(
-      long revision, long term, int nodes, int managers, int stacks, int services, int tasks) {}
+      long revision,
+      long term,
+      int nodes,
+      int managers,
+      int stacks,
+      int services,
+      int tasks,
+      int featureLevel) {}
 }

@@ -190,7 +190,8 @@ public final class BackupCommands extends CommandGroup {
       BackupCodec.Summary backup = file.verify(invocation());
       println("Cluster:   " + backup.cluster());
       println("Created:   " + backup.createdAt().truncatedTo(ChronoUnit.SECONDS));
-      println("Version:   " + backup.skepVersion());
+      println(
+          "Version:   " + backup.skepVersion() + " (feature level " + backup.featureLevel() + ")");
       println("Revision:  " + backup.revision());
       println("Nodes:     " + backup.nodes());
       println("Stacks:    " + backup.stacks());

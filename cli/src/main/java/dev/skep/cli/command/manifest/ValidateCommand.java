@@ -1,8 +1,8 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.value.SkepVersion;
 import static dev.skep.api.value.Strings.pluralize;
 
+import dev.skep.api.value.SkepVersion;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;

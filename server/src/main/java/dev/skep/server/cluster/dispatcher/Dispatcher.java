@@ -7,6 +7,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
@@ -98,6 +99,7 @@ public final class Dispatcher implements AutoCloseable {
   private volatile boolean isLeader;
   private @Nullable ChangeFeed feed;
   private Duration announcedReconnectWindow = Duration.ZERO;
+  private volatile int announcedFeatureLevel = FeatureLevel.INITIAL;
 
   /**
    * @param self this manager's node ID
@@ -200,6 +202,9 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private void onCommit(CommitResult commit) {
+    if (commit.state().featureLevel() > announcedFeatureLevel) {
+      executor.execute(() -> announceSettings(store.state()));
+    }
     if (commit.changes().stream().anyMatch(ProxySnapshot::isAffectedBy)) {
       proxy.markChanged(commit.state().revision());
       ProxySnapshotCache.proxyNodes(commit.state())
@@ -315,7 +320,7 @@ public final class Dispatcher implements AutoCloseable {
       Duration lease = state.settings().lease();
       connections.forEach(connection -> connection.closeIfTimedOut(lease));
       if (isLeader) {
-        announceReconnectWindow(state);
+        announceSettings(state);
         sendTask.request();
         renewals.check(sessions.all(), state, clock.instant());
         observeTask.request();
@@ -326,9 +331,10 @@ public final class Dispatcher implements AutoCloseable {
     }
   }
 
-  private void announceReconnectWindow(ClusterState state) {
+  private void announceSettings(ClusterState state) {
     Duration window = InitialMessages.reconnectWindow(state);
-    if (!window.equals(announcedReconnectWindow)) {
+    if (!window.equals(announcedReconnectWindow) || state.featureLevel() != announcedFeatureLevel) {
+      announcedFeatureLevel = state.featureLevel();
       announcedReconnectWindow = window;
       sessions.broadcast(InitialMessages.welcome(state, clock.instant()));
     }
@@ -379,6 +385,8 @@ public final class Dispatcher implements AutoCloseable {
       connection.close(SessionCloseCode.BUSY);
     } else if (state.resource(Kind.NODE, connection.node()).isEmpty()) {
       connection.close(SessionCloseCode.REMOVED);
+    } else if (FeatureLevel.of(hello.description()) < state.featureLevel()) {
+      connection.close(SessionCloseCode.OUTDATED);
     } else if (!duplicateDetector.tryAdmit(connection.node(), hello.process())) {
       LOG.atWarn()
           .addKeyValue("node", connection.node())

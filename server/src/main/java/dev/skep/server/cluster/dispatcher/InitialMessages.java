@@ -28,7 +28,8 @@ public final class InitialMessages {
         spec.lease(),
         managers(state),
         now,
-        reconnectWindow(state).toMillis());
+        reconnectWindow(state).toMillis(),
+        state.featureLevel());
   }
 
   static Duration reconnectWindow(ClusterState state) {

@@ -31,7 +31,9 @@ public enum SessionCloseCode {
    */
   BUSY(4006),
   /** Another machine was already using this node's identity. */
-  DUPLICATE_NODE(4007);
+  DUPLICATE_NODE(4007),
+  /** The node's version does not support the cluster's feature level. */
+  OUTDATED(4008);
 
   private final int code;
 
@@ -56,6 +58,7 @@ public enum SessionCloseCode {
       case SLOW -> "this node responded too slowly";
       case MALFORMED -> "the manager received an invalid message from this node";
       case BUSY -> "the manager is overloaded or cannot confirm that it is the leader";
+      case OUTDATED -> "this version of skepd does not support the cluster's feature level";
       case DUPLICATE_NODE -> "another machine is using this node's identity";
     };
   }

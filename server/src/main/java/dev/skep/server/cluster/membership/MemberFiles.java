@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.membership;
 
 import dev.skep.api.pki.NodeIdentity;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.codec.ApiCodec;
@@ -32,6 +33,9 @@ public final class MemberFiles {
   private static final String RECORD_FILE = "node.json";
   private static final String BOOTSTRAP_FILE = "bootstrap.json";
   private static final String STORE_DIRECTORY = "store";
+
+  /** Holds one decimal number. Earlier releases read it, so its name and format never change. */
+  private static final String FEATURE_LEVEL_FILE = "feature-level";
 
   private final Path root;
   private final Path member;
@@ -223,6 +227,23 @@ public final class MemberFiles {
 
   public void deleteJoinAttempt() throws IOException {
     Files.deleteIfExists(root.resolve(JOIN_ATTEMPT_FILE));
+  }
+
+  /**
+   * Returns the feature level that skepd must support to use these files.
+   *
+   * @throws IOException if the file is unreadable or corrupt; the message names the file
+   */
+  public int featureLevel() throws IOException {
+    Path file = member.resolve(FEATURE_LEVEL_FILE);
+    return Files.exists(file) ? readJson(file, Integer.class) : FeatureLevel.INITIAL;
+  }
+
+  /** Saves the cluster's feature level if it is higher than the saved one. */
+  public void raiseFeatureLevel(int level) throws IOException {
+    if (level > featureLevel()) {
+      writeJson(member.resolve(FEATURE_LEVEL_FILE), level);
+    }
   }
 
   /** Returns the directory of the Raft store. */

@@ -1,13 +1,16 @@
 package dev.skep.server.ops.view;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.rest.ClusterVersionView;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.store.atomix.log.RaftSettings;
+import java.util.Comparator;
 import java.util.Optional;
 
 /** Builds the API view of a daemon's status. */
@@ -40,6 +43,22 @@ public final class InfoViews {
         info.alarms().stream().map(InfoViews::alarm).toList());
   }
 
+  /** Returns the cluster's feature level and the versions of its nodes. */
+  public static ClusterVersionView versions(ClusterState state) {
+    return new ClusterVersionView(
+        state.featureLevel(),
+        state.nodesById().stream()
+            .map(InfoViews::version)
+            .sorted(Comparator.comparing(ClusterVersionView.NodeVersion::hostname))
+            .toList());
+  }
+
+  private static ClusterVersionView.NodeVersion version(Node node) {
+    Node.Description host = node.description();
+    return new ClusterVersionView.NodeVersion(
+        node.id().toString(), host.hostname(), host.skepVersion(), host.featureLevel());
+  }
+
   private static DaemonInfo.Alarm alarm(ManagerAlarm alarm) {
     return new DaemonInfo.Alarm(alarm.manager().toString(), alarm.name(), alarm.message());
   }
@@ -56,6 +75,7 @@ public final class InfoViews {
         (int) state.nodes().filter(node -> node.manager() != null).count(),
         state.count(Kind.STACK),
         (int) state.activeServices().count(),
-        state.count(Kind.TASK));
+        state.count(Kind.TASK),
+        state.featureLevel());
   }
 }

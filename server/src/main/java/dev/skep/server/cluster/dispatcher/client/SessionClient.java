@@ -3,6 +3,7 @@ package dev.skep.server.cluster.dispatcher.client;
 import dev.skep.api.Id;
 import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.pki.RootReplacedException;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
@@ -95,6 +96,12 @@ public final class SessionClient implements AutoCloseable {
 
     /** Called when the leader has accepted a session, which clears any earlier membership error. */
     void onSessionEstablished();
+
+    /** Called with the cluster's feature level when a session starts and when it is raised. */
+    default void onFeatureLevel(int level) {}
+
+    /** Called when this version of skepd does not support the cluster's feature level. */
+    default void onOutdated() {}
   }
 
   /**
@@ -246,6 +253,7 @@ public final class SessionClient implements AutoCloseable {
 
   private Duration serve(ActiveSession session, Welcome welcome, String address)
       throws IOException, InterruptedException {
+    membership.onFeatureLevel(welcome.featureLevel());
     managers.update(welcome.managers());
     pacing = new ReconnectPacing(welcome.reconnectWindowMillis());
     membership.onSessionEstablished();
@@ -289,6 +297,10 @@ public final class SessionClient implements AutoCloseable {
       // The node's tasks have been rescheduled elsewhere or are no longer needed.
       stopAllTasks();
       membership.onRemoved();
+      return BACKOFF.max();
+    }
+    if (reason.equals(Optional.of(SessionCloseCode.OUTDATED))) {
+      membership.onOutdated();
       return BACKOFF.max();
     }
     if (reason.equals(Optional.of(SessionCloseCode.DUPLICATE_NODE))) {
@@ -394,6 +406,11 @@ public final class SessionClient implements AutoCloseable {
         case TunnelRejected rejection -> tunnels.onRejected(rejection);
         case Managers(List<SessionMessage.ManagerAddress> addresses) -> managers.update(addresses);
         case Welcome changed -> {
+          membership.onFeatureLevel(changed.featureLevel());
+          if (changed.featureLevel() > FeatureLevel.supported()) {
+            // The level was raised before the leader stored this node's downgrade.
+            throw new IOException(SessionCloseCode.OUTDATED.description());
+          }
           period = changed.heartbeatPeriod();
           lease = changed.lease();
           nextHeartbeatNanos = System.nanoTime();

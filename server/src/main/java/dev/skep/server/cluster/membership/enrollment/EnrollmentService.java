@@ -10,6 +10,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.server.cluster.dispatcher.InitialMessages;
@@ -155,10 +156,17 @@ public final class EnrollmentService {
   }
 
   /**
-   * Completes a promotion. No user is waiting for this response, so if the node's addresses are
-   * unusable, the promotion is reverted and the node remains a worker.
+   * Completes a promotion. No user is waiting for this response, so if the node is too old or its
+   * addresses are unusable, the promotion is reverted and the node remains a worker.
    */
   private void promote(Node node, EnrollmentProtocol.Request request) {
+    // The stored description is stale if the node was downgraded after its last session.
+    Optional<String> outdated =
+        FeatureLevel.checkNode(request.description(), access.store().state().featureLevel());
+    if (outdated.isPresent()) {
+      revertPromotion(node, outdated.get());
+      throw new LifecycleException(Reason.CANNOT_SERVE, outdated.get());
+    }
     try {
       checkAddresses(
           new NewNode(
@@ -172,13 +180,16 @@ public final class EnrollmentService {
               state, admissionRequest, node.id(), request.manager()));
     } catch (LifecycleException e) {
       if (e.reason() == Reason.BAD_ADDRESS) {
-        String reason = String.valueOf(e.getMessage());
-        LOG.atWarn().addKeyValue("node", node.id()).log("cannot promote the node: {}", reason);
-        submit((state, admissionRequest) ->
-            ManagerAdmission.rejectPromotion(state, admissionRequest, node.id(), reason));
+        revertPromotion(node, String.valueOf(e.getMessage()));
       }
       throw e;
     }
+  }
+
+  private void revertPromotion(Node node, String reason) {
+    LOG.atWarn().addKeyValue("node", node.id()).log("cannot promote the node: {}", reason);
+    submit((state, admissionRequest) ->
+        ManagerAdmission.rejectPromotion(state, admissionRequest, node.id(), reason));
   }
 
   /**

@@ -8,6 +8,7 @@ import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.server.cluster.dispatcher.SessionCloseCode;
 import dev.skep.server.cluster.dispatcher.client.KnownManagers;
 import dev.skep.server.cluster.dispatcher.client.SessionClient;
 import dev.skep.server.cluster.dispatcher.client.TunnelRequestListener;
@@ -515,6 +516,25 @@ public final class Member implements AutoCloseable {
     public void onSessionEstablished() {
       error = "";
       sessionEstablished.complete(null);
+    }
+
+    @Override
+    public void onFeatureLevel(int level) {
+      try {
+        files.raiseFeatureLevel(level);
+      } catch (IOException e) {
+        LOG.warn(
+            "failed to save the feature level; will retry in the next session: {}", e.toString());
+      }
+    }
+
+    @Override
+    public void onOutdated() {
+      if (error.isEmpty()) {
+        LOG.warn("{}; upgrade skepd on this host", SessionCloseCode.OUTDATED.description());
+      }
+      error =
+          "This version of skepd does not support the cluster's feature level. Upgrade skepd on this host to the version of the managers.";
     }
   }
 

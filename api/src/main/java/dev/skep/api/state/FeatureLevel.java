@@ -1,0 +1,47 @@
+package dev.skep.api.state;
+
+import dev.skep.api.model.Node;
+import java.util.Optional;
+
+/**
+ * Rules for feature levels, which number the versions of the stored formats. A cluster stores
+ * nothing above {@linkplain ClusterState#featureLevel its level}, so its nodes can run any mix of
+ * releases that support that level.
+ */
+public final class FeatureLevel {
+  /** The level of skep 0.1, and of a Raft log that has not raised it. */
+  public static final int INITIAL = 1;
+
+  private static final int SUPPORTED = 1;
+
+  private FeatureLevel() {}
+
+  /** Returns the highest level that this build supports. It also supports all lower levels. */
+  public static int supported() {
+    return SUPPORTED;
+  }
+
+  /** Returns the highest level that a node is known to support. */
+  public static int of(Node.Description node) {
+    return Math.max(INITIAL, node.featureLevel());
+  }
+
+  /** Returns why a node is too old for a cluster at the given level, or empty if it is not. */
+  public static Optional<String> checkNode(Node.Description node, int level) {
+    return of(node) >= level
+        ? Optional.empty()
+        : Optional.of(
+            "node %s runs skep %s, which does not support feature level %s; upgrade skepd on that host to the version of the managers"
+                .formatted(node.hostname(), node.skepVersion(), level));
+  }
+
+  /**
+   * Returns why a transaction must not be proposed at the cluster's level, or empty if it may be.
+   * The state may be stale, because the level never decreases.
+   */
+  public static Optional<String> checkTransaction(ClusterState state, Transaction transaction) {
+    return state.featureLevel() >= SUPPORTED
+        ? Optional.empty()
+        : FeatureGate.of(state, transaction).check(transaction);
+  }
+}
