@@ -239,7 +239,7 @@ final class SkepdProcess implements AutoCloseable {
     restart();
   }
 
-  /** Waits for the process to exit by itself, and returns the exit code. */
+  /** Waits for the process to exit, and returns the exit code. */
   int awaitExit() {
     return process.onExit().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join().exitValue();
   }
