@@ -71,6 +71,8 @@ tags:
     description: The HTTP routes that the proxy serves, and their certificates.
   - name: decryption-keys
     description: Manage the keys with which managers decrypt the secrets in manifests.
+  - name: images
+    description: Store images on the nodes, without a registry.
   - name: registries
     description: Manage the registry credentials that nodes use to pull images.
   - name: tokens
@@ -2065,6 +2067,56 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/AuditRecordPage" }
         default: { $ref: "#/components/responses/Error" }
+  /images:
+    get:
+      tags: [images]
+      operationId: findImage
+      summary: Check whether an image must be uploaded
+      parameters:
+        - name: name
+          in: query
+          required: true
+          description: >-
+            The reference `skep.invalid/PATH:ARCHITECTURE-DIGEST`, where `DIGEST` is the hexadecimal SHA-256 of the
+            image configuration.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The image and nodes that have it.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/PushedImageView" }
+        default: { $ref: "#/components/responses/Error" }
+    put:
+      tags: [images]
+      operationId: pushImage
+      summary: Store an image on the nodes
+      description: Verifies the archive against the reference, and ignores all tags and other images in it.
+      parameters:
+        - name: name
+          in: query
+          required: true
+          description: >-
+            The reference `skep.invalid/PATH:ARCHITECTURE-DIGEST`, where `DIGEST` is the hexadecimal SHA-256 of the
+            image configuration.
+          schema: { type: string }
+        - name: deflate
+          in: query
+          description: Whether the body is compressed in the zlib format (RFC 1950).
+          schema: { type: boolean }
+      requestBody:
+        required: true
+        description: The output of `docker save`.
+        content:
+          application/octet-stream:
+            schema: { type: string, format: binary }
+      responses:
+        "200":
+          description: The image and nodes that have it.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/PushedImageView" }
+        default: { $ref: "#/components/responses/Error" }
   /registries:
     get:
       tags: [registries]
@@ -3360,6 +3412,11 @@ components:
           items:
             $ref: "#/components/schemas/RegistryViewLogin"
           description: Registry credentials; each service stores the credentials for its image's registry.
+        builtImages:
+          type: object
+          additionalProperties:
+            type: string
+          description: The references of the images that the client built and pushed, by the service's name in the cluster.
     ApplyRequestFile:
       description: A manifest file.
       type: object
@@ -4107,6 +4164,19 @@ components:
         key:
           type: string
           description: The private key of the client certificate in PEM format, or empty if none was requested.
+    PushedImageView:
+      description: An image that is stored on the nodes instead of in a registry.
+      type: object
+      required: [image, nodes]
+      properties:
+        image:
+          type: string
+          description: The reference to use in a service.
+        nodes:
+          type: array
+          items:
+            type: string
+          description: The names of nodes that were found to have the image. It is empty if the image must be uploaded.
     RegistryView:
       description: A registry login stored in the cluster. The password is never included.
       type: object

@@ -12,6 +12,8 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.ImageFetchRequest;
+import dev.skep.api.wire.agent.SessionMessage.ImageFetchResult;
 import dev.skep.api.wire.agent.SessionMessage.ImageUsageRequest;
 import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
@@ -66,6 +68,7 @@ public final class Agent implements AutoCloseable {
   private final TaskExecutor taskExecutor;
   private final PayloadStore payloads = new PayloadStore();
   private final UpdateImagePuller updateImages;
+  private final ImageFetcher fetcher;
   private final TaskWorkers workers;
   private List<ContainerRuntime.Watch> watches = List.of();
 
@@ -170,6 +173,7 @@ public final class Agent implements AutoCloseable {
                     this::assigned,
                     this::scheduleCacheSave,
                     outbox::wakeSender));
+    this.fetcher = new ImageFetcher(outbox::wakeSender);
     this.taskExecutor =
         new TaskExecutor(
             runtime,
@@ -178,6 +182,7 @@ public final class Agent implements AutoCloseable {
             proxy,
             name -> images.ifPresent(collector -> collector.pulled(name)),
             this::hasUpdateImage,
+            fetcher,
             settings);
     this.updateImages = new UpdateImagePuller(taskExecutor, scheduler, outbox::wakeSender);
     this.workers =
@@ -389,6 +394,16 @@ public final class Agent implements AutoCloseable {
    */
   public void onUnusedImages(UnusedImages response) {
     images.ifPresent(collector -> collector.onUnusedImages(response.images()));
+  }
+
+  /** Returns the pending requests for pushed images. The caller must send them immediately. */
+  public List<ImageFetchRequest> pollImageFetchRequests() {
+    return fetcher.pollRequests();
+  }
+
+  /** Handles the leader's response to a request for a pushed image. */
+  public void onImageFetched(ImageFetchResult result) {
+    fetcher.onResult(result);
   }
 
   /** Pulls the images that updates need on this node, and cancels all other such pulls. */

@@ -49,6 +49,7 @@ final class ImageGarbageCollector {
   private static final long MEGABYTE = 1_000_000;
 
   private final ImageStore imageStore;
+  private final PushedImageExpiry pushed;
   private final int thresholdPercent;
   private final AgentScheduler scheduler;
   private final Supplier<Collection<AssignedTask>> tasks;
@@ -79,6 +80,7 @@ final class ImageGarbageCollector {
       Runnable onStateChanged,
       Runnable onQueryPending) {
     this.imageStore = imageStore;
+    this.pushed = new PushedImageExpiry(imageStore);
     this.thresholdPercent = thresholdPercent;
     this.scheduler = scheduler;
     this.tasks = tasks;
@@ -153,7 +155,11 @@ final class ImageGarbageCollector {
   private void checkDiskUsage() throws RuntimeFailure {
     untrackDeletedImages();
     Set<String> unused = unused();
-    if (!unused.isEmpty() && disk().filter(this::exceedsThreshold).isPresent()) {
+    if (!unused.isEmpty() && disk().filter(this::exceedsThreshold).isEmpty()) {
+      unused.clear();
+    }
+    unused.addAll(pushed.expired(scheduler.now()));
+    if (!unused.isEmpty()) {
       synchronized (this) {
         // The number of images per query is limited, so list the least recently used first.
         candidates =
@@ -234,10 +240,13 @@ final class ImageGarbageCollector {
 
   private void removeUnusedImages() throws RuntimeFailure {
     Set<String> deletable = unused();
+    Set<String> confirmed;
     synchronized (this) {
-      deletable.retainAll(removable);
+      confirmed = removable;
       removable = Set.of();
     }
+    pushed.remove(confirmed, scheduler.now());
+    deletable.retainAll(confirmed);
     Optional<DiskUsage> before = disk().filter(this::exceedsThreshold);
     if (deletable.isEmpty() || before.isEmpty()) {
       return;

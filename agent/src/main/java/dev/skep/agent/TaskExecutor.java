@@ -10,6 +10,7 @@ import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +38,7 @@ final class TaskExecutor {
   private final Optional<ProxyManager> proxy;
   private final Consumer<String> onImagePulled;
   private final Predicate<AssignedTask> pulledForUpdate;
+  private final ImageFetcher fetcher;
   private final RuntimeReachability reachability = new RuntimeReachability();
   private final Semaphore taskPermits;
   private final Semaphore pullPermits;
@@ -54,6 +56,7 @@ final class TaskExecutor {
    * @param proxy supplies the files of proxy tasks, or empty if they need none
    * @param onImagePulled called with the name of each pulled image that was not already present
    * @param pulledForUpdate returns whether a task's image was pulled for its service's update
+   * @param fetcher obtains the images that are not in a registry
    * @param settings the concurrency limits
    */
   TaskExecutor(
@@ -63,11 +66,13 @@ final class TaskExecutor {
       Optional<ProxyManager> proxy,
       Consumer<String> onImagePulled,
       Predicate<AssignedTask> pulledForUpdate,
+      ImageFetcher fetcher,
       Agent.Settings settings) {
     this.runtime = runtime;
     this.payloads = payloads;
     this.networks = networks;
     this.proxy = proxy;
+    this.fetcher = fetcher;
     this.onImagePulled = onImagePulled;
     this.pulledForUpdate = pulledForUpdate;
     this.taskPermits = new Semaphore(settings.parallelTasks());
@@ -161,9 +166,14 @@ final class TaskExecutor {
     try {
       permits.acquire();
       try {
+        String image = task.spec().container().image();
+        if (PushedImage.matches(image)) {
+          fetcher.fetch(image);
+          return "";
+        }
         runtime.pullImage(task, payloads.credentialsFor(task));
         if (!wasPresent) {
-          onImagePulled.accept(task.spec().container().image());
+          onImagePulled.accept(image);
         }
         return "";
       } catch (RuntimeFailure.Rejected e) {

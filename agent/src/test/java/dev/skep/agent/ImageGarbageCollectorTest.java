@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.ImageStore.StoredImage;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.ImageUsageRequest;
 import java.time.Instant;
@@ -11,7 +12,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class ImageGarbageCollectorTest {
@@ -118,5 +121,30 @@ class ImageGarbageCollectorTest {
     ImageGarbageCollector collector = collector(80);
     pull(collector, "new:1");
     assertThat(collector.pollQuery()).isEmpty();
+  }
+
+  @Test
+  void removesPushedImageOnlyIfExpiredAndConfirmedUnused() {
+    String name = new PushedImage("web", "amd64", "0".repeat(64)).toString();
+    stored.add(new StoredImage(name, List.of(name), 0, false));
+    used = 0;
+    AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
+    AgentScheduler scheduler =
+        new AgentScheduler(
+            new Agent.ExecutionContext(
+                () -> Objects.requireNonNull(now.get()), (_, _) -> {}, Runnable::run));
+    ImageGarbageCollector collector =
+        new ImageGarbageCollector(
+            new FakeImageStore(), 80, scheduler, () -> tasks, () -> {}, () -> {});
+    collector.pulled(OLD);
+    assertThat(collector.pollQuery()).isEmpty();
+
+    now.set(Instant.EPOCH.plus(PushedImageExpiry.GRACE_PERIOD));
+    collector.pulled(OLD);
+    assertThat(collector.pollQuery()).contains(new ImageUsageRequest(List.of(name)));
+    collector.onUnusedImages(List.of());
+    assertThat(stored).hasSize(3);
+    collector.onUnusedImages(List.of(name));
+    assertThat(stored).containsExactly(image(OLD), image("theirs:1"));
   }
 }

@@ -24,6 +24,7 @@ import dev.skep.manifests.input.InputRecorder;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.input.Source;
 import dev.skep.manifests.interpolate.Interpolation;
+import dev.skep.manifests.normalize.BuildNormalizer;
 import dev.skep.manifests.normalize.CanonicalForm;
 import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.RequiredInputs;
@@ -255,7 +256,11 @@ public final class ManifestReader {
 
   /** Applies the stack name and the profiles, and checks the inputs of the enabled services. */
   private Mapping selectServices(Mapping file) {
-    Mapping named = StackName.withStackName(file, options.stack(), problems);
+    Mapping named =
+        StackName.withStackName(
+            BuildNormalizer.withDefaultContexts(file, options.directory()),
+            options.stack(),
+            problems);
     return RequiredInputs.check(
         Profiles.apply(named, options.profiles(), problems), files, problems);
   }

@@ -3,6 +3,7 @@ package dev.skep.manifests;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
@@ -10,11 +11,13 @@ import dev.skep.api.wire.json.PositionIndex;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.Source;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /** The result of reading manifests, either the files of one stack or a whole apply set. */
 public sealed interface ReadResult {
@@ -59,6 +62,28 @@ public sealed interface ReadResult {
       definitions = Map.copyOf(definitions);
       problems = List.copyOf(problems);
       sources = List.copyOf(sources);
+    }
+
+    /**
+     * Maps each service whose image can be built to the service that has the {@code build} section.
+     * The two differ if a service uses the {@code image} that another service of its stack builds.
+     */
+    public Map<String, String> builders() {
+      Map<String, String> builders = new TreeMap<>();
+      for (DesiredStack stack : state.stacks()) {
+        Map<String, String> byImage = new HashMap<>();
+        for (ServiceSpec spec : stack.services()) {
+          Entry definition = services.get(spec.name());
+          if (definition != null && definition.value().at("build").isPresent()) {
+            builders.put(spec.name(), spec.name());
+            byImage.putIfAbsent(spec.task().container().image(), spec.name());
+          }
+        }
+        for (ServiceSpec spec : stack.services()) {
+          builders.computeIfAbsent(spec.name(), _ -> byImage.get(spec.task().container().image()));
+        }
+      }
+      return builders;
     }
 
     /** Returns a copy that describes other resources. */

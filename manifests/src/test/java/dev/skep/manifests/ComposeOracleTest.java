@@ -47,7 +47,7 @@ class ComposeOracleTest {
   @Tag("corpus")
   class ThirdPartyFiles extends Comparisons {
     ThirdPartyFiles() {
-      super(ComposeOracle.thirdParty(), new Counts(241, 217, 0, 207));
+      super(ComposeOracle.thirdParty(), new Counts(241, 217, 0, 221));
     }
   }
 

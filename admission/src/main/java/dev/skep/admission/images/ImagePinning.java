@@ -10,6 +10,7 @@ import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.PushedImage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -50,7 +51,10 @@ public record ImagePinning(ResolveImageMode mode, Map<String, ResolvedImage> res
         boolean mayDiffer = !known || (mode == ResolveImageMode.ALWAYS && !name.isPinned());
         // A reference with neither a tag nor a digest is an image ID, which a registry cannot
         // resolve.
-        if (mayDiffer && !neverPulls(spec) && (name.hasTag() || name.isPinned())) {
+        if (mayDiffer
+            && !neverPulls(spec)
+            && !name.tagged().startsWith(PushedImage.PREFIX)
+            && (name.hasTag() || name.isPinned())) {
           images.add(name.toString());
         }
       }
@@ -78,6 +82,11 @@ public record ImagePinning(ResolveImageMode mode, Map<String, ResolvedImage> res
    *     unchanged, its digest is kept
    */
   public ServiceSpec applyTo(ServiceSpec desired, Optional<ServiceSpec> current) {
+    Optional<PushedImage> pushed = PushedImage.parse(desired.task().container().image());
+    if (pushed.isPresent()) {
+      return withImage(
+          desired, image(desired), null, List.of("linux/" + pushed.get().architecture()));
+    }
     if (mode == ResolveImageMode.AS_WRITTEN || neverPulls(desired)) {
       return desired;
     }

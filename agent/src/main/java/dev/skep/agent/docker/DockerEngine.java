@@ -12,6 +12,7 @@ import com.github.dockerjava.api.model.ResponseItem;
 import com.github.dockerjava.transport.DockerHttpClient;
 import com.github.dockerjava.zerodep.ZerodepDockerHttpClient;
 import dev.skep.agent.runtime.RuntimeFailure;
+import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -167,9 +168,14 @@ public final class DockerEngine implements AutoCloseable {
    * has no timeout and no size limit. The caller must close the stream.
    */
   InputStream open(String uri) throws RuntimeFailure {
+    return open(uri, timeouts.read());
+  }
+
+  /** Like {@link #open(String)}, with a custom timeout for the response headers. */
+  InputStream open(String uri, Duration timeout) throws RuntimeFailure {
     EngineExchange exchange = new EngineExchange(config, http, Long.MAX_VALUE);
     try {
-      return await(timeouts.read(), exchange.start(() -> exchange.openBody(uri)));
+      return await(timeout, exchange.start(() -> exchange.openBody(uri)));
     } catch (RuntimeFailure | RuntimeException e) {
       exchange.close();
       throw e;
@@ -184,8 +190,18 @@ public final class DockerEngine implements AutoCloseable {
    */
   void importImage(String repository, byte[] archive) throws RuntimeFailure {
     String uri = "/images/create?fromSrc=-&repo=" + repository;
+    postArchive(uri, new ByteArrayInputStream(archive), timeouts.write());
+  }
+
+  /** Loads an image archive of any length, without a timeout. */
+  void loadImage(InputStream archive) throws RuntimeFailure {
+    postArchive("/images/load?quiet=1", archive, NO_IDLE_TIMEOUT);
+  }
+
+  private void postArchive(String uri, InputStream archive, Duration timeout)
+      throws RuntimeFailure {
     for (ResponseItem item :
-        call(timeouts.write(), exchange -> exchange.post(uri, archive, ResponseItem.class))) {
+        call(timeout, exchange -> exchange.post(uri, archive, ResponseItem.class))) {
       if (item.getErrorDetail() != null) {
         throw new RuntimeFailure.Rejected(String.valueOf(item.getErrorDetail().getMessage()));
       }

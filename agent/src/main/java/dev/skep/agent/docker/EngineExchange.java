@@ -94,8 +94,8 @@ final class EngineExchange implements DockerHttpClient {
   }
 
   /** Sends a POST request with a tar archive, and returns the JSON objects of the response. */
-  <T> List<T> post(String uri, byte[] archive, Class<T> type) {
-    var request = Request.builder().method(Request.Method.POST).path(uri).bodyBytes(archive);
+  <T> List<T> post(String uri, InputStream archive, Class<T> type) {
+    var request = Request.builder().method(Request.Method.POST).path(uri).body(archive);
     request.putHeader("Content-Type", "application/x-tar");
     try (Response response = execute(request.build())) {
       return config.getObjectMapper().readerFor(type).<T>readValues(response.getBody()).readAll();

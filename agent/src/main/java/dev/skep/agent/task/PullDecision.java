@@ -2,6 +2,7 @@ package dev.skep.agent.task;
 
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.PushedImage;
 
 /** When a node pulls the image of a task. */
 public enum PullDecision {
@@ -14,6 +15,10 @@ public enum PullDecision {
 
   /** Returns the decision for a container. */
   public static PullDecision of(ContainerSpec container) {
+    if (PushedImage.matches(container.image())) {
+      // The content never changes, and pull policies apply only to registries.
+      return IF_MISSING;
+    }
     return switch (container.engine().pull()) {
       case ALWAYS -> BEFORE_CREATE;
       case NEVER -> NEVER;

@@ -36,6 +36,9 @@ public record Stack(
   /** The label that Docker's tools use to identify a stack's resources. */
   public static final String NAMESPACE_LABEL = "com.docker.stack.namespace";
 
+  /** The service label that has the image reference as it was written in the Compose file. */
+  public static final String IMAGE_LABEL = "com.docker.stack.image";
+
   /**
    * Maximum number of retained revisions. Older revisions are dropped to limit the size of the
    * stack resource.

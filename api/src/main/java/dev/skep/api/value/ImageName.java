@@ -159,6 +159,11 @@ public record ImageName(String tagged, String digest) {
    * tag.
    */
   public String displayName() {
+    return PushedImage.parse(tagged).map(PushedImage::displayName).orElseGet(this::tagOrDigest);
+  }
+
+  /** Returns the reference without its digest, unless it has no tag. */
+  public String tagOrDigest() {
     return hasTag() ? tagged : toString();
   }
 

@@ -26,6 +26,7 @@ import dev.skep.cli.command.git.GitCommands;
 import dev.skep.cli.command.help.Completer;
 import dev.skep.cli.command.help.CompletionCommand;
 import dev.skep.cli.command.help.HelpPage;
+import dev.skep.cli.command.image.ImageCommands;
 import dev.skep.cli.command.logs.LogsCommand;
 import dev.skep.cli.command.manifest.ApplyCommand;
 import dev.skep.cli.command.manifest.DiffCommand;
@@ -102,6 +103,7 @@ public final class RootCommand extends CommandGroup {
     add("volume", VolumeCommands::new);
     add("secret", SecretCommands::new);
     add("config", ConfigCommand::new);
+    add("image", ImageCommands::new);
     add("registry", RegistryCommands::new);
     add("token", TokenCommands::new);
     add("backup", BackupCommands::new);

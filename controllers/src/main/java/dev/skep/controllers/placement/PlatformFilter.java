@@ -1,6 +1,7 @@
 package dev.skep.controllers.placement;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.value.Architectures;
 import java.util.List;
 import java.util.Locale;
 
@@ -19,25 +20,16 @@ final class PlatformFilter {
       return true;
     }
     String os = node.description().os().toLowerCase(Locale.ROOT);
-    String architecture = normalize(node.description().architecture());
+    String architecture = Architectures.normalize(node.description().architecture());
     return platforms.stream().anyMatch(platform -> matches(platform, os, architecture));
   }
 
   private static boolean matches(String platform, String os, String architecture) {
     int slash = platform.indexOf('/');
     String requiredOs = slash < 0 ? platform : platform.substring(0, slash);
-    String requiredArchitecture = slash < 0 ? "" : normalize(platform.substring(slash + 1));
+    String requiredArchitecture =
+        slash < 0 ? "" : Architectures.normalize(platform.substring(slash + 1));
     return (requiredOs.isEmpty() || requiredOs.equalsIgnoreCase(os))
         && (requiredArchitecture.isEmpty() || requiredArchitecture.equals(architecture));
-  }
-
-  /** Converts a kernel architecture name to the name that the Docker Engine uses. */
-  private static String normalize(String architecture) {
-    String lowerCase = architecture.toLowerCase(Locale.ROOT);
-    return switch (lowerCase) {
-      case "x86_64" -> "amd64";
-      case "aarch64" -> "arm64";
-      default -> lowerCase;
-    };
   }
 }

@@ -11,6 +11,7 @@ import dev.skep.manifests.input.Source;
 import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.interpolate.Interpolation;
 import dev.skep.manifests.merge.Merge;
+import dev.skep.manifests.normalize.BuildNormalizer;
 import dev.skep.manifests.normalize.CanonicalForm;
 import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.Normalizer;
@@ -158,7 +159,10 @@ public final class ComposeLoader {
       read(at, path).ifPresent(parts::add);
     }
     try {
-      return parts.size() == paths.size() ? merge(parts, context) : Optional.empty();
+      return parts.size() == paths.size()
+          ? merge(parts, context)
+              .map(file -> BuildNormalizer.withDefaultContexts(file, context.directory()))
+          : Optional.empty();
     } finally {
       paths.forEach(inProgress::remove);
     }

@@ -99,8 +99,9 @@ public record PreStartJobs(Mapping file, Problems problems) {
     // The service's user might not exist in another image.
     boolean hasOwnImage = step.at("image").isPresent();
     Mapping inherited =
-        service.withoutMatching(
-            (key, _) -> NOT_INHERITED.contains(key) || hasOwnImage && key.equals("user"));
+        service.withoutMatching((key, _) ->
+            NOT_INHERITED.contains(key)
+                || hasOwnImage && (key.equals("user") || key.equals("build")));
     LinkedHashMap<String, Entry> entries = new LinkedHashMap<>(inherited.entries());
     entries.putAll(step.without("per_replica").entries());
     LinkedHashMap<String, Entry> variables =

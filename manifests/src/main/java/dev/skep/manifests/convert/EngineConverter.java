@@ -199,8 +199,7 @@ record EngineConverter(Fields service) {
             .problems()
             .warning(
                 service.at("pull_policy"),
-                "'pull_policy: build' is ignored because the cluster does not build images; build"
-                    + " and push the image first");
+                "'pull_policy: build' is ignored because the cluster does not build images; use 'skep apply --build'");
         yield PullPolicy.DEFAULT;
       }
       default -> {

@@ -1,5 +1,6 @@
 package dev.skep.manifests.docker;
 
+import dev.skep.api.model.Stack;
 import dev.skep.manifests.tree.Fields;
 import java.util.Map;
 import java.util.TreeMap;
@@ -14,7 +15,7 @@ public record Namespace(String stack) {
   public static final String LABEL = "com.docker.stack.namespace";
 
   /** Label that stores a service's image reference as the user wrote it. */
-  public static final String IMAGE_LABEL = "com.docker.stack.image";
+  public static final String IMAGE_LABEL = Stack.IMAGE_LABEL;
 
   /** Name of the network for services that do not specify any networks. */
   public static final String DEFAULT_NETWORK = "default";

@@ -1,6 +1,7 @@
 package dev.skep.manifests.docker;
 
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
@@ -92,6 +93,9 @@ record ServiceBody(
         && service.mapping().at("provider").isPresent()) {
       // Such a service needs no image, and the provider is reported as unsupported later.
       return image;
+    }
+    if (image.isEmpty() && dialect.appliesAllKeys() && service.mapping().at("build").isPresent()) {
+      return PushedImage.NOT_BUILT;
     }
     try {
       if (image.isEmpty()) {

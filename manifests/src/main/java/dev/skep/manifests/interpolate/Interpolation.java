@@ -17,6 +17,9 @@ import java.util.Set;
 
 /** Interpolates variables into the values of a Compose file. */
 public final class Interpolation {
+  /** The end of each warning that becomes an error when images are built. */
+  public static final String BUILD_NOTE = " (used only by 'build')";
+
   /**
    * Maximum total length of all interpolated values, in characters. The limit is needed because a
    * long variable can be referenced many times.
@@ -58,7 +61,7 @@ public final class Interpolation {
   }
 
   /**
-   * Returns the positions of all scalars under {@code build}. The cluster does not build images, so
+   * Returns the positions of all scalars under {@code build}. Building is optional, so
    * interpolation errors in these values are only warnings.
    */
   private static Set<Position> buildPositions(Mapping file) {
@@ -135,7 +138,7 @@ public final class Interpolation {
               name -> warnUnset(scalar, name));
     } catch (InvalidValueException e) {
       if (builds.contains(scalar.position())) {
-        problems.warning(scalar.position(), e.problem() + " (used only by 'build')");
+        problems.warning(scalar.position(), e.problem() + BUILD_NOTE);
       } else {
         problems.error(scalar.position(), e.problem());
       }

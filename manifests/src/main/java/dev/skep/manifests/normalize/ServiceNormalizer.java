@@ -49,7 +49,10 @@ final class ServiceNormalizer {
       case "networks" -> networks(value);
       case "healthcheck" -> ((Mapping) value).mapValue("test", ServiceNormalizer::test);
       case "logging" -> ((Mapping) value).mapValue("options", KeyValuePairs::withEmptyValues);
-      case "build" -> build(value);
+      case "build" ->
+          dialect.appliesAllKeys()
+              ? BuildNormalizer.normalize(build(value), context)
+              : build(value);
       case "pre_start" -> ((Sequence) value).mapItems(step -> normalize((Mapping) step));
       case "deploy" -> ((Mapping) value).mapValue("labels", KeyValuePairs::withEmptyValues);
       default -> value;

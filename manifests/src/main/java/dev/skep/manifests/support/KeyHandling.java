@@ -32,8 +32,6 @@ public record KeyHandling(String path, Kind kind, String noOpValue, String reaso
   private static final List<KeyHandling> ALL =
       List.of(
           ignored(SERVICE + "attach", "it applies only to the terminal output of docker compose"),
-          ignored(
-              SERVICE + "build", "stacks run only prebuilt images; build and push the image first"),
           ignored(SERVICE + "container_name", "each task's container gets a unique generated name"),
           ignored(SERVICE + "develop", "it applies only to docker compose watch"),
           ignored(SERVICE + "expose", "services can reach each other's ports without it"),

@@ -87,7 +87,7 @@ record ServiceReader(SwarmSnapshot swarm, ImportReport report) {
               + " image",
           service + " ran `" + running + "`");
     }
-    return refersTo(labeledImage, pinned ? running.toString() : running.displayName())
+    return refersTo(labeledImage, pinned ? running.toString() : running.tagOrDigest())
         ? labeledImage
         : running.displayName();
   }

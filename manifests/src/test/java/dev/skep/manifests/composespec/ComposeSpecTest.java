@@ -617,15 +617,12 @@ class ComposeSpecTest {
   }
 
   @Test
-  void ignoresBuildSectionWithWarning() {
+  void acceptsBuildSectionWithoutWarning() {
     ReadResult result =
         TestManifests.read(
             "services: {a: {image: x, build: {context: ., ssh: [default], platforms: [a/b]}}}\n");
     assertThat(TestManifests.errors(result)).isEmpty();
-    assertThat(TestManifests.warnings(result))
-        .singleElement()
-        .asString()
-        .contains("'build' of 'a'");
+    assertThat(TestManifests.warnings(result)).isEmpty();
   }
 
   @Test

@@ -374,10 +374,10 @@ class StackConverterTest {
 
   @Test
   void rejectsServiceWithoutImage() {
-    assertThat(TestManifests.errors(TestManifests.read("services:\n  a: {build: .}\n")))
+    assertThat(TestManifests.errors(TestManifests.read("services:\n  a: {user: a}\n")))
         .singleElement()
         .asString()
-        .contains("2:6 service 'a' has no image; stacks cannot build images");
+        .contains("2:6 service 'a' has no image; specify one");
   }
 
   @Test

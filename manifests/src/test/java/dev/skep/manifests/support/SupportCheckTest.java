@@ -88,7 +88,6 @@ class SupportCheckTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "build: . | 4:5 'build' of 'a' is ignored: stacks run only prebuilt images",
         "container_name: q | 4:5 'container_name'",
         "links: [b] | 4:5 'links'",
         "depends_on: {b: {condition: service_completed_successfully}} | 4:33 'b' restarts after it"

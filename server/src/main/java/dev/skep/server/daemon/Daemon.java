@@ -1,6 +1,7 @@
 package dev.skep.server.daemon;
 
 import dev.skep.agent.docker.TaskSocket;
+import dev.skep.agent.runtime.ImageArchiveStore;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
 import dev.skep.api.util.Futures;
@@ -126,6 +127,7 @@ final class Daemon implements AutoCloseable {
                   runtime.agents(),
                   new HostTunnelTarget(runtime.engineAddress(), daemonAddress),
                   this::volumesOf,
+                  this::imagesOf,
                   cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),
                   new NodeLoadSource(() -> daemonClient(vertx)),
                   this::serve,
@@ -238,6 +240,10 @@ final class Daemon implements AutoCloseable {
 
   private VolumeStore volumesOf(Id node) {
     return endpoints.volumes().connect(node);
+  }
+
+  private ImageArchiveStore imagesOf(Id node) {
+    return endpoints.images(node);
   }
 
   private NodeApiClient daemonClient(Vertx vertx) {

@@ -290,14 +290,15 @@ final class LocalAgent implements NodeAgent {
 
   @Override
   public List<SessionMessage> pendingRequests(boolean due) {
-    return Stream.<Optional<? extends SessionMessage>>of(
-            agent.pollLeaseRequest(due),
-            agent.pollImageUsageQuery(),
-            agent.pollPullReport(),
-            agent.pollVolumeReport(),
-            networkStatus.poll())
-        .<SessionMessage>flatMap(Optional::stream)
-        .toList();
+    Stream<SessionMessage> requests =
+        Stream.<Optional<? extends SessionMessage>>of(
+                agent.pollLeaseRequest(due),
+                agent.pollImageUsageQuery(),
+                agent.pollPullReport(),
+                agent.pollVolumeReport(),
+                networkStatus.poll())
+            .<SessionMessage>flatMap(Optional::stream);
+    return Stream.concat(requests, agent.pollImageFetchRequests().stream()).toList();
   }
 
   @Override
@@ -306,6 +307,7 @@ final class LocalAgent implements NodeAgent {
       case LeaseGrant granted -> agent.onLeasesGranted(granted);
       case RequestedPulls requests -> agent.onRequestedPulls(requests);
       case UnusedImages images -> agent.onUnusedImages(images);
+      case SessionMessage.ImageFetchResult result -> agent.onImageFetched(result);
       case SessionMessage.ProxyUpdate update -> proxy.ifPresent(manager -> manager.update(update));
       default -> throw new IllegalArgumentException("unexpected response type");
     }

@@ -7,6 +7,7 @@ import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
+import dev.skep.admission.images.BuiltImages;
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.payload.StagedPayloads;
@@ -57,6 +58,7 @@ record ApplyOperation(
     RequestLogins logins,
     ApplyOptions options,
     ResolveImageMode mode,
+    BuiltImages builds,
     boolean dryRun) {
   /** Applies the manifest files of the request's stack or apply set. */
   static CompletionStage<ChangeReport> execute(
@@ -73,8 +75,9 @@ record ApplyOperation(
             isSet ? Optional.of(change.set()) : Optional.empty(),
             isSet ? files.prune() : !files.noPrune(),
             files.files().stream().map(ApplyRequest.File::name).toList());
+    BuiltImages builds = new BuiltImages(accepted.builders().keySet(), files.builtImages());
     return new ApplyOperation(
-            change, images, logins, options, mode(files.resolveImage()), files.dryRun())
+            change, images, logins, options, mode(files.resolveImage()), builds, files.dryRun())
         .apply(accepted, _ -> UnaryOperator.identity());
   }
 
@@ -93,7 +96,13 @@ record ApplyOperation(
     ApplyOptions options =
         new ApplyOptions(Optional.of(spec.set()), spec.prune(), files, transferred);
     return new ApplyOperation(
-        change, images, RequestLogins.empty(), options, mode(spec.resolveImage()), dryRun);
+        change,
+        images,
+        RequestLogins.empty(),
+        options,
+        mode(spec.resolveImage()),
+        BuiltImages.NONE,
+        dryRun);
   }
 
   /** Checks parsed manifests and the requester's rights, and then decrypts their secrets. */
@@ -119,10 +128,11 @@ record ApplyOperation(
   CompletionStage<ChangeReport> apply(
       ReadResult.Accepted accepted,
       Function<List<Problem>, UnaryOperator<AdmissionFunction>> bookkeeping) {
+    ClusterState state = change.cluster().store().state();
     return images
         .find(
             ImagePinning.imagesToResolve(
-                change.cluster().store().state(), accepted.state().stacks(), mode),
+                state, builds.applyTo(state, accepted.state()).stacks(), mode),
             mode,
             logins.withClusterFallback(change.cluster(), change.principal().access()))
         .thenCompose(pinning -> submit(accepted, pinning, bookkeeping));
@@ -217,7 +227,7 @@ record ApplyOperation(
                             ApplySetAdmission.apply(
                                 state,
                                 request,
-                                pinning.applyTo(state, accepted.state()),
+                                pinning.applyTo(state, builds.applyTo(state, accepted.state())),
                                 contents.apply(state),
                                 options)),
                     warnings))

@@ -101,7 +101,7 @@ final class ImpactReview {
         .map(spec ->
             new AdmissionWarning(
                 ("service %s uses the local image %s, which is not copied to other nodes; they run"
-                        + " their own image with that name, if any. Push it to a registry, or load it on each node")
+                        + " their own image with that name, if any. Push it to a registry, use 'skep image push', or load it on each node")
                     .formatted(spec.name(), spec.task().container().image()),
                 false));
   }

@@ -1,7 +1,8 @@
 package dev.skep.server.ops;
 
+import dev.skep.agent.docker.DockerImageArchiveStore;
 import dev.skep.agent.docker.DockerVolumeStore;
-import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.agent.runtime.ImageArchiveStore;
 import dev.skep.api.Id;
 import dev.skep.api.util.Futures;
 import dev.skep.server.cluster.tunnel.UnreachableException;
@@ -30,12 +31,21 @@ public record NodeEndpoints(
       EngineAddressResolver engines,
       EngineAddressResolver daemons,
       Optional<EngineAddress> localEngine) {
-    this(engines, daemons, localEngine, node -> volumesOf(engines, node));
+    this(engines, daemons, localEngine, node -> new DockerVolumeStore(engineUri(engines, node)));
   }
 
-  private static VolumeStore volumesOf(EngineAddressResolver engines, Id node) {
+  /**
+   * Connects to the images of a node. May block.
+   *
+   * @throws UnreachableException if the node is unknown, is down, or has no engine
+   */
+  public ImageArchiveStore images(Id node) {
+    return new DockerImageArchiveStore(engineUri(engines, node));
+  }
+
+  private static String engineUri(EngineAddressResolver engines, Id node) {
     try {
-      return new DockerVolumeStore(engines.addressOf(node).toCompletableFuture().join().toUri());
+      return engines.addressOf(node).toCompletableFuture().join().toUri();
     } catch (CompletionException e) {
       throw new UnreachableException(String.valueOf(Futures.unwrap(e).getMessage()));
     }

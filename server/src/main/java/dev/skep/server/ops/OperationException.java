@@ -10,6 +10,7 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.leader.image.ImageTransferException;
 import dev.skep.server.leader.volume.VolumeException;
 import java.util.List;
 import java.util.Optional;
@@ -108,6 +109,8 @@ public final class OperationException extends RuntimeException {
               lifecycle.dockerMessage());
       case UnreachableException unreachable ->
           withMessage(Reason.NODE_UNREACHABLE, String.valueOf(unreachable.getMessage()));
+      case ImageTransferException image ->
+          withMessage(Reason.FAILED_PRECONDITION, String.valueOf(image.getMessage()));
       case VolumeException volume ->
           withMessage(
               volume.isUnreachable() ? Reason.NODE_UNREACHABLE : Reason.FAILED_PRECONDITION,

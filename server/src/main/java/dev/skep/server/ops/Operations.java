@@ -12,6 +12,7 @@ import dev.skep.server.ops.usage.ClusterUsage;
 import dev.skep.server.ops.watch.ObjectFeed;
 import io.vertx.core.Vertx;
 import java.time.InstantSource;
+import java.util.concurrent.Semaphore;
 
 /**
  * All use cases of the daemon for one principal, grouped by the kind of object that they act on.
@@ -26,6 +27,7 @@ public record Operations(
     StackOperations stacks,
     ResourceOperations resources,
     VolumeOperations volumes,
+    ImageOperations images,
     BackupOperations backups,
     ContainerOperations containers,
     UsageOperations usage,
@@ -64,6 +66,7 @@ public record Operations(
     ClusterUsage usage = new ClusterUsage(daemons, clock);
     NetworkChecker networkChecker = new NetworkChecker(daemons);
     NodeChecker nodeChecker = new NodeChecker(daemons, clock);
+    Semaphore uploads = new Semaphore(ImageOperations.MAX_UPLOADS);
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
       return new Operations(
@@ -76,6 +79,7 @@ public record Operations(
           new StackOperations(authorizer, images),
           new ResourceOperations(authorizer),
           new VolumeOperations(authorizer, endpoints.volumes()),
+          new ImageOperations(authorizer, endpoints, uploads),
           new BackupOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),
           new UsageOperations(authorizer, usage),

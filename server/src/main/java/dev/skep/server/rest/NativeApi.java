@@ -74,6 +74,7 @@ public final class NativeApi implements AutoCloseable {
     routes.addAll(JobRoutes.all());
     routes.addAll(ObjectRoutes.all());
     routes.addAll(VolumeRoutes.all());
+    routes.addAll(ImageRoutes.all());
     routes.addAll(BackupRoutes.all());
     routes.addAll(ContainerRoutes.all());
     routes.addAll(AuditRoutes.all());

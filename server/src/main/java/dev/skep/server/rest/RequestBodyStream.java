@@ -36,7 +36,7 @@ final class RequestBodyStream extends InputStream {
   }
 
   /** Takes over the body of a request. Call this method on the request's event loop. */
-  static InputStream of(HttpServerRequest request) {
+  static RequestBodyStream of(HttpServerRequest request) {
     RequestBodyStream stream = new RequestBodyStream(request);
     request
         .pause()

@@ -178,7 +178,8 @@ final class SkepdProcess implements AutoCloseable {
             false,
             List.of(),
             "",
-            List.of()),
+            List.of(),
+            Map.of()),
         ChangeReport.class);
   }
 

@@ -264,7 +264,8 @@ final class DashboardFixture implements AutoCloseable {
                 false,
                 List.of(),
                 "",
-                List.of()));
+                List.of(),
+                Map.of()));
   }
 
   /**

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
@@ -100,6 +101,24 @@ class ImageTagsIT {
 
     skep(host(), "service", "rollback", SERVICE).orThrow();
     awaitImageVersion(SERVICE, "old");
+  }
+
+  @Test
+  @Order(2)
+  void applyBuildsImageAndPlainApplyKeepsIt() throws IOException {
+    Path project = Files.createDirectory(files.resolve("built"));
+    Files.writeString(
+        project.resolve("Dockerfile"),
+        "FROM " + cluster().image("skep/pause:1") + "\nENV CONTENT=built\n");
+    String file =
+        Files.writeString(project.resolve("compose.yml"), "services: {web: {build: .}}").toString();
+    Map<String, String> docker =
+        Map.of("PATH", System.getenv("PATH"), "DOCKER_HOST", "unix://" + host().dockerSocket());
+
+    skep(host(), docker, "apply", "--build", "-f", file).orThrow();
+
+    awaitImageVersion("built_web", "built");
+    assertThat(skep(host(), "apply", "-f", file).orThrow().stdout()).contains("Unchanged");
   }
 
   @Test

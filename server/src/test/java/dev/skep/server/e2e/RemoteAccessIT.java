@@ -20,6 +20,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deploys from a host outside the cluster, as a user other than root, with each kind of access. */
 @Tag("soak")
@@ -170,6 +172,29 @@ class RemoteAccessIT {
     assertThat(asAnn(setup + "; skep apply -f ../stack.yml --stack other").exitCode()).isOne();
     RealCluster.skep(manager, "token", "revoke", "ci").orThrow();
     assertThat(asAnn(setup + "; skep stack ls").stderr()).contains("revoked");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ssh", "https"})
+  void buildsAndDeploysLargeImage(String scheme) {
+    String stack = "build-" + scheme;
+    String connection =
+        scheme.equals("ssh")
+            ? "ssh://ann@%s:%s/run/skep.sock".formatted(manager.name(), SSH_PORT)
+            : "https://%s SKEP_TOKEN=%s".formatted(manager.name(), createToken(stack));
+    asRoot(laptop, "chown ann /run/docker.sock");
+    String script =
+        """
+        export SKEP_HOST=%1$s
+        mkdir %2$s; cd %2$s
+        head -c 300M /dev/urandom > data
+        cat > compose.yml <<'END'
+        services: {web: {build: {dockerfile_inline: "FROM %3$s\\nCOPY data /data"}}}
+        END
+        skep apply --build -f compose.yml --wait
+        test "$(skep exec %2$s_web md5sum /data | cut -c-32)" = "$(md5sum data | cut -c-32)"
+        """;
+    asAnn(script.formatted(connection, stack, cluster.image("skep/pause:1"))).orThrow();
   }
 
   @Test

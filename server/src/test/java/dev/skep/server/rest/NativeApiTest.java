@@ -102,7 +102,8 @@ class NativeApiTest {
             false,
             List.of(),
             "",
-            List.of()),
+            List.of(),
+            Map.of()),
         ChangeReport.class);
   }
 
@@ -184,7 +185,8 @@ class NativeApiTest {
                     false,
                     List.of(),
                     "",
-                    List.of())));
+                    List.of(),
+                    Map.of())));
     assertThat(error.hasCode(ErrorResponse.INVALID_MANIFEST)).isTrue();
     assertThat(error.error().problems())
         .anySatisfy(problem -> {

@@ -10,6 +10,7 @@ import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.ClusterTime;
+import dev.skep.api.value.Immutable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -37,6 +38,8 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.ProxyUpdate.class, name = "proxy-update"),
   @Type(value = SessionMessage.ImageUsageRequest.class, name = "image-usage-request"),
   @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
+  @Type(value = SessionMessage.ImageFetchRequest.class, name = "image-fetch-request"),
+  @Type(value = SessionMessage.ImageFetchResult.class, name = "image-fetch-result"),
   @Type(value = SessionMessage.RequestedPulls.class, name = "requested-pulls"),
   @Type(value = SessionMessage.PullReport.class, name = "pull-report"),
   @Type(value = SessionMessage.NetworkReport.class, name = "network-report"),
@@ -271,6 +274,23 @@ public sealed interface SessionMessage {
   record UnusedImages(List<String> images) implements SessionMessage {
     public UnusedImages {
       images = List.copyOf(images);
+    }
+  }
+
+  /**
+   * Requests that the leader copies a pushed image to the node's engine. A busy leader ignores the
+   * request, so the node repeats it until it receives an {@link ImageFetchResult}.
+   */
+  record ImageFetchRequest(String image) implements SessionMessage {}
+
+  /**
+   * The leader's response to {@link ImageFetchRequest}.
+   *
+   * @param error why the image was not copied, or empty if the node now has it
+   */
+  record ImageFetchResult(String image, String error) implements SessionMessage {
+    public ImageFetchResult {
+      error = Immutable.string(error);
     }
   }
 

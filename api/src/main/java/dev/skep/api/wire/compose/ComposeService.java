@@ -229,7 +229,7 @@ public final class ComposeService {
       case Number permissions when FILE_MODE_COMPONENTS.contains(component) ->
           ComposeValues.of("mode", permissions);
       case Number number -> number;
-      case String image when component.equals("image") -> ImageName.of(image).displayName();
+      case String image when component.equals("image") -> ImageName.of(image).tagOrDigest();
       default -> ComposeValues.of(component, value);
     };
   }

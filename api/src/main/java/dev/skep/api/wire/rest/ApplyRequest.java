@@ -27,6 +27,8 @@ import java.util.Map;
  * @param resolveImage when to resolve image tags to digests: {@code always} (the default if empty),
  *     {@code changed} (only for new services and changed tags), or {@code never}
  * @param logins registry credentials; each service stores the credentials for its image's registry
+ * @param builtImages the references of the images that the client built and pushed, by the
+ *     service's name in the cluster
  */
 public record ApplyRequest(
     List<File> files,
@@ -40,7 +42,8 @@ public record ApplyRequest(
     boolean strict,
     List<String> profiles,
     String resolveImage,
-    List<RegistryView.Login> logins) {
+    List<RegistryView.Login> logins,
+    Map<String, String> builtImages) {
   public ApplyRequest {
     files = Immutable.list(files);
     directory = Immutable.string(directory);
@@ -50,6 +53,7 @@ public record ApplyRequest(
     profiles = Immutable.list(profiles);
     resolveImage = Immutable.string(resolveImage);
     logins = Immutable.list(logins);
+    builtImages = WireDefaults.map(builtImages);
   }
 
   /**

@@ -47,6 +47,12 @@ public final class ApplyCommand extends ClientCommand {
   private boolean prune;
 
   @Option(
+      names = "--build",
+      description =
+          "Build the images of services with a 'build' section and push them to the cluster")
+  private boolean build;
+
+  @Option(
       names = "--force",
       description =
           "Apply even if a running service is left without an eligible node, or --prune removes"
@@ -85,7 +91,8 @@ public final class ApplyCommand extends ClientCommand {
     if (format == Format.json) {
       return applyWithJson(isApplySet ? prune : !noPrune);
     }
-    ManifestUpload upload = new ManifestUpload(invocation(), manifest, parseOptions, images);
+    ManifestUpload upload =
+        new ManifestUpload(invocation(), manifest, parseOptions, images).build(daemon(), build);
     ChangeReport changes =
         RecordMapper.read(
             upload.send(daemon(), dryRun, isApplySet ? prune : !noPrune, force),
@@ -113,7 +120,8 @@ public final class ApplyCommand extends ClientCommand {
     ManifestUpload upload;
     Tree report;
     try {
-      upload = new ManifestUpload(invocation(), manifest, parseOptions, images);
+      upload =
+          new ManifestUpload(invocation(), manifest, parseOptions, images).build(daemon(), build);
       report = upload.send(daemon(), dryRun, pruned, force);
     } catch (CliException | DaemonException e) {
       if (!(e instanceof DaemonException failure

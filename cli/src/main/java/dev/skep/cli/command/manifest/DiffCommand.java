@@ -44,6 +44,11 @@ public final class DiffCommand extends ClientCommand {
   private boolean prune;
 
   @Option(
+      names = "--build",
+      description = "Build the images of services with a 'build' section, without pushing them")
+  private boolean build;
+
+  @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
       description = "Output format: text, json or markdown")
@@ -94,13 +99,14 @@ public final class DiffCommand extends ClientCommand {
     ContextCheck.check(this, manifest);
     boolean pruned = manifest.isApplySet(invocation()) ? prune : !noPrune;
     return new ManifestUpload(invocation(), manifest, parseOptions, images)
+        .build(daemon(), build)
         .send(daemon(), true, pruned, false);
   }
 
   private Tree planSource() {
-    if (!manifest.isEmpty() || prune || noPrune) {
+    if (!manifest.isEmpty() || prune || noPrune || build) {
       throw CliException.usage(
-          "--source uses the source's files and settings; remove -f, --prune and --no-prune");
+          "--source uses the source's files and settings; remove -f, --build, --prune and --no-prune");
     }
     ProblemFormatter problems = new ProblemFormatter(List.of(), Map.of());
     try {

@@ -16,6 +16,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.image.ServiceBuilds;
 import dev.skep.cli.command.registry.DockerCredentialStore;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
@@ -26,6 +27,7 @@ import dev.skep.manifests.support.FeatureCheck;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -41,6 +43,7 @@ public final class ManifestUpload {
   private final ImageOptions images;
   private final ReadResult readResult;
   private final DesiredObjects state;
+  private Optional<ServiceBuilds> builds = Optional.empty();
 
   public ManifestUpload(
       Invocation invocation, ManifestFiles manifest, ParseOptions options, ImageOptions images) {
@@ -90,6 +93,28 @@ public final class ManifestUpload {
     return new ManifestUpload(invocation, manifest, new ParseOptions(), new ImageOptions(), names);
   }
 
+  /**
+   * Builds the images for {@link #send}, or prints a reminder if there are some and {@code --build}
+   * is not set.
+   */
+  ManifestUpload build(DaemonClient daemon, boolean requested) {
+    if (requested && options.strict) {
+      throw CliException.usage("--build and --strict cannot be used together");
+    }
+    if (!options.strict
+        && readResult instanceof ReadResult.Accepted accepted
+        && !accepted.builders().isEmpty()) {
+      if (requested) {
+        builds =
+            Optional.of(
+                ServiceBuilds.run(invocation, daemon, accepted, manifest.environment(invocation)));
+      } else {
+        invocation.printNotice("note: images are not rebuilt without --build");
+      }
+    }
+    return this;
+  }
+
   /** Returns the names of the stacks that the manifests define. */
   List<String> stacks() {
     return state.stacks().stream().map(DesiredStack::name).toList();
@@ -117,7 +142,7 @@ public final class ManifestUpload {
             ? Optional.of(manifest.unread(invocation)).filter(found -> !found.files().isEmpty())
             : Optional.empty();
     // These checks need a dry run, because the response to an apply arrives after the change.
-    if (dryRun || options.warningsAsErrors || unread.isPresent()) {
+    if (dryRun || options.warningsAsErrors || unread.isPresent() || builds.isPresent()) {
       Tree plan = post(daemon, path, true, prune);
       ChangeReport changes = RecordMapper.read(plan, ChangeReport.class);
       unread.ifPresent(manifests -> manifests.checkNotPruned(changes, objects(state)));
@@ -128,6 +153,7 @@ public final class ManifestUpload {
         return plan;
       }
     }
+    builds.ifPresent(ServiceBuilds::push);
     Tree changes = post(daemon, path, false, prune);
     reportWarnings(changes);
     return changes;
@@ -181,7 +207,8 @@ public final class ManifestUpload {
         images.sendsRegistryAuth()
             ? new DockerCredentialStore(invocation.environment())
                 .forImages(images(), invocation.err())
-            : List.of());
+            : List.of(),
+        builds.map(ServiceBuilds::references).orElse(Map.of()));
   }
 
   private Stream<String> images() {

@@ -4,7 +4,6 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Service;
-import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
@@ -13,6 +12,7 @@ import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.RetainedImages;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
@@ -152,11 +152,7 @@ final class AssignmentView {
    */
   static List<String> unusedImages(ClusterState state, List<String> images) {
     Set<String> needed =
-        state
-            .resources(Kind.SERVICE_REVISION)
-            .map(revision ->
-                digestOf(((ServiceRevision) revision).spec().task().container().image()))
-            .collect(Collectors.toSet());
+        RetainedImages.of(state).map(AssignmentView::digestOf).collect(Collectors.toSet());
     return images.stream().filter(image -> !needed.contains(digestOf(image))).toList();
   }
 
@@ -196,5 +192,13 @@ final class AssignmentView {
                 .flatMap(object -> state.payload(kind, object))
                 .flatMap(payload -> payload.version(file.digest()))
                 .stream());
+  }
+
+  /** Returns whether a node needs an image for one of its tasks or for an update. */
+  static boolean needsImage(ClusterState state, Id node, String image) {
+    return Stream.concat(
+            all(state, node).stream().filter(task -> needsPayloads(state, task)),
+            requestedPulls(state, node).stream())
+        .anyMatch(task -> task.spec().container().image().equals(image));
   }
 }

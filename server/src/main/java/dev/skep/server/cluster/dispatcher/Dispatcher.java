@@ -14,6 +14,7 @@ import dev.skep.api.store.Store;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.util.TokenBucket;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
@@ -77,6 +78,7 @@ public final class Dispatcher implements AutoCloseable {
   private final Id self;
   private final Store store;
   private final Decryptor decryptor;
+  private final ImageProvider images;
   private final ProxySnapshotCache proxy;
   private final ScheduledExecutorService executor;
   private final InstantSource clock;
@@ -107,6 +109,7 @@ public final class Dispatcher implements AutoCloseable {
    * @param decryptor decrypts secrets, configs and the keys of certificates
    * @param observer receives the observed state of the sessions, in order, on a single thread
    * @param ping returns whether the host with the given address replies to a ping; may block
+   * @param images copies pushed images to nodes
    * @param clock the clock for leases; must be the one that the controller driver uses
    * @param random a thread-safe generator for transaction IDs
    */
@@ -116,11 +119,13 @@ public final class Dispatcher implements AutoCloseable {
       Decryptor decryptor,
       Consumer<Observations> observer,
       Predicate<String> ping,
+      ImageProvider images,
       InstantSource clock,
       RandomGenerator random) {
     this.self = self;
     this.store = store;
     this.decryptor = decryptor;
+    this.images = images;
     this.proxy = new ProxySnapshotCache(decryptor);
     this.executor =
         Executors.newSingleThreadScheduledExecutor(
@@ -471,6 +476,24 @@ public final class Dispatcher implements AutoCloseable {
       connection
           .channel()
           .send(new UnusedImages(AssignmentView.unusedImages(store.state(), request.images())));
+    }
+  }
+
+  /** Handles a node's request for a pushed image. It is ignored unless the node needs the image. */
+  void onRequest(SessionConnection connection, SessionMessage.ImageFetchRequest request) {
+    ClusterState state = store.state();
+    Optional<Node> node = state.node(connection.node());
+    if (isLeader
+        && node.isPresent()
+        && !connection.channel().isFull()
+        && AssignmentView.needsImage(state, connection.node(), request.image())) {
+      Consumer<String> respond =
+          error ->
+              connection
+                  .channel()
+                  .send(new SessionMessage.ImageFetchResult(request.image(), error));
+      PushedImage.parse(request.image())
+          .ifPresent(image -> images.provide(node.get(), image, respond));
     }
   }
 

@@ -100,6 +100,8 @@ public final class SessionConnection {
           dispatcher.onRequest(this, request);
       case SessionMessage.ImageUsageRequest request when session.isPresent() ->
           dispatcher.onRequest(this, request);
+      case SessionMessage.ImageFetchRequest request when session.isPresent() ->
+          dispatcher.onRequest(this, request);
       case SessionMessage.VolumeReport report when session.isPresent() ->
           dispatcher.onDescriptionUpdate(node(), old -> old.withVolumes(report.volumes()));
       case SessionMessage.NetworkReport report when session.isPresent() ->

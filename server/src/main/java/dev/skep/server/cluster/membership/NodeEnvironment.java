@@ -5,6 +5,7 @@ import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.tunnel.TunnelTarget;
 import dev.skep.server.leader.autoscale.LoadSource;
 import dev.skep.server.leader.git.SourceSynchronizer;
+import dev.skep.server.leader.image.ClusterImages;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -26,6 +27,7 @@ import java.time.InstantSource;
  * @param agents the factory for the agent
  * @param tunnelTarget the local endpoints that managers can reach through tunnels
  * @param volumes connects a manager to the volumes of any node
+ * @param images connects a manager to the images of any node
  * @param gitSync applies the commits of Git sources while this node is the leader
  * @param load measures the load of autoscaled services while this node is the leader
  * @param api the handler that serves the API to other managers, and authenticates users
@@ -44,6 +46,7 @@ public record NodeEnvironment(
     NodeAgent.Factory agents,
     TunnelTarget tunnelTarget,
     NodeVolumes.Connector volumes,
+    ClusterImages.Connector images,
     SourceSynchronizer.Factory gitSync,
     LoadSource load,
     Handler<HttpServerRequest> api,

@@ -8,7 +8,7 @@ import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a tar archive from a node, which may be compromised, with limited time and memory. */
-final class ArchiveReader {
+public final class ArchiveReader {
   /**
    * Maximum size of the headers of one entry, which are held in memory. It allows for a path and a
    * link target of 4 KiB each, and for extended attributes.
@@ -20,7 +20,8 @@ final class ArchiveReader {
   /** The number of bytes that {@link #tar} may still read. */
   private long allowance;
 
-  ArchiveReader(InputStream archive) {
+  /** Creates a reader that does not close the stream. */
+  public ArchiveReader(InputStream archive) {
     this.tar = new TarArchiveInputStream(new LimitedStream(archive), StandardCharsets.UTF_8.name());
   }
 
@@ -30,7 +31,7 @@ final class ArchiveReader {
    *
    * @throws IOException if the archive cannot be read or is invalid
    */
-  @Nullable TarArchiveEntry nextEntry() throws IOException {
+  public @Nullable TarArchiveEntry nextEntry() throws IOException {
     allowance = MAX_HEADER_BYTES;
     @Nullable TarArchiveEntry entry;
     try {
@@ -49,6 +50,11 @@ final class ArchiveReader {
   /** Reads content of the current entry. Returns less than the chunk's length only at its end. */
   int read(byte[] chunk) throws IOException {
     return tar.readNBytes(chunk, 0, chunk.length);
+  }
+
+  /** Returns the content of the current entry. The caller must not close the stream. */
+  public InputStream content() {
+    return tar;
   }
 
   private final class LimitedStream extends InputStream {

@@ -22,6 +22,7 @@ import dev.skep.api.store.Leadership;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PasswordFile;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
@@ -71,6 +72,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -85,6 +87,7 @@ class DispatcherTest {
   /** Number of upcoming payload decryptions that fail with an unexpected exception. */
   private final AtomicInteger decryptFailures = new AtomicInteger();
 
+  private final List<PushedImage> providedImages = new CopyOnWriteArrayList<>();
   private final Dispatcher dispatcher =
       new Dispatcher(
           M1,
@@ -92,6 +95,7 @@ class DispatcherTest {
           new FakeDecryptor(this::open),
           update -> observed = update,
           _ -> true,
+          (_, image, _) -> providedImages.add(image),
           InstantSource.system(),
           new Random(2));
 
@@ -277,6 +281,20 @@ class DispatcherTest {
 
     fixture.commit(new Mutation.ReportUpdate(web.id(), update.completed(Instant.EPOCH)));
     assertThat(channel.awaitMessage(RequestedPulls.class, 2).templates()).isEmpty();
+  }
+
+  @Test
+  void nodeCannotFetchImageThatItsTasksDoNotUse() {
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection connection = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+    connection.onMessage(
+        new SessionMessage.ImageFetchRequest(
+            new PushedImage("other", "amd64", "0".repeat(64)).toString()));
+    // Requests are handled in order.
+    connection.onMessage(new ImageUsageRequest(List.of("web:1")));
+    channel.awaitMessage(UnusedImages.class, 0);
+    assertThat(providedImages).isEmpty();
   }
 
   @Test

@@ -78,6 +78,7 @@ class SessionTlsTest {
           new FakeDecryptor(_ -> Bytes.utf8("hello")),
           update -> observed = update,
           _ -> false,
+          (_, _, _) -> {},
           InstantSource.system(),
           new Random(2));
   private final FakeAgent agent = new FakeAgent();

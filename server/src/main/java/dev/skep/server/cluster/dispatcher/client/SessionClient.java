@@ -400,7 +400,11 @@ public final class SessionClient implements AutoCloseable {
           agent.onAcknowledged(number);
           unacknowledgedReport = number >= unacknowledgedReport ? 0 : unacknowledgedReport;
         }
-        case LeaseGrant _, UnusedImages _, RequestedPulls _, SessionMessage.ProxyUpdate _ ->
+        case LeaseGrant _,
+            UnusedImages _,
+            SessionMessage.ImageFetchResult _,
+            RequestedPulls _,
+            SessionMessage.ProxyUpdate _ ->
             agent.onResponse(message);
         case TunnelCommand order -> tunnels.connectBack(order);
         case TunnelRejected rejection -> tunnels.onRejected(rejection);

@@ -25,6 +25,7 @@ import dev.skep.server.leader.backup.BackupWorker;
 import dev.skep.server.leader.certificate.CertificateWorker;
 import dev.skep.server.leader.git.GitSyncWorker;
 import dev.skep.server.leader.git.PushWebhook;
+import dev.skep.server.leader.image.ImageDistributor;
 import dev.skep.server.leader.volume.VolumeMover;
 import dev.skep.server.leader.webhook.Notifier;
 import dev.skep.server.leader.webhook.WebhookClient;
@@ -164,6 +165,7 @@ public final class ManagerRole implements AutoCloseable {
         new ClusterAccess(instrumentedStore, cipher, clock, environment.random());
     ControllerMetrics controllers = register(new ControllerMetrics(environment.metrics()));
     DriverLoop driver = register(new DriverLoop(instrumentedStore, clock, controllers));
+    ImageDistributor images = register(new ImageDistributor(store, environment.images()));
     Dispatcher dispatcher =
         register(
             new Dispatcher(
@@ -172,6 +174,7 @@ public final class ManagerRole implements AutoCloseable {
                 access,
                 driver::observe,
                 Ping::isReachable,
+                images::provide,
                 clock,
                 environment.random()));
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
@@ -197,6 +200,7 @@ public final class ManagerRole implements AutoCloseable {
               peers.committed(committed);
               reconciler.committed(committed);
               mover.committed(committed);
+              images.committed(committed);
               git.committed(committed);
               certificates.committed(committed);
               autoscaler.committed(committed);
@@ -206,6 +210,7 @@ public final class ManagerRole implements AutoCloseable {
             () -> {
               peers.savePeers();
               mover.reconcile();
+              images.reconcile();
               git.reconcile();
               certificates.reconcile();
               autoscaler.reconcile();
@@ -213,6 +218,7 @@ public final class ManagerRole implements AutoCloseable {
               keyFiles.request();
             }));
     register(store.leadership().listen(_ -> mover.reconcile()));
+    register(store.leadership().listen(_ -> images.reconcile()));
     register(store.leadership().listen(_ -> git.reconcile()));
     register(store.leadership().listen(_ -> certificates.reconcile()));
     register(store.leadership().listen(_ -> autoscaler.reconcile()));

@@ -74,6 +74,9 @@ final class TestNode implements AutoCloseable {
                   throw new UnreachableException("test nodes have no volumes");
                 },
                 _ -> {
+                  throw new UnreachableException("test nodes have no images");
+                },
+                _ -> {
                   throw new IllegalStateException("test nodes have no Git sources");
                 },
                 new NodeLoadSource(() -> {

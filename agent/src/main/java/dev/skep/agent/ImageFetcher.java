@@ -1,0 +1,75 @@
+package dev.skep.agent;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.wire.agent.SessionMessage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Requests pushed images from the leader, which loads them into the engine. This class is
+ * thread-safe.
+ */
+final class ImageFetcher {
+  /** Interval at which a request is repeated, because the leader may be busy or have changed. */
+  private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(1);
+
+  /** Maximum time to wait for a result. The leader reports a stalled transfer much earlier. */
+  private static final Duration TIMEOUT = Duration.ofHours(1);
+
+  private final Runnable onRequestPending;
+  private final Set<String> unsent = ConcurrentHashMap.newKeySet();
+  private final Set<Waiter> waiters = ConcurrentHashMap.newKeySet();
+
+  private record Waiter(String image, BlockingQueue<String> error) {}
+
+  /** Creates a fetcher that runs the callback when {@link #pollRequests} has a request to send. */
+  ImageFetcher(Runnable onRequestPending) {
+    this.onRequestPending = onRequestPending;
+  }
+
+  /** Blocks until the engine has the image. */
+  void fetch(String image) throws RuntimeFailure.Rejected, InterruptedException {
+    Waiter waiter = new Waiter(image, new ArrayBlockingQueue<>(1));
+    waiters.add(waiter);
+    try {
+      String error = awaitResult(waiter);
+      if (!error.isEmpty()) {
+        throw new RuntimeFailure.Rejected(error);
+      }
+    } finally {
+      waiters.remove(waiter);
+      unsent.remove(image);
+    }
+  }
+
+  private String awaitResult(Waiter waiter) throws InterruptedException {
+    for (long left = TIMEOUT.dividedBy(REPEAT_INTERVAL); left > 0; left--) {
+      unsent.add(waiter.image());
+      onRequestPending.run();
+      String error = waiter.error().poll(REPEAT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+      if (error != null) {
+        return error;
+      }
+    }
+    return "the leader did not send the image in time; see 'skep status'";
+  }
+
+  /** Returns and clears the requests to send. */
+  List<SessionMessage.ImageFetchRequest> pollRequests() {
+    return List.copyOf(unsent).stream()
+        .filter(unsent::remove)
+        .map(SessionMessage.ImageFetchRequest::new)
+        .toList();
+  }
+
+  void onResult(SessionMessage.ImageFetchResult result) {
+    waiters.stream()
+        .filter(waiter -> waiter.image().equals(result.image()))
+        .forEach(waiter -> waiter.error().offer(result.error()));
+  }
+}

@@ -1,0 +1,58 @@
+package dev.skep.agent;
+
+import dev.skep.agent.runtime.ImageStore;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.value.PushedImage;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Removes old pushed images regardless of disk usage, because every build adds one. This class is
+ * thread-safe.
+ */
+final class PushedImageExpiry {
+  /** Minimum time that an image without a container is kept, so that users can deploy it. */
+  static final Duration GRACE_PERIOD = Duration.ofHours(1);
+
+  private static final Logger LOG = LoggerFactory.getLogger(PushedImageExpiry.class);
+
+  private final ImageStore store;
+  private final Map<String, Instant> idleSince = new HashMap<>();
+
+  PushedImageExpiry(ImageStore store) {
+    this.store = store;
+  }
+
+  /** Returns the images that can be removed if the managers confirm that they are unused. */
+  synchronized List<String> expired(Instant now) throws RuntimeFailure {
+    List<String> idle =
+        store.list().stream()
+            .filter(image -> !image.inUse())
+            .flatMap(image -> image.names().stream())
+            .filter(PushedImage::matches)
+            .toList();
+    idleSince.keySet().retainAll(Set.copyOf(idle));
+    return idle.stream()
+        .filter(name -> !idleSince.computeIfAbsent(name, _ -> now).plus(GRACE_PERIOD).isAfter(now))
+        .toList();
+  }
+
+  /** Removes the expired images among the unused ones. Other tags of an image are kept. */
+  synchronized void remove(Set<String> unused, Instant now) throws RuntimeFailure {
+    for (String name : expired(now).stream().filter(unused::contains).toList()) {
+      try {
+        store.remove(new ImageStore.StoredImage(name, List.of(name), 0, false));
+        idleSince.remove(name);
+        LOG.info("removed unused image {}", name);
+      } catch (RuntimeFailure.Rejected e) {
+        LOG.info("cannot remove image {}: {}", name, e.message());
+      }
+    }
+  }
+}

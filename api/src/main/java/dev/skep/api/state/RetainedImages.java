@@ -1,0 +1,27 @@
+package dev.skep.api.state;
+
+import dev.skep.api.model.RemovedStack;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PushedImage;
+import java.util.stream.Stream;
+
+/** Determines which images the cluster must keep. */
+public final class RetainedImages {
+  private RetainedImages() {}
+
+  /** Returns the distinct images that services use, or that a rollback can restore. */
+  public static Stream<String> of(ClusterState state) {
+    return Stream.concat(
+            state
+                .resources(Kind.SERVICE_REVISION)
+                .map(revision -> ((ServiceRevision) revision).spec()),
+            state
+                .resources(Kind.REMOVED_STACK)
+                .flatMap(stack -> ((RemovedStack) stack).services().stream())
+                // Other images can be pulled again if the stack is restored.
+                .filter(spec -> PushedImage.matches(spec.task().container().image())))
+        .map(spec -> spec.task().container().image())
+        .distinct();
+  }
+}

@@ -1,0 +1,185 @@
+package dev.skep.server.leader.image;
+
+import dev.skep.agent.runtime.ImageArchiveStore;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Architectures;
+import dev.skep.api.value.PushedImage;
+import dev.skep.server.cluster.tunnel.UnreachableException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds, stores and copies pushed images. Use an instance for one operation on one thread, because
+ * it does not query a node again that was unreachable. All methods block, and report failures as
+ * {@link ImageTransferException}.
+ */
+public final class ClusterImages {
+  /** Number of nodes that keep each image even if they do not run it, so that one can fail. */
+  private static final int COPIES = 2;
+
+  /** Maximum number of nodes that are tried for those copies. */
+  private static final int MAX_TARGETS = COPIES + 2;
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterImages.class);
+
+  private final ClusterState state;
+  private final Connector connector;
+  private final Set<Id> unreachable = new HashSet<>();
+
+  /** Gives a manager access to the images of the cluster's nodes. */
+  @FunctionalInterface
+  public interface Connector {
+    /**
+     * Returns the images of a node. May block.
+     *
+     * @throws UnreachableException if the node is unknown, is down, or has no engine
+     */
+    ImageArchiveStore connect(Id node);
+  }
+
+  private enum Presence {
+    PRESENT,
+    ABSENT,
+    UNKNOWN
+  }
+
+  /** Creates an instance that uses the nodes in the given state. */
+  public ClusterImages(ClusterState state, Connector connector) {
+    this.state = state;
+    this.connector = connector;
+  }
+
+  /** Returns the name of the node that would receive an upload, if it already has the image. */
+  public Optional<String> find(PushedImage image) {
+    Node node = uploadTarget(image);
+    return check(node, image) == Presence.PRESENT
+        ? Optional.of(node.meta().name())
+        : Optional.empty();
+  }
+
+  /** Verifies an untrusted archive and loads it on one node. Returns the node's name. */
+  public String store(PushedImage image, InputStream archive) throws InterruptedException {
+    Node node = uploadTarget(image);
+    try {
+      load(image, archive, node);
+      return node.meta().name();
+    } catch (IOException e) {
+      throw new ImageTransferException(
+          "cannot push image " + image.displayName() + ": " + e.getMessage());
+    }
+  }
+
+  /**
+   * Creates the missing spare copies, and returns the names of their nodes. Failures are logged.
+   */
+  public List<String> replicate(PushedImage image) throws InterruptedException {
+    List<String> holders = new ArrayList<>();
+    List<Node> nodes = candidates(image);
+    if (nodes.stream().noneMatch(node -> check(node, image) == Presence.PRESENT)) {
+      // The tasks that need the image report that it is lost.
+      return holders;
+    }
+    for (Node node : nodes.stream().limit(MAX_TARGETS).toList()) {
+      try {
+        if (holders.size() < COPIES) {
+          copyTo(node, image);
+          holders.add(node.meta().name());
+        }
+      } catch (ImageTransferException e) {
+        LOG.warn("cannot create a spare copy of image {}: {}", image, e.getMessage());
+      }
+    }
+    return holders;
+  }
+
+  /** Copies an image from the first node with an intact copy, unless the target already has it. */
+  void copyTo(Node target, PushedImage image) throws InterruptedException {
+    switch (check(target, image)) {
+      case PRESENT -> {
+        return;
+      }
+      case UNKNOWN ->
+          throw new ImageTransferException(
+              "the Docker Engine of node " + target.meta().name() + " is unreachable");
+      case ABSENT -> {}
+    }
+    String problem = "no reachable node has the image";
+    for (Node source : candidates(image)) {
+      if (check(source, image) != Presence.PRESENT) {
+        continue;
+      }
+      try (ImageArchiveStore store = connector.connect(source.id());
+          InputStream archive = store.save(image)) {
+        load(image, archive, target);
+        LOG.info(
+            "copied image {} from {} to {}", image, source.meta().name(), target.meta().name());
+        return;
+      } catch (IOException | RuntimeFailure | UnreachableException e) {
+        problem =
+            "cannot copy the image from node %s: %s"
+                .formatted(
+                    source.meta().name(), Task.Status.sanitize(String.valueOf(e.getMessage())));
+        LOG.warn("image {}: {}", image, problem);
+      }
+    }
+    throw new ImageTransferException(
+        problem + "; upload it again with 'skep apply --build' or 'skep image push'");
+  }
+
+  private void load(PushedImage image, InputStream archive, Node target)
+      throws IOException, InterruptedException {
+    try (ImageArchiveStore store = connector.connect(target.id())) {
+      ImageLoad.run(image, archive, store);
+    } catch (RuntimeFailure | UnreachableException e) {
+      throw new ImageTransferException(
+          "node %s cannot load the image: %s; check that it is reachable and has enough free disk space"
+              .formatted(
+                  target.meta().name(), Task.Status.sanitize(String.valueOf(e.getMessage()))));
+    }
+  }
+
+  private Node uploadTarget(PushedImage image) {
+    return candidates(image).stream()
+        .filter(node -> check(node, image) != Presence.UNKNOWN)
+        .findFirst()
+        .orElseThrow(() ->
+            new ImageTransferException(
+                "the image is for linux/%s, but no reachable node has a Docker Engine for that platform; check 'skep node ls', or rebuild the image with --platform"
+                    .formatted(image.architecture())));
+  }
+
+  /** Returns the nodes that can store an image, in a stable order that starts with the managers. */
+  private List<Node> candidates(PushedImage image) {
+    return state.nodesById().stream()
+        .filter(node -> !node.isDown())
+        .filter(node ->
+            Architectures.normalize(node.description().architecture()).equals(image.architecture()))
+        .sorted(Comparator.comparing(node -> node.manager() == null))
+        .toList();
+  }
+
+  private Presence check(Node node, PushedImage image) {
+    if (unreachable.contains(node.id())) {
+      return Presence.UNKNOWN;
+    }
+    try (ImageArchiveStore store = connector.connect(node.id())) {
+      return store.contains(image) ? Presence.PRESENT : Presence.ABSENT;
+    } catch (RuntimeFailure | UnreachableException e) {
+      LOG.debug("cannot inspect the images of node {}: {}", node.meta().name(), e.getMessage());
+      unreachable.add(node.id());
+      return Presence.UNKNOWN;
+    }
+  }
+}
