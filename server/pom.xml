@@ -10,6 +10,10 @@
   <artifactId>skep-server</artifactId>
   <description>The skepd daemon, which wires all other modules together.</description>
 
+  <properties>
+    <skep.it.forks>3</skep.it.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.skep</groupId>
@@ -196,7 +200,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <!-- Tests with three-host clusters spend most of their time waiting, so use an extra fork. -->
-          <forkCount>3</forkCount>
+          <forkCount>${skep.it.forks}</forkCount>
           <!-- SharedClusterIT runs these classes. -->
           <excludes>
             <exclude>**/SwarmWorkflowsIT.java</exclude>

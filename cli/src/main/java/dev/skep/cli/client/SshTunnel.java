@@ -50,7 +50,7 @@ final class SshTunnel implements SocketForwarder {
           "-oServerAliveInterval=10");
 
   /** Time to log in, including any prompts. It matches the default limit of sshd. */
-  private static final Duration INTERACTIVE_LOGIN_TIMEOUT = Duration.ofMinutes(2);
+  static final Duration INTERACTIVE_LOGIN_TIMEOUT = Duration.ofMinutes(2);
 
   /** Time to log in during shell completion, which blocks the user's shell. */
   private static final Duration BATCH_LOGIN_TIMEOUT = Duration.ofSeconds(4);
@@ -101,6 +101,12 @@ final class SshTunnel implements SocketForwarder {
     return start(host, forwarding, List.of(), environment, false);
   }
 
+  /** Starts {@code ssh} for a remote command that uses the standard streams. It can prompt. */
+  static SshTunnel openCommand(DaemonHost.Ssh host, String command, Map<String, String> environment)
+      throws IOException {
+    return start(host, List.of(), List.of(command), environment, true);
+  }
+
   private static SshTunnel start(
       DaemonHost.Ssh host,
       List<String> forwarding,
@@ -130,12 +136,12 @@ final class SshTunnel implements SocketForwarder {
     return new SshTunnel(builder.start());
   }
 
-  /** Returns the data from the daemon, after {@link #openStdio}. */
+  /** Returns the data from the host, after {@link #openStdio} or {@link #openCommand}. */
   InputStream input() {
     return process.getInputStream();
   }
 
-  /** Returns the buffered stream to the daemon, after {@link #openStdio}. */
+  /** Returns the buffered stream to the host, after {@link #openStdio} or {@link #openCommand}. */
   OutputStream output() {
     return process.getOutputStream();
   }
@@ -189,13 +195,16 @@ final class SshTunnel implements SocketForwarder {
     close();
     // This times out if a child process, such as a ProxyCommand, keeps the stream open.
     await(errorsEnded, EXIT_TIMEOUT, 0L);
-    // Remove control characters, so that the host cannot send commands to the terminal.
-    String output =
-        errors.toString(StandardCharsets.UTF_8).replaceAll("[\\p{Cc}&&[^\n]]", "").strip();
+    String output = printable(errors.toString(StandardCharsets.UTF_8));
     return output.isEmpty() ? fallback : output;
   }
 
-  private static <T> Future<T> inBackground(Callable<T> task) {
+  /** Removes control characters, so that the host cannot send commands to the terminal. */
+  static String printable(String output) {
+    return output.replaceAll("[\\p{Cc}&&[^\n]]", "").strip();
+  }
+
+  static <T> Future<T> inBackground(Callable<T> task) {
     FutureTask<T> future = new FutureTask<>(task);
     Thread.ofPlatform().daemon().name("skep-ssh").start(future);
     return future;

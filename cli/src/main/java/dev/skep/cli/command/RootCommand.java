@@ -27,6 +27,7 @@ import dev.skep.cli.command.help.Completer;
 import dev.skep.cli.command.help.CompletionCommand;
 import dev.skep.cli.command.help.HelpPage;
 import dev.skep.cli.command.image.ImageCommands;
+import dev.skep.cli.command.install.ClusterCommands;
 import dev.skep.cli.command.logs.LogsCommand;
 import dev.skep.cli.command.manifest.ApplyCommand;
 import dev.skep.cli.command.manifest.DiffCommand;
@@ -93,6 +94,7 @@ public final class RootCommand extends CommandGroup {
     add("cp", CopyCommand::new);
     add("port-forward", PortForwardCommand::new);
     group("Management Commands");
+    add("cluster", ClusterCommands::new);
     add("swarm", SwarmCommands::new);
     add("node", NodeCommands::new);
     add("stack", StackCommands::new);

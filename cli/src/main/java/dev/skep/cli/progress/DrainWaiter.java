@@ -92,6 +92,11 @@ public final class DrainWaiter {
     }
   }
 
+  /** Returns whether a task has stopped and its replacement cannot run, as of the last poll. */
+  public boolean hasStrandedTasks() {
+    return !lines(DrainProgress.State.STRANDED).isEmpty();
+  }
+
   /** Fetches and shows the progress. Returns false if the node is no longer set to drain. */
   private boolean poll() {
     NodeView view =

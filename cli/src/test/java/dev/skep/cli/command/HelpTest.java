@@ -93,7 +93,7 @@ class HelpTest {
         .containsSubsequence(
             "Deploy Commands:\n  apply ",
             "Monitoring Commands:\n  status ",
-            "Management Commands:\n  swarm ",
+            "Management Commands:\n  cluster ",
             "Examples:");
   }
 

@@ -39,7 +39,7 @@ final class DataDirectory {
     }
     if (level > FeatureLevel.supported()) {
       throw StartupException.failure(
-          "the cluster is at feature level %s, but skepd %s supports only level %s; a downgrade is not possible after 'skep cluster finalize', so install the newer version again (the data in %s is unchanged)"
+          "the cluster is at feature level %s, but skepd %s supports only level %s; a downgrade is not possible after 'skep cluster finalize', so use the newer version (the data in %s is unchanged)"
               .formatted(level, SkepVersion.current(), FeatureLevel.supported(), path));
     }
   }

@@ -240,6 +240,7 @@ record Settings(
         + formatFlag(
             "cleanup", "Remove the containers and networks of a stopped daemon and exit", "")
         + formatFlag("help", "Show this help and exit", "")
+        + formatFlag("validate", "Check the settings and the data directory, and exit", "")
         + formatFlag("version", "Show the version and exit", "");
   }
 

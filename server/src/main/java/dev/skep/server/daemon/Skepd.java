@@ -51,7 +51,13 @@ public final class Skepd {
   private static void run(List<String> arguments) throws StartupException {
     List<String> flags = new ArrayList<>(arguments);
     boolean cleanup = flags.remove("--cleanup");
+    boolean validate = flags.remove("--validate");
     Settings settings = Settings.read(flags, Settings.DEFAULT_FILE);
+    if (validate) {
+      DataDirectory.checkFeatureLevel(settings.dataDir());
+      System.out.println("configuration OK");
+      return;
+    }
     if (LoggerFactory.getLogger("dev.skep") instanceof Logger logger) {
       logger.setLevel(Level.valueOf(settings.logLevel()));
     }

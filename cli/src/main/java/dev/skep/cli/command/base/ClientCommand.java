@@ -79,6 +79,20 @@ public abstract class ClientCommand extends Subcommand implements Callable<Integ
         : Optional.of(new ContextStore(environment).current());
   }
 
+  /**
+   * Returns the context that the command uses, or empty if a host or socket is selected instead.
+   */
+  public Optional<String> selectedContext() {
+    if (context != null || host != null || socket != null) {
+      return Optional.ofNullable(context);
+    }
+    Map<String, String> environment = invocation().environment();
+    return ConnectionOptions.overridingVariable(environment)
+        .filter("SKEP_CONTEXT"::equals)
+        .map(environment::get)
+        .or(this::implicitContext);
+  }
+
   private static void putIfSet(Map<String, String> options, String name, @Nullable String value) {
     if (value != null) {
       options.put(name, value);

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,10 +41,38 @@ public final class ContextStore {
    * A named set of hosts.
    *
    * @param token the access token for {@code https} hosts, if one is stored
+   * @param nodes the SSH URLs of the nodes by hostname, for upgrading and uninstalling them
    */
-  public record Context(String name, List<DaemonHost> hosts, Optional<AccessToken> token) {
+  public record Context(
+      String name, List<DaemonHost> hosts, Optional<AccessToken> token, Map<String, String> nodes) {
     public Context {
       hosts = List.copyOf(hosts);
+      nodes = Map.copyOf(nodes);
+    }
+
+    /**
+     * Returns a copy with the SSH address of a node.
+     *
+     * @param failover whether to also add it to the hosts; ignored unless all hosts use SSH,
+     *     because SSH would bypass the role of a token
+     */
+    public Context withNode(String hostname, DaemonHost.Ssh address, boolean failover) {
+      Map<String, String> updated = new HashMap<>(nodes);
+      updated.put(hostname, address.url());
+      boolean connect = failover && hosts.stream().allMatch(DaemonHost.Ssh.class::isInstance);
+      return new Context(
+          name,
+          connect ? Stream.concat(hosts.stream(), Stream.of(address)).distinct().toList() : hosts,
+          token,
+          updated);
+    }
+
+    /** Returns a copy without a node. The last host is kept, because a context needs one. */
+    public Context withoutNode(String hostname) {
+      Map<String, String> updated = new HashMap<>(nodes);
+      String url = updated.remove(hostname);
+      List<DaemonHost> remaining = hosts.stream().filter(host -> !host.url().equals(url)).toList();
+      return new Context(name, remaining.isEmpty() ? hosts : remaining, token, updated);
     }
 
     /** Returns the hosts in the format of {@code SKEP_HOST}. */
@@ -106,7 +135,7 @@ public final class ContextStore {
   public Context get(String name) {
     if (name.equals(DEFAULT)) {
       DaemonHost local = new DaemonHost.Unix(Path.of(DaemonHost.DEFAULT_SOCKET));
-      return new Context(DEFAULT, List.of(local), Optional.empty());
+      return new Context(DEFAULT, List.of(local), Optional.empty(), Map.of());
     }
     Path file = existingFile(name);
     try {
@@ -121,7 +150,8 @@ public final class ContextStore {
       return new Context(
           name,
           DaemonHost.parseList(json.at("host").text()),
-          Optional.of(json.at("token").text()).filter(t -> !t.isEmpty()).map(AccessToken::parse));
+          Optional.of(json.at("token").text()).filter(t -> !t.isEmpty()).map(AccessToken::parse),
+          json.at("nodes").stringMap());
     } catch (IOException e) {
       throw failure("read", file, e);
     } catch (IllegalArgumentException e) {
@@ -131,6 +161,13 @@ public final class ContextStore {
     }
   }
 
+  /** Returns a context, or empty if the name is valid and unused. */
+  public Optional<Context> find(String name) {
+    return name.equals(DEFAULT) || Files.exists(path(fileName(name)))
+        ? Optional.of(get(name))
+        : Optional.empty();
+  }
+
   /** Stores a new context. */
   public void create(Context context) {
     String file = fileName(context.name());
@@ -138,10 +175,17 @@ public final class ContextStore {
       throw CliException.failed(
           "context '" + context.name() + "' already exists; remove it or choose another name");
     }
+    save(context);
+  }
+
+  /** Stores a context, and replaces any context with the same name. */
+  public void save(Context context) {
     String token = context.token().map(AccessToken::text).orElse("");
     write(
-        file,
-        JsonWriter.compact(RecordMapper.toTree(Map.of("host", context.urls(), "token", token))));
+        fileName(context.name()),
+        JsonWriter.compact(
+            RecordMapper.toTree(
+                Map.of("host", context.urls(), "token", token, "nodes", context.nodes()))));
   }
 
   /** Selects the context for later commands. */

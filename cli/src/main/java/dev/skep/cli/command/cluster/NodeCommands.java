@@ -13,6 +13,8 @@ import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.base.RebalanceCommand;
+import dev.skep.cli.command.install.NodeAddCommand;
+import dev.skep.cli.command.install.NodeRemoveCommand;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
@@ -38,13 +40,14 @@ import picocli.CommandLine.Parameters;
 public final class NodeCommands extends CommandGroup {
   public NodeCommands() {
     commands.put("ls", Ls::new);
+    commands.put("add", NodeAddCommand::new);
     commands.put("inspect", Inspect::new);
     commands.put("ps", Ps::new);
     commands.put("update", Update::new);
     commands.put("promote", Promote::new);
     commands.put("demote", Demote::new);
     commands.put("rebalance", Rebalance::new);
-    commands.put("rm", Rm::new);
+    commands.put("rm", NodeRemoveCommand::new);
   }
 
   static String path(String node) {
@@ -248,30 +251,6 @@ public final class NodeCommands extends CommandGroup {
           daemon()
               .patch(force.addTo(path(node)), new NodeView.Patch(role, null, Map.of(), List.of())));
       println(successMessage.formatted(node));
-    }
-  }
-
-  @Command(
-      name = "rm",
-      aliases = "remove",
-      description = "Remove one or more nodes from the cluster")
-  static final class Rm extends ClientCommand {
-    @Option(
-        names = {"-f", "--force"},
-        description = "Remove the node even if it is not down")
-    private boolean force;
-
-    @Parameters(paramLabel = "NODE", arity = "1..*", description = "Node name or ID")
-    private List<String> nodes = new ArrayList<>();
-
-    @Override
-    public Integer call() {
-      return forEachArgument(
-          nodes,
-          node -> {
-            printWarnings(this, daemon().delete(ForceOption.addTo(path(node), force)));
-            println(node);
-          });
     }
   }
 

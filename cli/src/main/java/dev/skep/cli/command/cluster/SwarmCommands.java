@@ -1,6 +1,9 @@
 package dev.skep.cli.command.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.skep.api.model.Cluster;
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.SwarmInitRequest;
@@ -12,6 +15,8 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.NodeOptions;
+import dev.skep.cli.command.base.OutputFormat;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -141,14 +146,16 @@ public final class SwarmCommands extends CommandGroup {
       name = "join",
       description = "Join a cluster as a worker or manager, depending on the token")
   static final class Join extends ClientCommand {
+    /** About ten times the length of a token. */
+    private static final int MAX_TOKEN_BYTES = 1024;
+
     @Mixin private NodeOptions nodeOptions = new NodeOptions();
 
-    @Option(
-        names = "--token",
-        paramLabel = "TOKEN",
-        required = true,
-        description = "Join token (SWMTKN-1-…)")
-    private String token = "";
+    @Option(names = "--token", paramLabel = "TOKEN", description = "Join token (SWMTKN-1-…)")
+    private @Nullable String token;
+
+    @Option(names = "--token-stdin", description = "Read the join token from standard input")
+    private boolean tokenStdin;
 
     @Parameters(
         paramLabel = "HOST[:PORT]",
@@ -158,10 +165,13 @@ public final class SwarmCommands extends CommandGroup {
 
     @Override
     public Integer call() {
+      if (tokenStdin == (token != null)) {
+        throw CliException.usage("specify either --token or --token-stdin");
+      }
       SwarmJoinRequest request =
           new SwarmJoinRequest(
               managers,
-              token,
+              token == null ? readToken() : token,
               nodeOptions.advertise(),
               nodeOptions.listen(),
               nodeOptions.dataPath(),
@@ -170,6 +180,14 @@ public final class SwarmCommands extends CommandGroup {
           nodeClient().post("/swarm/join", request, SwarmJoinRequest.Response.class);
       println("This node joined a swarm as a " + result.role() + ".");
       return ok();
+    }
+
+    private String readToken() {
+      try {
+        return new String(invocation().in().readNBytes(MAX_TOKEN_BYTES), UTF_8).strip();
+      } catch (IOException e) {
+        throw CliException.failed("cannot read the token: " + e.getMessage());
+      }
     }
   }
 
@@ -182,6 +200,8 @@ public final class SwarmCommands extends CommandGroup {
 
     @Option(names = "--rotate", description = "Generate a new token and invalidate the old one")
     private boolean rotate;
+
+    @Mixin private OutputFormat output = new OutputFormat();
 
     @Parameters(paramLabel = "worker|manager", description = "Role of the joining node")
     private String role = "";
@@ -200,10 +220,10 @@ public final class SwarmCommands extends CommandGroup {
         println(token.token());
         return ok();
       }
-      if (rotate) {
-        println("Successfully rotated " + role + " join token.\n");
-      }
-      println(joinInstructions(token));
+      String heading = rotate ? "Successfully rotated " + role + " join token.\n\n" : "";
+      print(
+          output.render(
+              RecordMapper.toTree(token), () -> heading + joinInstructions(token) + "\n"));
       return ok();
     }
   }

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -75,7 +76,9 @@ public final class ContextCommands extends CommandGroup {
         if (tokenStdin && hosts.stream().noneMatch(DaemonHost.Https.class::isInstance)) {
           throw CliException.usage("--token-stdin requires an https:// host");
         }
-        store().create(new Context(name, hosts, tokenStdin ? readToken() : Optional.empty()));
+        store()
+            .create(
+                new Context(name, hosts, tokenStdin ? readToken() : Optional.empty(), Map.of()));
       } catch (IllegalArgumentException e) {
         throw CliException.usage(String.valueOf(e.getMessage()));
       }

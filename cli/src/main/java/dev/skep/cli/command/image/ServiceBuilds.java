@@ -76,8 +76,7 @@ public final class ServiceBuilds {
     String path =
         service.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-|-$", "");
     // The tag sorts before the pushed name, because pruning keeps only the last tag of an image
-    // that
-    // is in use (findings/docker-image-prune-untags-used-image.sh).
+    // that is in use (findings/docker-image-prune-untags-used-image.sh).
     String tag = PushedImage.PREFIX + path + ":_build";
     invocation.printNotice("Building service " + service + " for linux/" + plan.architecture());
     LocalDocker docker = new LocalDocker(invocation);

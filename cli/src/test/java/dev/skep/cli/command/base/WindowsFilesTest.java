@@ -35,7 +35,8 @@ class WindowsFilesTest {
 
   WindowsFilesTest() {
     store.create(
-        new ContextStore.Context("prod", DaemonHost.parseList("ssh://a"), Optional.empty()));
+        new ContextStore.Context(
+            "prod", DaemonHost.parseList("ssh://a"), Optional.empty(), Map.of()));
   }
 
   @Test

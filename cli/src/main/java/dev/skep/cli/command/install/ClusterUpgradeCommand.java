@@ -1,0 +1,232 @@
+package dev.skep.cli.command.install;
+
+import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.UnlockKeyView;
+import dev.skep.cli.client.DaemonHost;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.DurationConverter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code skep cluster upgrade}. */
+@Command(
+    name = "upgrade",
+    description = "Upgrade the nodes over SSH, one at a time, without restarting containers")
+final class ClusterUpgradeCommand extends ClientCommand {
+  /** Longer than the three seconds after which the leader detects that a daemon has crashed. */
+  private static final Duration STABLE_PERIOD = Duration.ofSeconds(5);
+
+  @Mixin private ReleaseOption release = new ReleaseOption();
+
+  @Option(
+      names = "--allow-downgrade",
+      description = "Allow a release that is older than the installed one")
+  private boolean allowDowngrade;
+
+  @Option(names = "--dry-run", description = "Only check the hosts and show the plan")
+  private boolean dryRun;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "Maximum time for each node to become healthy (default: 3m)")
+  private Duration timeout = ConditionWaiter.DEFAULT_TIMEOUT;
+
+  @Parameters(
+      paramLabel = "NODE",
+      arity = "0..*",
+      description = "Node name, or SSH address as [USER@]HOST[:PORT] (default: all nodes)")
+  private List<String> selection = new ArrayList<>();
+
+  private final NodeInventory inventory = new NodeInventory(this);
+
+  @Override
+  public Integer call() {
+    ReleaseFiles files = release.read(invocation());
+    // Only administrators can read the key, so this also checks the role.
+    String unlockKey = daemon().get("/swarm/unlock-key", UnlockKeyView.class).key();
+    List<NodeView> nodes = inventory.nodes();
+    try (RemoteHosts hosts = new RemoteHosts(addresses(nodes, files.version()), invocation())) {
+      Map<NodeView, RemoteHost> plan = plan(nodes, hosts, files.version());
+      check(plan, nodes, files, hosts.problems());
+      plan.forEach((node, host) ->
+          host.report(
+              "will change from skep %s to %s"
+                  .formatted(node.host().skepVersion(), files.version())));
+      if (dryRun) {
+        return ok();
+      }
+      hosts.inParallel(host -> {
+        if (plan.containsValue(host)) {
+          stage(host, files.archiveFor(host.facts()));
+        }
+      });
+      hosts.problems().requireNone("the release cannot be installed, and no node was changed");
+      plan.forEach((node, host) -> {
+        inventory.update(context -> context.withNode(node.hostname(), host.address(), false));
+        hosts
+            .problems()
+            .attempt(
+                node.hostname(),
+                () -> upgrade(node, host, files.archiveFor(host.facts()), unlockKey));
+        hosts
+            .problems()
+            .requireNone("the upgrade stopped, and the remaining nodes were not changed");
+      });
+    }
+    print(ClusterCommands.summary(ClusterCommands.versions(daemon())));
+    return ok();
+  }
+
+  private List<DaemonHost.Ssh> addresses(List<NodeView> nodes, String version) {
+    if (selection.isEmpty()) {
+      return nodes.stream()
+          .filter(node -> pending(node, version).isPresent())
+          .map(inventory::sshAddress)
+          .distinct()
+          .toList();
+    }
+    return selection.stream()
+        .map(argument ->
+            nodes.stream()
+                .filter(node -> node.hostname().equals(argument) || node.id().equals(argument))
+                .findFirst()
+                .map(inventory::sshAddress)
+                .orElseGet(() -> RemoteHost.parse(argument)))
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * Returns why a node is not finished. After a failed upgrade, its reported version is outdated.
+   */
+  private static Optional<String> pending(NodeView node, String version) {
+    return UpgradeRules.unavailability(node)
+        .or(() ->
+            Optional.of(node.host().skepVersion())
+                .filter(running -> !running.equals(version))
+                .map(running -> "node " + node.hostname() + " runs skep " + running));
+  }
+
+  /** Returns the nodes to upgrade with their hosts, in order. */
+  private static Map<NodeView, RemoteHost> plan(
+      List<NodeView> nodes, RemoteHosts hosts, String version) {
+    for (RemoteHost host : hosts.all()) {
+      if (!host.facts().isMember() || nodes.stream().noneMatch(host.facts()::isHostOf)) {
+        hosts
+            .problems()
+            .add(
+                host.facts().login(),
+                "the host is not a node of this cluster; specify the SSH addresses of the nodes to upgrade");
+      }
+    }
+    Map<NodeView, RemoteHost> plan = new LinkedHashMap<>();
+    for (NodeView node : UpgradeRules.order(nodes, version)) {
+      hosts.all().stream()
+          .filter(host -> pending(node, version).isPresent() && host.facts().isHostOf(node))
+          .findFirst()
+          .ifPresent(host -> plan.put(node, host));
+    }
+    return plan;
+  }
+
+  private void check(
+      Map<NodeView, RemoteHost> plan,
+      List<NodeView> nodes,
+      ReleaseFiles files,
+      HostProblems problems) {
+    List<NodeView> skipped = nodes.stream().filter(node -> !plan.containsKey(node)).toList();
+    plan.forEach((node, host) -> {
+      Consumer<String> report = problem -> problems.add(node.hostname(), problem);
+      host.facts().problems().forEach(report);
+      problems.attempt(node.hostname(), () -> files.archiveFor(host.facts()));
+      UpgradeRules.skewProblem(node, skipped, files.version()).ifPresent(report);
+      if (!allowDowngrade && UpgradeRules.isDowngrade(node, files.version())) {
+        report.accept(
+            "skep %s is older than the installed %s; to downgrade, add --allow-downgrade"
+                .formatted(files.version(), node.host().skepVersion()));
+      }
+    });
+    plan.keySet().stream()
+        .findFirst()
+        .ifPresent(first ->
+            UpgradeRules.quorumProblem(first.id(), nodes)
+                .ifPresent(problem -> problems.add(first.hostname(), problem)));
+    problems.requireChecksPassed();
+  }
+
+  /** Copies the release, and checks that it runs on the host and supports the cluster's level. */
+  private static void stage(RemoteHost host, ReleaseFiles.Archive archive) {
+    host.stage(archive);
+    String output = host.run("validate_staged", archive.name());
+    if (output.lines().noneMatch(("skepd version " + archive.version())::equals)) {
+      throw CliException.failed(archive.name() + " contains another version: " + output);
+    }
+  }
+
+  private void upgrade(
+      NodeView node, RemoteHost host, ReleaseFiles.Archive archive, String unlockKey) {
+    ConditionWaiter waiter = new ConditionWaiter(invocation(), timeout);
+    waiter.await(Duration.ZERO, () -> UpgradeRules.quorumProblem(node.id(), inventory.nodes()));
+    Set<String> healthy =
+        services(HealthView.HEALTHY).map(ServiceView::id).collect(Collectors.toSet());
+    host.report("installing skep " + archive.version());
+    // The host also unlocks the manager, so that a lost connection does not leave it locked.
+    host.run("install_staged", archive.name(), UpgradeRules.isManager(node) ? unlockKey : "");
+    // The cluster may still show the node's previous session, so ask the new process first.
+    waiter.await(
+        Duration.ZERO,
+        () ->
+            host.daemonInfo()
+                .map(ClusterUpgradeCommand::startupProblem)
+                .orElse(
+                    Optional.of("skepd does not respond; see 'journalctl -u skepd' on the host")));
+    waiter.await(
+        STABLE_PERIOD,
+        () ->
+            inventory.nodes().stream()
+                .filter(current -> current.id().equals(node.id()))
+                .findFirst()
+                .flatMap(current -> pending(current, archive.version()))
+                .or(() ->
+                    services(HealthView.DEGRADED)
+                        .filter(service -> healthy.contains(service.id()))
+                        .findFirst()
+                        .map(service ->
+                            "service %s became degraded: %s"
+                                .formatted(service.name(), service.health().message()))));
+    host.report("healthy");
+  }
+
+  private static Optional<String> startupProblem(DaemonInfo info) {
+    return info.state().equals("active")
+        ? Optional.empty()
+        : Optional.of(
+            "the state of skepd is '"
+                + info.state()
+                + "'"
+                + (info.error().isEmpty() ? "" : ": " + info.error()));
+  }
+
+  private Stream<ServiceView> services(String health) {
+    return daemon().list("/services", ServiceView.class).stream()
+        .filter(service -> service.health().is(health));
+  }
+}

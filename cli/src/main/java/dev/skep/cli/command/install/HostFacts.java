@@ -1,0 +1,142 @@
+package dev.skep.cli.command.install;
+
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.NodeView;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * The state of a host, as reported by the function {@code facts} in {@code remote.sh}.
+ *
+ * @param login the SSH address, for messages
+ * @param clockOffset how far the host's clock is ahead of this computer's
+ * @param values the values of each key, in the order of the output
+ */
+record HostFacts(String login, Duration clockOffset, Map<String, List<String>> values) {
+  /** An IPv4 address of a network interface. */
+  record InterfaceAddress(String device, String ip) {}
+
+  /** Parses lines of the form {@code KEY=VALUE}, and ignores all other lines. */
+  static HostFacts parse(String login, Duration clockOffset, String output) {
+    return new HostFacts(
+        login,
+        clockOffset,
+        output
+            .lines()
+            .map(line -> line.split("=", 2))
+            .filter(parts -> parts.length == 2)
+            .collect(
+                Collectors.groupingBy(
+                    parts -> parts[0],
+                    Collectors.mapping(parts -> parts[1], Collectors.toList()))));
+  }
+
+  /** Parses the output of {@code skep info}, which is empty if the daemon does not respond. */
+  static Optional<DaemonInfo> parseDaemonInfo(String json) {
+    return json.isEmpty()
+        ? Optional.empty()
+        : Optional.of(RecordMapper.read(JsonReader.read(json), DaemonInfo.class));
+  }
+
+  String hostname() {
+    return first("hostname");
+  }
+
+  /** Returns Debian's name for the CPU architecture, such as {@code amd64}. */
+  String architecture() {
+    return first("architecture");
+  }
+
+  /** Returns the requirements that the host does not meet. */
+  List<String> problems() {
+    return all("problem");
+  }
+
+  /** Returns the formats that can be installed, {@code deb} or {@code tarball}, preferred first. */
+  List<String> formats() {
+    return all("format");
+  }
+
+  String socket() {
+    return first("socket");
+  }
+
+  boolean hasEngine() {
+    return values.containsKey("engine");
+  }
+
+  /** Returns whether the host has a node identity, even if its daemon is stopped. */
+  boolean isMember() {
+    return values.containsKey("member");
+  }
+
+  /** Returns the daemon's status, or empty if it is not running. */
+  Optional<DaemonInfo> daemon() {
+    return parseDaemonInfo(first("daemon"));
+  }
+
+  /** Returns the ID of the host's cluster, or an empty string if there is none or it is unknown. */
+  String clusterId() {
+    return daemon().map(DaemonInfo::clusterId).orElse("");
+  }
+
+  /** Returns whether a port, such as {@code 2377/tcp}, is in use. */
+  boolean isBound(String port) {
+    return all("bound").contains(port);
+  }
+
+  /** Detects Docker Swarm by its gossip port, as the daemon does. */
+  boolean runsSwarm() {
+    return isBound("7946/tcp");
+  }
+
+  /** Returns the TCP ports that a manager would use for its API and for Raft, in that order. */
+  List<Integer> managerPorts() {
+    List<Integer> configured = all("manager-port").stream().map(Integer::valueOf).toList();
+    return runsSwarm() && configured.contains(2377)
+        ? configured.stream().map(port -> port + 10).toList()
+        : configured;
+  }
+
+  /** Returns the host's own address in the SSH connection, which is private behind NAT. */
+  String sshAddress() {
+    return first("ssh-address");
+  }
+
+  /** Returns the addresses, without those of loopback devices and container bridges. */
+  List<InterfaceAddress> addresses() {
+    return all("address").stream()
+        .map(line -> line.split(" ", 2))
+        .map(parts -> new InterfaceAddress(parts[0], parts[1]))
+        .toList();
+  }
+
+  boolean hasAddress(String ip) {
+    return sshAddress().equals(ip)
+        || addresses().stream().anyMatch(address -> address.ip().equals(ip));
+  }
+
+  /**
+   * Returns whether this is the node's host. Without a node ID, the name and address must match.
+   */
+  boolean isHostOf(NodeView node) {
+    return daemon()
+        .map(DaemonInfo::nodeId)
+        .filter(id -> !id.isEmpty())
+        .map(node.id()::equals)
+        .orElseGet(() -> hostname().equals(node.hostname()) && hasAddress(node.address()));
+  }
+
+  private List<String> all(String key) {
+    return values.getOrDefault(key, List.of());
+  }
+
+  private String first(String key) {
+    return all(key).stream().findFirst().orElse("");
+  }
+}

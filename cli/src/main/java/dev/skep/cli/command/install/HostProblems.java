@@ -1,0 +1,44 @@
+package dev.skep.cli.command.install;
+
+import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.text.NaturalOrder;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Collects the problems of several hosts, so that they are reported together. Thread-safe. */
+final class HostProblems {
+  private final Map<String, Set<String>> byHost = new TreeMap<>(NaturalOrder.ORDER);
+
+  synchronized void add(String host, String problem) {
+    byHost.computeIfAbsent(host, _ -> new LinkedHashSet<>()).add(problem);
+  }
+
+  /** Runs an action, and records its failure as a problem of the host. */
+  void attempt(String host, Runnable action) {
+    try {
+      action.run();
+    } catch (CliException | DaemonException e) {
+      add(host, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Throws {@link CliException} if a check has failed. */
+  void requireChecksPassed() {
+    requireNone("the checks failed, and nothing was changed");
+  }
+
+  /** Throws {@link CliException} with the heading and all problems, if there are any. */
+  synchronized void requireNone(String heading) {
+    if (byHost.isEmpty()) {
+      return;
+    }
+    StringBuilder message = new StringBuilder(heading).append(":\n");
+    byHost.forEach((host, problems) ->
+        problems.forEach(problem ->
+            message.append("  " + host + ": " + problem.replace("\n", "\n    ") + "\n")));
+    throw CliException.failed(message + "Fix the cause, and then run the command again.");
+  }
+}

@@ -1,0 +1,223 @@
+package dev.skep.cli.command.install;
+
+import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.JoinToken;
+import dev.skep.api.wire.rest.NetworkCheckView;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.cli.command.base.ContextStore;
+import dev.skep.cli.command.base.Invocation;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Checks hosts, installs a release on them, and joins them to a cluster. Each step skips the hosts
+ * that need no change, and throws {@link CliException} on failure.
+ *
+ * @param isManager selects the hosts that join as managers
+ */
+record HostProvisioner(
+    Invocation invocation,
+    RemoteHosts hosts,
+    ReleaseFiles release,
+    JoinPreflight preflight,
+    Predicate<RemoteHost> isManager) {
+  /** The private ranges of RFC 1918, and the shared range of RFC 6598, which VPNs use. */
+  private static final List<Cidr> PRIVATE_RANGES =
+      Stream.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10")
+          .map(Cidr::parse)
+          .toList();
+
+  /** Time for new nodes to set up their tunnels. */
+  private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Runs all checks and prints the plan, without changing a host. */
+  void check(boolean encrypted) {
+    hosts.inParallel(host -> {
+      Consumer<String> report = problem -> hosts.problems().add(host.facts().login(), problem);
+      preflight.problems(host.facts(), isManager.test(host)).forEach(report);
+      host.run(List.of("unreachable"), managerEndpoints(host))
+          .lines()
+          .sorted()
+          .map(
+              "cannot reach the manager port %s; allow it in the firewalls, or set --advertise-addr"
+                  ::formatted)
+          .forEach(report);
+      if (!host.facts().isMember()) {
+        versionProblem().ifPresent(report);
+        release.archiveFor(host.facts());
+      }
+    });
+    hosts.problems().requireChecksPassed();
+    for (RemoteHost host : hosts.all()) {
+      host.report(
+          host.facts().isMember()
+              ? "already a " + host.facts().daemon().orElseThrow().role() + " of this cluster"
+              : "will join as a %s with the address %s".formatted(role(host), address(host)));
+    }
+    boolean exposed =
+        newHosts()
+            .map(this::address)
+            .map(Ipv4::parse)
+            .anyMatch(ip -> PRIVATE_RANGES.stream().noneMatch(range -> range.contains(ip)));
+    if (exposed && !encrypted) {
+      invocation.printNotice(
+          "warning: container traffic between public addresses is not encrypted; to encrypt it,"
+              + " run 'skep swarm update --encrypt-networks'");
+    }
+  }
+
+  private Optional<String> versionProblem() {
+    List<String> versions =
+        preflight.nodes().stream()
+            .filter(node -> node.manager() != null)
+            .map(node -> node.host().skepVersion())
+            .distinct()
+            .toList();
+    return versions.isEmpty() || versions.contains(release.version())
+        ? Optional.empty()
+        : Optional.of(
+            "the release is skep %s, but the managers run %s; use their release, or run 'skep cluster upgrade' first"
+                .formatted(release.version(), String.join(" and ", versions)));
+  }
+
+  /** Returns the addresses that a host must reach. Only managers connect to the Raft port. */
+  private List<String> managerEndpoints(RemoteHost from) {
+    List<String> endpoints = new ArrayList<>();
+    for (NodeView node : preflight.nodes()) {
+      if (node.manager() != null && node.manager().reachability().equals("reachable")) {
+        endpoints.add(node.manager().address());
+      }
+    }
+    for (RemoteHost manager :
+        newHosts().filter(isManager).filter(host -> !host.equals(from)).toList()) {
+      preflight
+          .address(manager.facts())
+          .ifPresent(ip ->
+              manager.facts().managerPorts().stream()
+                  .limit(isManager.test(from) ? 2 : 1)
+                  .forEach(port -> endpoints.add(ip + ":" + port)));
+    }
+    return endpoints;
+  }
+
+  /** Installs the release and its dependencies, and starts the daemons. */
+  void install() {
+    hosts.inParallel(host -> {
+      HostFacts facts = host.facts();
+      if (!facts.hasEngine()) {
+        host.report("installing the Docker Engine");
+      }
+      host.run("prepare");
+      if (!facts.isMember()
+          && !facts.daemon().map(DaemonInfo::version).equals(Optional.of(release.version()))) {
+        ReleaseFiles.Archive archive = release.archiveFor(facts);
+        host.stage(archive);
+        host.report("installing skep " + release.version());
+        host.run("install_staged", archive.name());
+      }
+    });
+    hosts.problems().requireNone("the installation is incomplete");
+  }
+
+  /** Creates the cluster on a host, with additional options for {@code skep swarm init}. */
+  void initialize(RemoteHost host, List<String> options) {
+    enroll(host, "creating the cluster", List.of("skep", "swarm", "init"), options);
+  }
+
+  /**
+   * Joins a host.
+   *
+   * @param tokens returns the join token for a role
+   */
+  void join(RemoteHost host, Function<String, JoinToken> tokens) {
+    if (!host.facts().isMember()) {
+      JoinToken token = tokens.apply(role(host));
+      enroll(
+          host,
+          "joining as a " + role(host),
+          List.of("skep_with_secret", token.token(), "swarm", "join"),
+          List.of("--token-stdin", token.address()));
+    }
+  }
+
+  private void enroll(RemoteHost host, String step, List<String> command, List<String> options) {
+    host.report(step);
+    hosts
+        .problems()
+        .attempt(
+            host.facts().login(),
+            () ->
+                host.run(
+                    command,
+                    Stream.concat(Stream.of("--advertise-addr", address(host)), options.stream())
+                        .toList()));
+    hosts.problems().requireNone("skep is installed, but not all hosts have joined");
+  }
+
+  /** Waits until the hosts are healthy nodes and can exchange container traffic. */
+  void verify(Supplier<List<NodeView>> nodes, Supplier<NetworkCheckView> networkCheck) {
+    List<String> names = hosts.all().stream().map(host -> host.facts().hostname()).toList();
+    new ConditionWaiter(invocation, ConditionWaiter.DEFAULT_TIMEOUT)
+        .await(
+            Duration.ZERO,
+            () ->
+                nodes.get().stream()
+                    .filter(node -> names.contains(node.hostname()))
+                    .flatMap(node -> UpgradeRules.unavailability(node).stream())
+                    .findFirst());
+    invocation.out().println("Testing the network between the nodes");
+    invocation.out().flush();
+    Instant deadline = invocation.clock().instant().plus(NETWORK_TIMEOUT);
+    new ConditionWaiter(invocation, ConditionWaiter.DEFAULT_TIMEOUT)
+        .await(
+            Duration.ZERO,
+            () -> {
+              List<NetworkCheckView.Finding> findings =
+                  networkCheck.get().problems().stream()
+                      .filter(finding -> !Collections.disjoint(finding.nodes(), names))
+                      .toList();
+              if (invocation.clock().instant().isAfter(deadline)) {
+                findings.forEach(
+                    finding -> hosts.problems().add(finding.nodes().getFirst(), finding.message()));
+                hosts.problems().requireNone("all hosts have joined, but the network test failed");
+              }
+              return findings.stream().map(NetworkCheckView.Finding::message).findFirst();
+            });
+  }
+
+  /** Returns the context with the SSH addresses of the hosts. */
+  ContextStore.Context addTo(ContextStore.Context context) {
+    ContextStore.Context result = context;
+    for (RemoteHost host : hosts.all()) {
+      boolean manager =
+          host.facts().isMember()
+              ? host.facts().daemon().orElseThrow().role().equals("manager")
+              : isManager.test(host);
+      result = result.withNode(host.facts().hostname(), host.address(), manager);
+    }
+    return result;
+  }
+
+  private Stream<RemoteHost> newHosts() {
+    return hosts.all().stream().filter(host -> !host.facts().isMember());
+  }
+
+  private String address(RemoteHost host) {
+    return preflight.address(host.facts()).orElseThrow();
+  }
+
+  private String role(RemoteHost host) {
+    return isManager.test(host) ? "manager" : "worker";
+  }
+}

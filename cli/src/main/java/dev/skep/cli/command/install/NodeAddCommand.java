@@ -1,0 +1,59 @@
+package dev.skep.cli.command.install;
+
+import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.JoinToken;
+import dev.skep.api.wire.rest.NetworkCheckView;
+import dev.skep.cli.client.DaemonHost;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Implements {@code skep node add}. */
+@Command(name = "add", description = "Install skep on hosts over SSH and join them to the cluster")
+public final class NodeAddCommand extends ClientCommand {
+  @Mixin private JoinOptions options = new JoinOptions();
+  @Mixin private ReleaseOption release = new ReleaseOption();
+
+  @Option(
+      names = "--role",
+      paramLabel = "worker|manager",
+      description = "Role of the new nodes (default: worker)")
+  private String role = "worker";
+
+  @Override
+  public Integer call() {
+    if (!role.matches("worker|manager")) {
+      throw CliException.usage("unknown role " + role + ": use worker or manager");
+    }
+    List<DaemonHost.Ssh> addresses = options.addresses();
+    ReleaseFiles files = release.read(invocation());
+    JoinToken token = daemon().get("/swarm/join-token?role=" + role, JoinToken.class);
+    ClusterView cluster = daemon().get("/cluster", ClusterView.class);
+    NodeInventory inventory = new NodeInventory(this);
+    try (RemoteHosts hosts = new RemoteHosts(addresses, invocation())) {
+      JoinPreflight preflight =
+          new JoinPreflight(
+              hosts.all().stream().map(RemoteHost::facts).toList(),
+              cluster.id(),
+              inventory.nodes(),
+              cluster.dataPathPort(),
+              options.network);
+      HostProvisioner provisioner =
+          new HostProvisioner(invocation(), hosts, files, preflight, _ -> role.equals("manager"));
+      provisioner.check(cluster.encryptNetworks());
+      if (options.dryRun) {
+        return ok();
+      }
+      provisioner.install();
+      hosts.all().forEach(host -> provisioner.join(host, _ -> token));
+      inventory.update(provisioner::addTo);
+      provisioner.verify(
+          inventory::nodes, () -> daemon().get("/network-check", NetworkCheckView.class));
+      hosts.all().forEach(host -> host.report("ready"));
+      return ok();
+    }
+  }
+}

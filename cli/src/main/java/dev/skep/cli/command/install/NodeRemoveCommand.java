@@ -1,0 +1,187 @@
+package dev.skep.cli.command.install;
+
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.VolumeView;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonHost;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ExitCode;
+import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.manifest.ProblemFormatter;
+import dev.skep.cli.command.manifest.WaitOptions;
+import dev.skep.cli.progress.DrainWaiter;
+import dev.skep.cli.progress.PlainDisplay;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * Implements {@code skep node rm}. The node is deleted last, so that a command that was interrupted
+ * can be repeated.
+ */
+@Command(name = "rm", aliases = "remove", description = "Remove one or more nodes from the cluster")
+public final class NodeRemoveCommand extends ClientCommand {
+  @Option(
+      names = {"-f", "--force"},
+      description =
+          "Remove the node even if it is not down, or with --drain, if tasks or volumes depend on it")
+  private boolean force;
+
+  @Option(
+      names = "--drain",
+      description = "First move the node's tasks to other nodes, and demote it if it is a manager")
+  private boolean drain;
+
+  @Option(
+      names = "--uninstall",
+      description = "With --drain, also remove skep and its data from the host over SSH")
+  private boolean uninstall;
+
+  @Option(
+      names = "--ssh",
+      paramLabel = "HOST",
+      description =
+          "SSH address for --uninstall, as [USER@]HOST[:PORT] (default: from the context)")
+  private @Nullable String ssh;
+
+  @Mixin private WaitOptions waitOptions = new WaitOptions();
+
+  @Parameters(paramLabel = "NODE", arity = "1..*", description = "Node name or ID")
+  private List<String> nodes = new ArrayList<>();
+
+  private final NodeInventory inventory = new NodeInventory(this);
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (uninstall && !drain) {
+      throw CliException.usage("--uninstall requires --drain");
+    }
+    if (ssh != null && (!uninstall || nodes.size() > 1)) {
+      throw CliException.usage("--ssh requires --uninstall and a single node");
+    }
+    if (!drain) {
+      return forEachArgument(
+          nodes,
+          node -> {
+            delete(node, force);
+            println(node);
+          });
+    }
+    // Resolve all names first, so that a typo changes nothing.
+    for (String id : nodes.stream().map(name -> get(name).id()).distinct().toList()) {
+      retire(get(id));
+    }
+    return ok();
+  }
+
+  private void retire(NodeView node) throws InterruptedException {
+    List<DaemonHost.Ssh> address =
+        uninstall
+            ? List.of(ssh == null ? inventory.sshAddress(node) : RemoteHost.parse(ssh))
+            : List.of();
+    try (RemoteHosts hosts = new RemoteHosts(address, invocation())) {
+      check(node, hosts);
+      drain(node);
+      ConditionWaiter waiter = new ConditionWaiter(invocation(), ConditionWaiter.DEFAULT_TIMEOUT);
+      if (node.manager() != null) {
+        println(node.hostname() + ": demoting to a worker");
+        waiter.retry(() -> patch(node, "worker", ""));
+        waiter.await(
+            Duration.ZERO,
+            () ->
+                Optional.ofNullable(get(node.id()).manager())
+                    .map(_ -> node.hostname() + " is still a member of the Raft cluster"));
+      }
+      hosts.inParallel(host -> {
+        host.report("uninstalling skep");
+        host.run("purge");
+      });
+      hosts.problems().requireNone("the node is drained, but skep was not uninstalled");
+      waiter.retry(() -> {
+        if (inventory.nodes().stream().anyMatch(other -> other.id().equals(node.id()))) {
+          delete(node.id(), true);
+        }
+      });
+      inventory.update(context -> context.withoutNode(node.hostname()));
+      println(node.hostname() + ": removed");
+    }
+  }
+
+  private void check(NodeView node, RemoteHosts hosts) {
+    HostProblems problems = hosts.problems();
+    if (uninstall && hosts.all().stream().noneMatch(host -> host.facts().isHostOf(node))) {
+      problems.add(
+          node.hostname(),
+          "the node's host was not found at the SSH address; specify it with --ssh, or omit --uninstall");
+    }
+    problems.attempt(
+        node.hostname(),
+        () -> {
+          patch(node, "worker", "?dryRun=true");
+          if (node.self() && daemon().hosts().size() == 1) {
+            throw CliException.failed(
+                "this command is connected to the node; connect to another manager with -H");
+          }
+        });
+    if (!force) {
+      daemon().list("/volumes", VolumeView.class).stream()
+          .filter(volume -> volume.nodeId().equals(node.id()))
+          .forEach(volume ->
+              problems.add(
+                  node.hostname(),
+                  "volume %1$s is bound to this node; run 'skep volume move %1$s NODE', or add --force"
+                      .formatted(volume.name())));
+    }
+    problems.requireChecksPassed();
+  }
+
+  private void drain(NodeView node) throws InterruptedException {
+    println(node.hostname() + ": draining");
+    DrainWaiter waiter =
+        DrainWaiter.beforeDrain(daemon(), node.id(), new PlainDisplay(invocation().out()));
+    printWarnings(patch(node, node.role(), ""));
+    waitOptions.awaitDrain(invocation(), waiter, node.hostname());
+    if (!force && waiter.hasStrandedTasks()) {
+      throw new CliException(
+          ExitCode.NOT_CONVERGED,
+          ("node %1$s was not removed, because some of its tasks cannot run elsewhere; add --force, or"
+                  + " run 'skep node update --availability active %1$s'")
+              .formatted(node.hostname()));
+    }
+  }
+
+  private NodeView get(String reference) {
+    return daemon().get(path(reference) + "?fresh=true", NodeView.Detail.class).node();
+  }
+
+  private Tree patch(NodeView node, String role, String query) {
+    return daemon()
+        .patch(
+            ForceOption.addTo(path(node.id()) + query, force),
+            new NodeView.Patch(role, "drain", Map.of(), List.of()));
+  }
+
+  private void delete(String reference, boolean evenIfUp) {
+    printWarnings(daemon().delete(ForceOption.addTo(path(reference), evenIfUp)));
+  }
+
+  private void printWarnings(Tree response) {
+    ProblemFormatter.printWarnings(
+        RecordMapper.read(response, ChangeReport.class), invocation().err());
+  }
+
+  private static String path(String reference) {
+    return "/nodes/" + DaemonClient.encode(reference);
+  }
+}

@@ -1,0 +1,90 @@
+# The functions that the CLI calls over SSH, in addition to those of install.sh. They run as root.
+# shellcheck shell=sh disable=SC2154
+
+skep() { "$(skep_home)/bin/skep" --socket "$(setting socket /run/skep/skep.sock)" "$@"; }
+
+# Passes $1 on standard input, so that it does not appear in the process list.
+skep_with_secret() { printf '%s\n' "$1" | (shift && skep "$@"); }
+
+skep_json() { # Prints a JSON response without warnings. After a failure, it repeats the query to print the error.
+  response=$(skep "$@" --output json 2> /dev/null) || [ -n "$response" ] || response=$(skep "$@" --output json)
+  printf '%s\n' "$response"
+}
+
+daemon_info() { # Prints the daemon's status as one line of JSON, or an empty line if it does not respond.
+  skep info --output json 2> /dev/null | tr -d '\n'
+  echo
+}
+
+bound_ports() { # Prints the ports of the protocol $1 whose sockets have the state $2. See proc_net(5).
+  cat "/proc/net/$1" "/proc/net/${1}6" 2> /dev/null | awk -v state="$2" '$4 == state { sub(/.*:/, "", $2); print $2 }' |
+    sort -u | while read -r port; do echo "$((0x$port))/$1"; done
+}
+
+configured_port() { setting "$1" '' | sed -n 's/.*:\([0-9][0-9]*\)$/\1/p' | grep . || echo "$2"; }
+
+facts() { # Prints the KEY=VALUE lines that HostFacts reads. Changes nothing.
+  check | sed 's/^/problem=/'
+  usable_formats | sed 's/^/format=/'
+  { bound_ports tcp 0A; bound_ports udp 07; } | sed 's/^/bound=/'
+  # Skip the devices of container runtimes.
+  ip -o -4 address show up scope global 2> /dev/null |
+    awk '$2 !~ /^(docker|br-|skep|virbr|cni|flannel|veth)/ { sub(/\/.*/, "", $4); print "address=" $2 " " $4 }'
+  echo "$ssh_connection" | awk '{ print "ssh-address=" $3 }'
+  echo "hostname=$(uname -n)"
+  echo "architecture=$(architecture)"
+  echo "socket=$(setting socket /run/skep/skep.sock)"
+  echo "manager-port=$(configured_port listen-addr 2377)"
+  echo "manager-port=$(configured_port raft-addr 2378)"
+  if has_engine; then echo 'engine=true'; fi
+  if [ -d "$(setting data-dir /var/lib/skep)/member" ]; then echo 'member=true'; fi
+  echo "daemon=$(daemon_info)"
+}
+
+# Prints each ADDRESS:PORT argument that this host cannot reach. A refused connection shows that the port is reachable.
+unreachable() {
+  has bash || return 0
+  for target in "$@"; do
+    # shellcheck disable=SC2016
+    { error=$(timeout 4 bash -c 'exec 4<> "/dev/tcp/$0/$1"' "${target%:*}" "${target##*:}" 2>&1) ||
+      case $error in *refused*) ;; *) echo "$target" ;; esac } &
+  done
+  wait
+}
+
+is_staged() { if matches_checksum "$staging/$1" "$2"; then echo true; fi; }
+
+receive() { # Saves the upload as the archive $1, if it has the checksum $2. Its size is $3 bytes.
+  rm -rf "${staging:?}"/*
+  mkdir -p "$staging"
+  partial=$staging/partial.$$
+  trap 'rm -f "$partial"' EXIT
+  quietly dd of="$partial" bs=64k count="$3" iflag=count_bytes,fullblock status=none <&3
+  matches_checksum "$partial" "$2" || fail "the copy of $1 does not match its checksum"
+  mv "$partial" "$staging/$1"
+}
+
+validate_staged() {
+  lock
+  validate "$staging/$1"
+}
+
+prepare() {
+  lock
+  install_dependencies
+  grant_access "$login_user"
+}
+
+install_staged() { # $1 is the name of the archive, and $2 is the unlock key if the cluster uses autolock.
+  lock
+  install_archive "$staging/$1"
+  if [ -n "${2:-}" ] && [ "$(skep info --format '{{.Swarm.LocalNodeState}}')" = locked ]; then
+    skep_with_secret "$2" swarm unlock
+  fi
+  rm -f "$staging/$1"
+}
+
+purge() {
+  lock
+  uninstall --purge
+}
