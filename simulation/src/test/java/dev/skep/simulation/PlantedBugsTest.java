@@ -53,7 +53,8 @@ class PlantedBugsTest {
 
   @Test
   @Tag("soak")
-  void simulationDetectsEveryBug() throws IOException, InterruptedException {
+  void simulationDetectsEveryBug()
+      throws IOException, InterruptedException, ReflectiveOperationException {
     List<String> survivors = new ArrayList<>();
     for (PlantedBug bug : selectedBugs()) {
       long start = System.nanoTime();
@@ -66,8 +67,15 @@ class PlantedBugsTest {
           found.isEmpty() ? "SURVIVED " + SEEDS + " seeds" : "seed " + found);
       if (found.isEmpty()) {
         survivors.add(bug.name() + ": " + bug.effect());
+        continue;
+      }
+      long seed = Long.parseLong(found.substring(0, found.indexOf(':')));
+      if (Simulation.run(seed, Trace.DEFAULT_LIMIT, FailingSeedSearch.scenario(bug.simulation()))
+          .violation()
+          .isPresent()) {
+        survivors.add(bug.name() + ": seed " + seed + " also fails without the bug");
       } else if (RECORD) {
-        bug.recordSeed(Long.parseLong(found.substring(0, found.indexOf(':'))));
+        bug.recordSeed(seed);
       }
     }
     assertThat(survivors).isEmpty();

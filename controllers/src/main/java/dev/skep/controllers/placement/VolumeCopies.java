@@ -56,7 +56,8 @@ public final class VolumeCopies {
 
   /**
    * Returns the node under which the bound host has joined the cluster again, provided that the
-   * host still has the volume. Returns empty if there is no such node or more than one.
+   * host still has the volume. Returns empty if there is no such node, more than one, or if it is
+   * down.
    */
   public static Optional<Node> successor(ClusterState state, Volume volume) {
     if (volume.node() == null) {
@@ -74,7 +75,8 @@ public final class VolumeCopies {
                     .map(old -> isNewIdentity(node, old))
                     .orElse(node.meta().createdAt().isAfter(volume.meta().createdAt())))
             .toList();
-    return successors.size() == 1 ? Optional.of(successors.getFirst()) : Optional.empty();
+    // A successor that is down may be an abandoned join, from which the binding could not return.
+    return successors.stream().filter(node -> successors.size() == 1 && !node.isDown()).findFirst();
   }
 
   private static boolean isNewIdentity(Node node, Node old) {

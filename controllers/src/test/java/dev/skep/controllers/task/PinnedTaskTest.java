@@ -169,6 +169,20 @@ class PinnedTaskTest {
     assertThat(cluster.volume("data").node()).isEqualTo(Samples.id("b"));
   }
 
+  @Test
+  void newNodeTakesOverOnlyWhenItIsUp() {
+    fixture.node("b", Node.State.DOWN).advanceTime(MINUTE);
+    joinAsB();
+    fixture.node("again", Node.State.DOWN);
+    cluster.hasVolumes("again", "data");
+    cluster.settle();
+    assertThat(cluster.volume("data").node()).isEqualTo(Samples.id("b"));
+
+    fixture.node("again", Node.State.READY);
+    cluster.settle();
+    assertThat(cluster.volume("data").node()).isEqualTo(Samples.id("again"));
+  }
+
   private void joinAsB() {
     fixture.node("again", node -> node.withMeta(node.meta().withName("b")));
   }
