@@ -15,7 +15,7 @@ if not exist "%SKEP_JAVA%" goto missing
 
 :run
 rem Java 8 must accept these options, so that the JAR can report the outdated version.
-"%SKEP_JAVA%" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Xmx512m -jar "%~dp0..\lib\skep.jar" %*
+"%SKEP_JAVA%" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Xmx512m -XX:+IgnoreUnrecognizedVMOptions -Xlog:all=off:stdout -Xlog:all=error:stderr -jar "%~dp0..\lib\skep.jar" %*
 exit /b %ERRORLEVEL%
 
 :missing

@@ -90,6 +90,12 @@ class DistributionIT {
       assertThat(run(skep(unpacked, "swarm", "init", socket), 1))
           .contains("already part of a swarm");
 
+      assertThat(
+              run(
+                  List.of(
+                      "env", "JAVA_TOOL_OPTIONS=-Xlog:gc", unpacked + "/bin/skep", "--version")))
+          .as("JVM log messages in the output")
+          .doesNotContain("Using Serial");
       assertPortableCliWorks(socket);
     }
     assertThat(loaded(workerClassLog, "io.atomix.")).isEmpty();

@@ -205,9 +205,10 @@ class ClusterLifecycleIT {
 
     succeeds("skep node rm --drain --uninstall node-4 node-1");
 
-    assertThat(succeeds("skep node ls --format '{{.Hostname}}'; skep context ls")).doesNotContain("node-1", "node-4");
+    assertThat(succeeds("skep node ls --format '{{.Hostname}}'; skep context ls"))
+        .doesNotContain("node-1", "node-4");
     succeeds("skep wait node");
-assertThat(succeeds("curl -fsS node-2:8080")).isEqualTo("hello");
+    assertThat(succeeds("curl -fsS node-2:8080")).isEqualTo("hello");
     for (int host : List.of(1, 4)) {
       assertThat(skepFiles(host)).isEmpty();
       assertThat(hosts.root(host, "ip link; nft list ruleset; docker ps -a"))
