@@ -124,8 +124,10 @@ class ClusterLifecycleIT {
             + " echo DisableForwarding yes >> /etc/ssh/sshd_config; systemctl restart ssh");
     succeeds("mkdir tarballs; ln -s /test/release/{SHA256SUMS,*.tar.gz} tarballs");
 
-    assertThat(succeeds(ADD)).contains("installing the Docker Engine", "node-4: ready");
-    assertThat(succeeds(ADD)).contains("already a worker");
+    hosts.root(4, "iptables -I INPUT -p udp -j DROP");
+    assertThat(fails(ADD)).contains("installing the Docker Engine", "the network test failed");
+    hosts.root(4, "iptables -D INPUT -p udp -j DROP");
+    assertThat(succeeds(ADD)).contains("already a worker", "node-4: ready");
     succeeds("skep service scale app_web=4");
     assertThat(hosts.root(4, "docker ps")).contains("app_web");
   }
@@ -202,6 +204,11 @@ class ClusterLifecycleIT {
   void removesWorkerAndManagerWithoutLeavingAnything() {
     assertThat(fails("skep node rm --drain --uninstall --ssh node-2 node-4"))
         .contains("nothing was changed");
+
+    hosts.root(1, "apt-mark hold skep");
+    assertThat(fails("skep node rm --drain --uninstall node-1"))
+        .contains("nothing was changed", "on hold");
+    hosts.root(1, "apt-mark unhold skep");
 
     succeeds("skep node rm --drain --uninstall node-4 node-1");
 

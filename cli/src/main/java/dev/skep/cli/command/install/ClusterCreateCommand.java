@@ -95,6 +95,7 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
               host -> managerLogins.contains(host.facts().login()));
       provisioner.check(encryptNetworks);
       if (options.dryRun) {
+        println(HostProblems.DRY_RUN_PASSED);
         return ok();
       }
       provisioner.install();

@@ -71,6 +71,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
               "will change from skep %s to %s"
                   .formatted(node.host().skepVersion(), files.version())));
       if (dryRun) {
+        println(HostProblems.DRY_RUN_PASSED);
         return ok();
       }
       hosts.inParallel(host -> {

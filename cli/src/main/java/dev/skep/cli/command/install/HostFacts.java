@@ -70,6 +70,15 @@ record HostFacts(String login, Duration clockOffset, Map<String, List<String>> v
     return values.containsKey("engine");
   }
 
+  boolean isEngineStopped() {
+    return values.containsKey("engine-stopped");
+  }
+
+  /** Returns whether the host has settings or data that a release could reject. */
+  boolean hasPreviousFiles() {
+    return values.containsKey("previous-files");
+  }
+
   /** Returns whether the host has a node identity, even if its daemon is stopped. */
   boolean isMember() {
     return values.containsKey("member");

@@ -10,6 +10,8 @@ import java.util.TreeMap;
 
 /** Collects the problems of several hosts, so that they are reported together. Thread-safe. */
 final class HostProblems {
+  static final String DRY_RUN_PASSED = "The checks passed. Nothing was changed (dry run).";
+
   private final Map<String, Set<String>> byHost = new TreeMap<>(NaturalOrder.ORDER);
 
   synchronized void add(String host, String problem) {

@@ -9,11 +9,11 @@ import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.cli.command.base.Invocation;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -38,8 +38,8 @@ record HostProvisioner(
           .map(Cidr::parse)
           .toList();
 
-  /** Time for new nodes to set up their tunnels. */
-  private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(10);
+  /** A network test can fail once while the other nodes add their tunnels to a new node. */
+  private static final int MAX_NETWORK_TESTS = 3;
 
   /** Runs all checks and prints the plan, without changing a host. */
   void check(boolean encrypted) {
@@ -64,6 +64,10 @@ record HostProvisioner(
           host.facts().isMember()
               ? "already a " + host.facts().daemon().orElseThrow().role() + " of this cluster"
               : "will join as a %s with the address %s".formatted(role(host), address(host)));
+      if (!host.facts().hasEngine() || host.facts().isEngineStopped()) {
+        host.report(
+            "will " + (host.facts().hasEngine() ? "start" : "install") + " the Docker Engine");
+      }
     }
     boolean exposed =
         newHosts()
@@ -123,6 +127,9 @@ record HostProvisioner(
           && !facts.daemon().map(DaemonInfo::version).equals(Optional.of(release.version()))) {
         ReleaseFiles.Archive archive = release.archiveFor(facts);
         host.stage(archive);
+        if (facts.hasPreviousFiles()) {
+          host.run("validate_staged", archive.name());
+        }
         host.report("installing skep " + release.version());
         host.run("install_staged", archive.name());
       }
@@ -178,16 +185,23 @@ record HostProvisioner(
                     .findFirst());
     invocation.out().println("Testing the network between the nodes");
     invocation.out().flush();
-    Instant deadline = invocation.clock().instant().plus(NETWORK_TIMEOUT);
+    AtomicInteger tests = new AtomicInteger();
     new ConditionWaiter(invocation, ConditionWaiter.DEFAULT_TIMEOUT)
         .await(
             Duration.ZERO,
             () -> {
+              NetworkCheckView check = networkCheck.get();
+              // A node is skipped until it has tunnels, so its problems are not known yet.
+              for (NetworkCheckView.Finding skipped : check.skipped()) {
+                if (check.nodes() > 1 && names.containsAll(skipped.nodes())) {
+                  return Optional.of(skipped.nodes().getFirst() + ": " + skipped.message());
+                }
+              }
               List<NetworkCheckView.Finding> findings =
-                  networkCheck.get().problems().stream()
+                  check.problems().stream()
                       .filter(finding -> !Collections.disjoint(finding.nodes(), names))
                       .toList();
-              if (invocation.clock().instant().isAfter(deadline)) {
+              if (tests.incrementAndGet() == MAX_NETWORK_TESTS) {
                 findings.forEach(
                     finding -> hosts.problems().add(finding.nodes().getFirst(), finding.message()));
                 hosts.problems().requireNone("all hosts have joined, but the network test failed");

@@ -45,6 +45,7 @@ public final class NodeAddCommand extends ClientCommand {
           new HostProvisioner(invocation(), hosts, files, preflight, _ -> role.equals("manager"));
       provisioner.check(cluster.encryptNetworks());
       if (options.dryRun) {
+        println(HostProblems.DRY_RUN_PASSED);
         return ok();
       }
       provisioner.install();

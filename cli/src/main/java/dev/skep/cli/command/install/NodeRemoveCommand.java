@@ -120,6 +120,10 @@ public final class NodeRemoveCommand extends ClientCommand {
 
   private void check(NodeView node, RemoteHosts hosts) {
     HostProblems problems = hosts.problems();
+    hosts.inParallel(host ->
+        host.run("check_package")
+            .lines()
+            .forEach(problem -> problems.add(node.hostname(), problem)));
     if (uninstall && hosts.all().stream().noneMatch(host -> host.facts().isHostOf(node))) {
       problems.add(
           node.hostname(),

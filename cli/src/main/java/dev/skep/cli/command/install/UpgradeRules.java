@@ -79,10 +79,10 @@ final class UpgradeRules {
                     && !isManager(other)
                     && isDowngrade(other, version)
                 : isManager(other) && !isDowngrade(other, version))
-        .findFirst()
-        .map(other ->
-            "a worker must not be newer than a manager; include %s, which runs skep %s"
-                .formatted(other.hostname(), other.host().skepVersion()));
+        .map(NodeView::hostname)
+        .sorted(NaturalOrder.ORDER)
+        .reduce((left, right) -> left + ", " + right)
+        .map(names -> "a worker must not be newer than a manager; also list " + names);
   }
 
   /**

@@ -67,6 +67,10 @@ skep_home() { if [ "$(installed_format)" = deb ]; then echo /usr/lib/skep; else 
 
 has_engine() { has dockerd || [ -S /var/run/docker.sock ] || [ -n "$(setting engine '')" ]; }
 
+is_engine_stopped() { [ -z "$(setting engine '')" ] && has dockerd && ! systemctl --quiet is-active docker; }
+
+has_previous_files() { [ -s $config ] || [ -d /var/lib/skep ]; }
+
 has_nftables() { ldconfig -p | grep -q 'libnftables\.so\.1 '; }
 
 has_module() { # Tests for the kernel module $1. If it is built in, the kernel has the symbol $2.
@@ -90,6 +94,12 @@ check_engine() {
   fi
 }
 
+check_package() {
+  case $(dpkg-query --show --showformat '${Status}' skep 2> /dev/null) in
+    hold*) echo "the skep package is on hold; run 'apt-mark unhold skep'" ;;
+  esac
+}
+
 check() { # Prints one line for each requirement that this host does not meet. Changes nothing.
   if [ "$(uname -s)" != Linux ]; then
     echo "skep nodes require Linux, but this host runs $(uname -s)"
@@ -105,6 +115,7 @@ check() { # Prints one line for each requirement that this host does not meet. C
   has_module vxlan vxlan_xmit || echo "the kernel does not support VXLAN; $hint"
   has_nftables || has apt-get || has dnf || echo 'libnftables.so.1 is missing; install nftables'
   check_engine
+  check_package
   check_disk
 }
 
@@ -202,6 +213,7 @@ grant_access() { # Adds the user $1 to the group of the daemon's socket.
 }
 
 uninstall() { # With the argument --purge, also deletes the node's data and settings.
+  [ -z "$(check_package)" ] || fail "$(check_package)"
   data=$(setting data-dir /var/lib/skep)
   if [ -e "$(skep_home)/bin/skepd" ]; then
     systemctl disable --now skepd 2> /dev/null || true
@@ -242,8 +254,9 @@ install_release() { # $1 is the user who gets access to the socket.
   require_suitable_host
   archive=$(find_archive "$(cd "$(dirname "$0")" && pwd)")
   lock
-  [ -z "$(installed_format)" ] || validate "$archive" > /dev/null
+  if has_previous_files; then validate "$archive" > /dev/null; fi
   has_engine || echo 'Installing the Docker Engine'
+  if is_engine_stopped; then echo 'Starting the Docker Engine'; fi
   install_dependencies
   grant_access "$1"
   echo "Installing ${archive##*/}"

@@ -37,6 +37,8 @@ facts() { # Prints the KEY=VALUE lines that HostFacts reads. Changes nothing.
   echo "manager-port=$(configured_port listen-addr 2377)"
   echo "manager-port=$(configured_port raft-addr 2378)"
   if has_engine; then echo 'engine=true'; fi
+  if is_engine_stopped; then echo 'engine-stopped=true'; fi
+  if has_previous_files; then echo 'previous-files=true'; fi
   if [ -d "$(setting data-dir /var/lib/skep)/member" ]; then echo 'member=true'; fi
   echo "daemon=$(daemon_info)"
 }
@@ -52,7 +54,11 @@ unreachable() {
   wait
 }
 
-is_staged() { if matches_checksum "$staging/$1" "$2"; then echo true; fi; }
+is_staged() {
+  # The installation of an interrupted command may still be running, and deletes the archive when it ends.
+  lock
+  if matches_checksum "$staging/$1" "$2"; then echo true; fi
+}
 
 receive() { # Saves the upload as the archive $1, if it has the checksum $2. Its size is $3 bytes.
   rm -rf "${staging:?}"/*
