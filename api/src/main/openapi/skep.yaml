@@ -1056,6 +1056,26 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/ChangeReport" }
         default: { $ref: "#/components/responses/Error" }
+  /nodes/{ref}/planned-restart:
+    post:
+      tags: [nodes]
+      operationId: announceNodeRestart
+      summary: Announce a restart of a node's daemon
+      description: For three minutes, the node keeps its tasks without heartbeats, unless its host stops replying to pings.
+      parameters:
+        - $ref: "#/components/parameters/NodeRef"
+      responses:
+        "200": { $ref: "#/components/responses/Changes" }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [nodes]
+      operationId: endNodeRestart
+      summary: End a planned restart
+      parameters:
+        - $ref: "#/components/parameters/NodeRef"
+      responses:
+        "200": { $ref: "#/components/responses/Changes" }
+        default: { $ref: "#/components/responses/Error" }
   /sets:
     get:
       tags: [sets]

@@ -112,7 +112,8 @@ final class SyntheticCluster {
         description,
         null,
         new Node.Status(Node.State.READY, "", "10.0.0.1"),
-        null);
+        null,
+        false);
   }
 
   static String serviceName(int number) {

@@ -83,7 +83,8 @@ class PlanSizeTest {
             Node.Description.unknown(name),
             null,
             new Node.Status(Node.State.READY, "", "10.0.0.1"),
-            null));
+            null,
+            false));
   }
 
   private static ClusterState state(List<Mutation> mutations) {

@@ -152,7 +152,21 @@ public final class NodeAdmission {
         desired.description(),
         desired.role() == Node.Role.MANAGER ? desired.manager().orElse(null) : null,
         Node.Status.unknown(),
-        desired.role() == Node.Role.MANAGER ? null : desired.manager().orElse(null));
+        desired.role() == Node.Role.MANAGER ? null : desired.manager().orElse(null),
+        false);
+  }
+
+  /** Announces that skepd on a node will restart, or ends that announcement. */
+  public static AdmittedRequest setRestarting(
+      ClusterState state, Request request, String reference, boolean restarting) {
+    Node node = ObjectLookup.node(state, reference);
+    TransactionBuilder tx = new TransactionBuilder(request, "cluster upgrade");
+    // A repeated announcement is also written, because that starts a new grace period.
+    if (restarting || node.restarting()) {
+      tx.update(node, node.withRestarting(restarting), false, List.of());
+      tx.event(node, "NodeUpdated", "planned restart " + (restarting ? "announced" : "ended"));
+    }
+    return tx.build();
   }
 
   /** Changes a node's role, availability or labels. */

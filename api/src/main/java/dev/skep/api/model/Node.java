@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param status the status observed by the managers
  * @param standby the addresses that a worker would use as a manager if it were promoted, or null
  *     for a manager
+ * @param restarting whether an administrator has announced a restart of skepd, which extends the
+ *     node's grace period for a limited time after the last update of its spec
  */
 @Withers
 public record Node(
@@ -34,7 +36,8 @@ public record Node(
     Description description,
     @Nullable Manager manager,
     Status status,
-    @Nullable Manager standby)
+    @Nullable Manager standby,
+    boolean restarting)
     implements Resource, NodeBuilder.With {
   /**
    * Returns the address that receives container traffic from other nodes, or an empty string if the

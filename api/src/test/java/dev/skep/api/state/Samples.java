@@ -68,7 +68,8 @@ public final class Samples {
         description,
         new Node.Manager("10.0.0.1:2377", "10.0.0.1:2378"),
         new Node.Status(Node.State.READY, "", "10.0.0.1"),
-        null);
+        null,
+        false);
   }
 
   public static ServiceSpec spec(String name, long replicas, PublishedPort... ports) {

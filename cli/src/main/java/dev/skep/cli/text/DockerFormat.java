@@ -1,6 +1,7 @@
 package dev.skep.cli.text;
 
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.PushedImage;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.List;
@@ -40,7 +41,11 @@ public final class DockerFormat {
    * Returns an image reference without its digest, or the full reference if truncation is disabled.
    */
   public static String image(String image, boolean noTrunc) {
-    return noTrunc ? image : ImageName.of(image).tagged();
+    return noTrunc
+        ? image
+        : PushedImage.parse(image)
+            .map(PushedImage::displayName)
+            .orElseGet(() -> ImageName.of(image).tagged());
   }
 
   /** Formats a byte count with at most four significant digits, for example {@code 23.54GiB}. */

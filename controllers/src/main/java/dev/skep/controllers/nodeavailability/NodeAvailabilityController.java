@@ -52,6 +52,12 @@ public final class NodeAvailabilityController
   public static final Duration REACHABLE_HOST_GRACE = Duration.ofSeconds(15);
 
   /**
+   * How long after the announcement of a restart a node can be without heartbeats, unless its host
+   * has failed. It allows for installing a package and starting skepd on an overloaded host.
+   */
+  private static final Duration PLANNED_RESTART_GRACE = Duration.ofMinutes(3);
+
+  /**
    * How long a node's engine can be unavailable before the node is marked down. It allows for an
    * engine restart with live restore, during which the containers keep running.
    */
@@ -65,6 +71,7 @@ public final class NodeAvailabilityController
   private static final String LEASE_EXPIRED = "heartbeat failure";
   private static final String SESSION_ENDED = "node is currently trying to find new manager";
   private static final String DAEMON_SILENT = "skepd is not responding, but its host is reachable";
+  private static final String RESTARTING = "skepd is restarting as planned";
   private static final String FLAPPING =
       "node is flapping; no new tasks until its connection is stable";
   private static final String GRACE_PERIOD_EXPIRED =
@@ -347,11 +354,20 @@ public final class NodeAvailabilityController
       end =
           latest(end, latest(reachable.get().silentSince(), graceStart).plus(REACHABLE_HOST_GRACE));
     }
+    Instant restartDeadline = node.meta().updatedAt().plus(PLANNED_RESTART_GRACE);
+    boolean restarting =
+        node.restarting()
+            && now.isBefore(restartDeadline)
+            && view.probe().map(HostProbe::reachable).orElse(true);
+    if (restarting) {
+      end = latest(end, restartDeadline);
+    }
+    String message = restarting ? RESTARTING : DAEMON_SILENT;
     if (now.isBefore(end)) {
       Plan interim =
-          node.status().message().equals(DAEMON_SILENT)
+          node.status().message().equals(message)
               ? Plan.empty()
-              : transition(node, Node.State.DISCONNECTED, "NodeDisconnected", DAEMON_SILENT);
+              : transition(node, Node.State.DISCONNECTED, "NodeDisconnected", message);
       return interim.withRequeueAt(Optional.of(end));
     }
     if (!hadQuorumAt(view, end)) {

@@ -182,4 +182,20 @@ class NodeGracePeriodsTest {
     heartbeatAt(2, "");
     assertThat(message()).isEmpty();
   }
+
+  @Test
+  void plannedRestartGetsThreeMinutes() {
+    fixture.put(fixture.node("a").withRestarting(true));
+    assertThat(stateAt(20)).isEqualTo(Node.State.DISCONNECTED);
+    probe(true);
+    assertThat(stateAt(179)).isEqualTo(Node.State.DISCONNECTED);
+    assertThat(stateAt(180)).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
+  void plannedRestartDoesNotHideHostFailure() {
+    fixture.put(fixture.node("a").withRestarting(true));
+    probe(false);
+    assertThat(stateAt(3)).isEqualTo(Node.State.DOWN);
+  }
 }

@@ -95,4 +95,14 @@ public final class NodeOperations {
         .submit(FeatureLevelAdmission::raise)
         .thenApply(result -> InfoViews.versions(result.committed().state()));
   }
+
+  /** Announces that skepd on a node will restart, or ends that announcement. */
+  public CompletionStage<ChangeReport> setRestarting(String ref, boolean restarting) {
+    return authorizer
+        .change()
+        .commitOrPreview(
+            false,
+            (state, request) -> NodeAdmission.setRestarting(state, request, ref, restarting),
+            List.of());
+  }
 }

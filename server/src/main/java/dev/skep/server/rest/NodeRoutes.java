@@ -2,6 +2,7 @@ package dev.skep.server.rest;
 
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.PATCH;
+import static io.vertx.core.http.HttpMethod.POST;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.node.NodeUpdate;
@@ -35,6 +36,14 @@ final class NodeRoutes {
                     context.self(),
                     context.alarms())),
         new Command(PATCH, "/nodes/{ref}", NodeRoutes::update),
+        new Command(
+            POST,
+            "/nodes/{ref}/planned-restart",
+            context -> context.ops().nodes().setRestarting(nodeRef(context), true)),
+        new Command(
+            DELETE,
+            "/nodes/{ref}/planned-restart",
+            context -> context.ops().nodes().setRestarting(nodeRef(context), false)),
         new Command(
             DELETE,
             "/nodes/{ref}",

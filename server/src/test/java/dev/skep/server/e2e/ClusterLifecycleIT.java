@@ -148,6 +148,11 @@ class ClusterLifecycleIT {
   @Order(6)
   void upgradesAndDowngradesUnderLoad() {
     succeeds("skep swarm update --autolock > /dev/null");
+    // This restart takes longer than the grace period for an unplanned one.
+    hosts.root(
+        4,
+        "cd /etc/systemd/system; mkdir skepd.service.d;"
+            + " printf '[Service]\\nExecStartPre=sleep 16\\n' > skepd.service.d/slow.conf");
     List<String> before = containers();
     CompletableFuture<ExecResult> load = CompletableFuture.supplyAsync(() -> hosts.ann(LOAD));
     try {
@@ -158,6 +163,7 @@ class ClusterLifecycleIT {
       assertThat(succeeds(DOWNGRADE)).contains("All nodes run skep " + SkepVersion.current());
     } finally {
       succeeds("touch stop");
+      hosts.root(4, "rm -r /etc/systemd/system/skepd.service.d");
       load.join().orThrow();
     }
 

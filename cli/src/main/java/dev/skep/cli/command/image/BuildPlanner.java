@@ -80,7 +80,7 @@ record BuildPlanner(Set<String> architectures, Environment variables, FileSystem
       default ->
           throw invalid(
               value,
-              "'build.%s' is not supported; remove it, or build the image yourself and use 'skep image push'"
+              "'build.%s' is not supported; check its spelling, remove it, or build the image yourself and use 'skep image push'"
                   .formatted(key));
     };
   }

@@ -5,6 +5,7 @@ import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.UnlockKeyView;
+import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
@@ -165,6 +166,14 @@ final class ClusterUpgradeCommand extends ClientCommand {
                 .formatted(files.version(), node.host().skepVersion()));
       }
     });
+    if (selection.isEmpty()) {
+      skipped.stream()
+          .filter(node -> pending(node, files.version()).isPresent())
+          .forEach(node ->
+              problems.add(
+                  node.hostname(),
+                  "the node's host was not reached; list its SSH address, or list only the other nodes"));
+    }
     plan.keySet().stream()
         .findFirst()
         .ifPresent(first ->
@@ -188,6 +197,9 @@ final class ClusterUpgradeCommand extends ClientCommand {
     waiter.await(Duration.ZERO, () -> UpgradeRules.quorumProblem(node.id(), inventory.nodes()));
     Set<String> healthy =
         services(HealthView.HEALTHY).map(ServiceView::id).collect(Collectors.toSet());
+    // Without the announcement, a slow restart would make the cluster replace the node's tasks.
+    String plannedRestart = "/nodes/" + DaemonClient.encode(node.id()) + "/planned-restart";
+    waiter.retry(() -> daemon().post(plannedRestart));
     host.report("installing skep " + archive.version());
     // The host also unlocks the manager, so that a lost connection does not leave it locked.
     host.run("install_staged", archive.name(), UpgradeRules.isManager(node) ? unlockKey : "");
@@ -213,6 +225,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
                         .map(service ->
                             "service %s became degraded: %s"
                                 .formatted(service.name(), service.health().message()))));
+    waiter.retry(() -> daemon().delete(plannedRestart));
     host.report("healthy");
   }
 
