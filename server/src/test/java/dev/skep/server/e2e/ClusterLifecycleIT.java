@@ -216,7 +216,8 @@ class ClusterLifecycleIT {
         .contains("nothing was changed", "on hold");
     hosts.root(1, "apt-mark unhold skep");
 
-    succeeds("skep node rm --drain --uninstall node-4 node-1");
+    assertThat(succeeds("skep node rm --drain --uninstall node-4 node-1"))
+        .contains("with two managers");
 
     assertThat(succeeds("skep node ls --format '{{.Hostname}}'; skep context ls"))
         .doesNotContain("node-1", "node-4");

@@ -82,6 +82,11 @@ public final class NodeRemoveCommand extends ClientCommand {
     for (String id : nodes.stream().map(name -> get(name).id()).distinct().toList()) {
       retire(get(id));
     }
+    if (inventory.nodes().stream().filter(UpgradeRules::isManager).count() == 2) {
+      invocation()
+          .printNotice(
+              "warning: with two managers, the failure of either one breaks the quorum; promote or add a third");
+    }
     return ok();
   }
 
