@@ -101,6 +101,7 @@ class WritersTest {
           "Node.availability",
           "Node.manager",
           "Node.standby",
+          "Node.restarting",
           "Service.revision",
           "Service.previousRevision",
           "Service.number",
