@@ -35,7 +35,8 @@ class ClusterLifecycleIT {
         until [ -e stop ]; do curl -fsS -m 5 node-$node:8080 >> responses 2>> failures || true; sleep 0.1; done &
       done
       until [ -e stop ]; do
-        if echo data | skep config create write-$((++n)) -; then echo write-$n >> acknowledged; fi
+        n=$((n + 1))
+        if echo data | skep config create write-$n -; then echo write-$n >> acknowledged; fi
         sleep 1
       done
       wait

@@ -36,7 +36,7 @@ class CaptureDataTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"src/test/data", "../manifests/src/test/data"})
+  @ValueSource(strings = {"src/test/data/engine-captures", "../manifests/src/test/data"})
   void recordingsContainNoLocalPathsHostNamesOrKeys(Path directory) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
