@@ -23,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 
@@ -158,13 +159,19 @@ final class Chromium implements AutoCloseable {
   /** Opens the dashboard and waits until it has rendered a view. */
   void open(String address) {
     call("Page.navigate", Map.of("url", Tree.of(address)));
+    // Chromium rejects a reload during a navigation, so it stays due until it is accepted.
+    AtomicBoolean reloadDue = new AtomicBoolean();
     Awaitility.await("the page")
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(100))
-        .ignoreExceptionsMatching(Chromium::isCausedByNavigation)
+        .ignoreExceptionsMatching(error ->
+            isCausedByNavigation(error)
+                || String.valueOf(error.getMessage()).contains("Not attached to an active page"))
         .until(() -> {
-          if (console.removeIf(it -> it.contains(NETWORK_CHANGED_ERROR))) {
+          if (console.removeIf(it -> it.contains(NETWORK_CHANGED_ERROR)) || reloadDue.get()) {
+            reloadDue.set(true);
             call("Page.reload", Map.of());
+            reloadDue.set(false);
           }
           return evaluate("Boolean(document.querySelector('main h1'))").isTrue();
         });
