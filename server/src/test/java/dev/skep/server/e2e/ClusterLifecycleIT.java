@@ -61,7 +61,7 @@ class ClusterLifecycleIT {
         1,
         "mount -t tmpfs -o size=20m tmpfs /var/cache; iptables -I INPUT -p tcp --dport 2377 -j DROP");
     hosts.root(2, "systemd-run --unit occupy busybox httpd -f -p 2378; hostname node-1");
-    hosts.root(3, "mv /etc/sudoers.d/ann /root");
+    hosts.root(3, "mv /etc/sudoers.d/ann /srv");
     succeeds(
         "cp .ssh/known_hosts known; ssh-keygen -R node-4; echo node-4 $(cat .ssh/*.pub) >> .ssh/known_hosts");
     succeeds("mkdir damaged; cp release/{SHA256SUMS,*.deb} damaged; truncate -s 1M damaged/*.deb");
@@ -70,7 +70,7 @@ class ClusterLifecycleIT {
 
     hosts.root(1, "umount /var/cache; iptables -D INPUT 1");
     hosts.root(2, "systemctl stop occupy; hostname node-2");
-    hosts.root(3, "mv /root/ann /etc/sudoers.d");
+    hosts.root(3, "mv /srv/ann /etc/sudoers.d");
     succeeds("cp known .ssh/known_hosts");
     assertThat(error)
         .contains(
