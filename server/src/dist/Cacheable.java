@@ -29,6 +29,8 @@ import java.util.jar.Manifest;
  *       digest of every entry on the heap. Nothing checks the signers of JARs on the classpath.
  *   <li>Hides the Bouncy Castle security provider from Netty, which would instantiate it and load
  *       900 more classes. Only Git sources need the provider, for Ed25519 keys.
+ *   <li>Removes the service registrations of security providers. The JDK instantiates them all when
+ *       it searches for one of its own providers that the minimal runtime omits.
  *   <li>Adds stack maps to picocli's classes. They are compiled for Java 5 and have no stack maps,
  *       which prevents the JVM from caching them.
  * </ul>
@@ -40,6 +42,7 @@ final class Cacheable {
     for (Path jar : list(Path.of(arguments[0]), "*.jar")) {
       try (FileSystem content = FileSystems.newFileSystem(jar)) {
         unsign(content);
+        Files.deleteIfExists(content.getPath("META-INF/services/java.security.Provider"));
         hideProvider(list(content.getPath("io/netty/handler/ssl/util"), "BouncyCastleUtil*.class"));
         addStackMaps(jar, list(content.getPath("picocli"), "*.class"));
       }

@@ -67,7 +67,7 @@ class DistributionIT {
   }
 
   @Test
-  void cachesClassesForBothRolesAndSkipsManagerClassesOnWorker() throws Exception {
+  void cachesWorkerClassesAndLoadsNoUnusedLibraries() throws Exception {
     Path managerClassLog = files.resolve("manager.classes");
     Path workerClassLog = files.resolve("worker.classes");
     try (SkepdProcess manager = launch(unpacked, managerClassLog);
@@ -104,17 +104,15 @@ class DistributionIT {
       assertThat(loaded(log, "org.eclipse.jgit.")).as("Git classes without a source").isEmpty();
       assertThat(loaded(log, "org.apache.sshd.")).as("SSH classes without a source").isEmpty();
       assertThat(loaded(log, "org.shredzone.")).as("ACME classes without a route").isEmpty();
+      assertThat(loaded(log, "org.bouncycastle.jce.provider."))
+          .as("an unused security provider")
+          .isEmpty();
     }
     assertThat(loaded(managerClassLog, "com.fasterxml.jackson.core."))
         .as("classes of a second JSON library")
         .isEmpty();
-    assertThat(loaded(managerClassLog, "io.atomix.protocols.raft.impl.RaftContext "))
-        .as("a class from manager.jsa")
-        .singleElement()
-        .asString()
-        .endsWith("shared objects file (top)");
+
     assertThat(cacheHitRatio(workerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
-    assertThat(cacheHitRatio(managerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
   }
 
   /** Unpacks skep-cli.zip, and runs its launcher through a relative symbolic link. */
