@@ -40,4 +40,9 @@ interface FeatureSimulation {
       assertThat(observed).contains(expectedOutcomes);
     }
   }
+
+  /** Checks one seed that revealed a bug, regardless of the selected range. */
+  default void checkSeed(long seed) {
+    assertThat(Simulation.run(seed, Trace.DEFAULT_LIMIT, this::run).violation()).isEmpty();
+  }
 }

@@ -41,6 +41,14 @@ class GitSyncSimulationTest implements FeatureSimulation {
     checkSeeds(0, 10, "Converged", "RolledBack", "Rejected", "self-heal");
   }
 
+  /**
+   * An automatic rollback commits between the admission and the commit of a sync without changes.
+   */
+  @Test
+  void syncWithoutChangesConflictsWithConcurrentRollback() {
+    checkSeed(187);
+  }
+
   @Override
   public Set<String> run(SimWorld world) {
     Scenario scenario = new Scenario(world);

@@ -288,14 +288,14 @@ public final class TransactionBuilder {
     warnings.add(warning);
   }
 
-  /** Builds the admitted request from the current contents of this builder. */
+  /**
+   * Builds the admitted request from the current contents of this builder. It has its preconditions
+   * even if it changes nothing, because callers can add mutations that depend on them.
+   */
   public AdmittedRequest build() {
     Transaction transaction =
         new Transaction(
-            request.transaction(),
-            changesNothing() ? List.of() : List.copyOf(preconditions),
-            mutations,
-            Transaction.ANY_TERM);
+            request.transaction(), List.copyOf(preconditions), mutations, Transaction.ANY_TERM);
     return new AdmittedRequest(transaction, changes).withWarnings(warnings);
   }
 }
