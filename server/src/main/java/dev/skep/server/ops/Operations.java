@@ -7,6 +7,7 @@ import dev.skep.server.ops.daemons.NodeApiClient;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.network.NetworkChecker;
+import dev.skep.server.ops.status.LostImageChecker;
 import dev.skep.server.ops.status.NodeChecker;
 import dev.skep.server.ops.usage.ClusterUsage;
 import dev.skep.server.ops.watch.ObjectFeed;
@@ -66,6 +67,7 @@ public record Operations(
     ClusterUsage usage = new ClusterUsage(daemons, clock);
     NetworkChecker networkChecker = new NetworkChecker(daemons);
     NodeChecker nodeChecker = new NodeChecker(daemons, clock);
+    LostImageChecker lostImages = new LostImageChecker(endpoints::images, clock);
     Semaphore uploads = new Semaphore(ImageOperations.MAX_UPLOADS);
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
@@ -84,7 +86,7 @@ public record Operations(
           new ContainerOperations(authorizer, endpoints, terminalHangup),
           new UsageOperations(authorizer, usage),
           new AutoscaleOperations(authorizer, daemons, clock),
-          new StatusOperations(authorizer, nodeChecker, clock),
+          new StatusOperations(authorizer, nodeChecker, lostImages, clock),
           new AuditOperations(authorizer, daemons),
           new TokenOperations(authorizer),
           new GitSourceOperations(authorizer, git, images),

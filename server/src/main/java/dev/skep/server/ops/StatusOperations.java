@@ -7,6 +7,7 @@ import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.api.wire.rest.StatusView;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.server.ops.status.LostImageChecker;
 import dev.skep.server.ops.status.NodeChecker;
 import dev.skep.server.ops.status.NodeChecks;
 import dev.skep.server.ops.status.StatusViews;
@@ -18,11 +19,14 @@ import java.util.concurrent.CompletionStage;
 public final class StatusOperations {
   private final Authorizer authorizer;
   private final NodeChecker checker;
+  private final LostImageChecker images;
   private final InstantSource clock;
 
-  StatusOperations(Authorizer authorizer, NodeChecker checker, InstantSource clock) {
+  StatusOperations(
+      Authorizer authorizer, NodeChecker checker, LostImageChecker images, InstantSource clock) {
     this.authorizer = authorizer;
     this.checker = checker;
+    this.images = images;
     this.clock = clock;
   }
 
@@ -38,8 +42,11 @@ public final class StatusOperations {
     // Rendering is asynchronous because the stages complete on store threads and event loops.
     return store
         .latest()
-        .thenComposeAsync(
-            state -> checker.check(state).thenApplyAsync(checks -> render(state, true, checks)))
+        .thenComposeAsync(state ->
+            checker
+                .check(state)
+                .thenCombine(images.check(state), NodeChecks::plus)
+                .thenApplyAsync(checks -> render(state, true, checks)))
         .exceptionallyComposeAsync(failure ->
             Futures.unwrap(failure) instanceof StoreException.NoQuorum
                 ? CompletableFuture.completedStage(render(store.state(), false, NodeChecks.NONE))

@@ -212,6 +212,17 @@ class ClusterLifecycleIT {
     assertThat(fails("skep node rm --drain --uninstall --ssh node-2 node-4"))
         .contains("nothing was changed");
 
+    succeeds(
+        """
+        echo 'services: {db: {image: "busybox:1.37-musl", init: true, volumes: ["data:/data"],
+          deploy: {placement: {constraints: [node.hostname==node-4]}}}}' > db.yml
+        echo 'volumes: {data: {}}' >> db.yml
+        skep apply -f db.yml --stack db --wait
+        """);
+    assertThat(fails("skep node rm --drain --uninstall node-4"))
+        .contains("nothing was changed", "volume db_data is bound to this node");
+    succeeds(
+        "skep service update --constraint-rm node.hostname==node-4 db_db; skep volume move db_data node-2");
     hosts.root(1, "apt-mark hold skep");
     assertThat(fails("skep node rm --drain --uninstall node-1"))
         .contains("nothing was changed", "on hold");

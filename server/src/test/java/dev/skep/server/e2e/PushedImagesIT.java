@@ -169,6 +169,11 @@ class PushedImagesIT {
 
     host(1).docker("rmi", image).orThrow();
     awaitError("no reachable node has the image");
+    CLUSTER
+        .get()
+        .await(
+            "the status to report the image",
+            () -> skep(2, "status").stdout().contains("(ImageLost)"));
 
     assertThat(push("lost")).isEqualTo(image);
     awaitVersion("lost", "lost", 3);

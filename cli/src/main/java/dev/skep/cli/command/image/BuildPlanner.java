@@ -1,6 +1,7 @@
 package dev.skep.cli.command.image;
 
 import dev.skep.api.intent.Problem;
+import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.value.Architectures;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
@@ -26,6 +27,27 @@ import java.util.stream.Stream;
  * @param files determines the syntax of local paths
  */
 record BuildPlanner(Set<String> architectures, Environment variables, FileSystem files) {
+  /** The supported keys, for spelling suggestions. */
+  private static final List<String> KEYS =
+      List.of(
+          "additional_contexts",
+          "args",
+          "cache_from",
+          "cache_to",
+          "context",
+          "dockerfile",
+          "dockerfile_inline",
+          "extra_hosts",
+          "labels",
+          "network",
+          "no_cache",
+          "platforms",
+          "pull",
+          "shm_size",
+          "ssh",
+          "tags",
+          "target");
+
   /**
    * Returns the plan for a normalized service definition.
    *
@@ -80,8 +102,13 @@ record BuildPlanner(Set<String> architectures, Environment variables, FileSystem
       default ->
           throw invalid(
               value,
-              "'build.%s' is not supported; check its spelling, remove it, or build the image yourself and use 'skep image push'"
-                  .formatted(key));
+              "'build.%s' is not supported; %s"
+                  .formatted(
+                      key,
+                      SpellingSuggester.findClosest(key, KEYS)
+                          .map(match -> "did you mean '" + match + "'?")
+                          .orElse(
+                              "remove it, or build the image yourself and use 'skep image push'")));
     };
   }
 

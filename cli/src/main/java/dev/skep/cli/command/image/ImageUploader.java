@@ -3,6 +3,7 @@ package dev.skep.cli.command.image;
 import dev.skep.api.wire.rest.PushedImageView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.Invocation;
+import java.time.InstantSource;
 import java.util.zip.Deflater;
 import java.util.zip.DeflaterInputStream;
 
@@ -29,9 +30,17 @@ record ImageUploader(Invocation invocation, DaemonClient daemon) {
                   archive ->
                       daemon.upload(
                           path + "&deflate=true",
-                          new DeflaterInputStream(archive, deflater, BUFFER_BYTES),
+                          new DeflaterInputStream(
+                              new ProgressStream(
+                                  archive, InstantSource.system(), this::printProgress),
+                              deflater,
+                              BUFFER_BYTES),
                           PushedImageView.class));
       invocation.printNotice("Stored image " + name + " on " + String.join(", ", pushed.nodes()));
     }
+  }
+
+  private void printProgress(long bytes) {
+    invocation.printNotice("Sent " + bytes / MEGABYTE + " MB");
   }
 }

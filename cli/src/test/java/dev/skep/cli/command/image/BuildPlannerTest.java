@@ -106,4 +106,10 @@ class BuildPlannerTest {
                 .builders())
         .containsOnlyKeys("s_a", "s_a-pre-start-1", "s_b");
   }
+
+  @Test
+  void suggestsKeyForTypo() {
+    assertThatThrownBy(() -> plan("build: {dockerfle: a}", "amd64"))
+        .hasMessageEndingWith("did you mean 'dockerfile'?");
+  }
 }

@@ -69,6 +69,11 @@ public final class ClusterImages {
         : Optional.empty();
   }
 
+  /** Returns whether all nodes that are not down confirm that they do not have the image. */
+  public boolean isLost(PushedImage image) {
+    return candidates(image).stream().allMatch(node -> check(node, image) == Presence.ABSENT);
+  }
+
   /** Verifies an untrusted archive and loads it on one node. Returns the node's name. */
   public String store(PushedImage image, InputStream archive) throws InterruptedException {
     Node node = uploadTarget(image);

@@ -14,12 +14,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The result of checking the disks and certificates of the nodes.
  *
  * @param reports the reports of the nodes that responded
- * @param problems the disks that are nearly full and the certificates that expire soon
+ * @param problems the findings, such as disks that are nearly full and certificates that expire
+ *     soon
  */
 public record NodeChecks(List<NodeStatusView> reports, List<Problem> problems) {
   /** The result if no node was checked. */
@@ -37,6 +39,11 @@ public record NodeChecks(List<NodeStatusView> reports, List<Problem> problems) {
   public NodeChecks {
     reports = List.copyOf(reports);
     problems = List.copyOf(problems);
+  }
+
+  /** Returns a copy that also has the problems that another check found. */
+  public NodeChecks plus(List<Problem> more) {
+    return new NodeChecks(reports, Stream.concat(problems.stream(), more.stream()).toList());
   }
 
   /**

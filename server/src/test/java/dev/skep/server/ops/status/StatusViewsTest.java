@@ -3,11 +3,15 @@ package dev.skep.server.ops.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.api.wire.rest.NodeStatusView.Certificate;
 import dev.skep.api.wire.rest.NodeStatusView.Disk;
@@ -111,5 +115,35 @@ class StatusViewsTest {
         .containsExactly("cluster default", "certificate a", "disk b");
     assertThat(status.problems().getLast().health().since()).isEqualTo(NOW);
     assertThat(status.uncheckedNodes()).isEqualTo(1);
+  }
+
+  @Test
+  void reportsLostImagesOfCurrentAndPreviousRevision() {
+    PushedImage old = new PushedImage("web", "amd64", "a".repeat(64));
+    commit("create", Samples.create(web(old)));
+    Service service = store.state().serviceByName("web").orElseThrow();
+    ServiceRevision next =
+        ServiceRevision.of(
+            Samples.id("next"),
+            service.id(),
+            2,
+            web(new PushedImage("web", "amd64", "b".repeat(64))));
+    commit("update", List.of(new Mutation.Put(next), new Mutation.Put(service.startRollout(next))));
+    ClusterState state = store.state();
+
+    var rollback = LostImageChecker.problems(state, old::equals, List.of(), NOW);
+    var both = LostImageChecker.problems(state, _ -> true, List.of(), NOW);
+
+    assertThat(reasons(status(true, NodeChecks.NONE.plus(rollback)))).contains("RollbackImageLost");
+    assertThat(both).extracting(problem -> problem.health().reason()).containsExactly("ImageLost");
+    assertThat(LostImageChecker.problems(state, old::equals, rollback, NOW.plusSeconds(10)))
+        .isEqualTo(rollback);
+    assertThat(LostImageChecker.problems(state, _ -> false, both, NOW)).isEmpty();
+  }
+
+  private static ServiceSpec web(PushedImage image) {
+    ServiceSpec spec = Samples.spec("web", 0);
+    return spec.withTask(
+        spec.task().withContainer(spec.task().container().withImage(image.toString())));
   }
 }

@@ -1,0 +1,102 @@
+package dev.skep.server.ops.status;
+
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.PreviousSpec;
+import dev.skep.api.value.PushedImage;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.api.wire.rest.StatusView.Problem;
+import dev.skep.server.leader.image.ClusterImages;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Finds services whose current or previous pushed image is on no node, for example after {@code
+ * docker image prune --all}. Thread-safe and non-blocking.
+ */
+public final class LostImageChecker {
+  /**
+   * Time after which a caller gets the previous result, so that a slow engine cannot delay the
+   * status.
+   */
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** How long a result is shared between clients. */
+  private static final Duration CACHE_TTL = Duration.ofSeconds(10);
+
+  private final ClusterImages.Connector connector;
+  private final InstantSource clock;
+  private Instant checkedAt = Instant.EPOCH;
+  private CompletableFuture<List<Problem>> scan = CompletableFuture.completedFuture(List.of());
+  private List<Problem> previous = List.of();
+
+  /** Creates a checker. It connects to engines only if a service uses a pushed image. */
+  public LostImageChecker(ClusterImages.Connector connector, InstantSource clock) {
+    this.connector = connector;
+    this.clock = clock;
+  }
+
+  /** Returns a recent result, with at most one problem for each service. */
+  public synchronized CompletionStage<List<Problem>> check(ClusterState state) {
+    Instant now = clock.instant();
+    if (scan.isDone() && Duration.between(checkedAt, now).abs().compareTo(CACHE_TTL) >= 0) {
+      checkedAt = now;
+      List<Problem> known = scan.isCompletedExceptionally() ? previous : scan.resultNow();
+      previous = known;
+      ClusterImages images = new ClusterImages(state, connector);
+      scan =
+          CompletableFuture.supplyAsync(
+              () -> problems(state, images::isLost, known, now), Thread::startVirtualThread);
+    }
+    return scan.copy().completeOnTimeout(previous, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** Evaluates all services. A problem that is already known keeps its start time. */
+  static List<Problem> problems(
+      ClusterState state, Predicate<PushedImage> isLost, List<Problem> known, Instant now) {
+    List<Problem> problems = new ArrayList<>();
+    for (Service service : state.activeServices().toList()) {
+      String id = service.id().toString();
+      Instant since =
+          known.stream()
+              .filter(problem -> problem.id().equals(id))
+              .map(problem -> problem.health().since())
+              .findFirst()
+              .orElse(now);
+      state
+          .spec(service.id())
+          .flatMap(LostImageChecker::image)
+          .filter(isLost)
+          .map(image -> lost("ImageLost", image, "new tasks cannot start", since))
+          .or(() ->
+              PreviousSpec.of(state, service)
+                  .flatMap(LostImageChecker::image)
+                  .filter(isLost)
+                  .map(image -> lost("RollbackImageLost", image, "a rollback would fail", since)))
+          .ifPresent(
+              health -> problems.add(new Problem("service", id, service.meta().name(), health)));
+    }
+    return problems;
+  }
+
+  private static Optional<PushedImage> image(ServiceSpec spec) {
+    return PushedImage.parse(spec.task().container().image());
+  }
+
+  private static HealthView lost(String reason, PushedImage image, String effect, Instant since) {
+    return HealthView.degraded(
+        reason,
+        "no reachable node has image %s, so %s; upload it with 'skep image push', or deploy a new build"
+            .formatted(image.displayName(), effect),
+        since);
+  }
+}
