@@ -5,7 +5,7 @@
   <parent>
     <groupId>dev.skep</groupId>
     <artifactId>skep</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>skep-testbed</artifactId>
   <description>A test bed that simulates multiple hosts on one machine, for tests and demos.</description>
