@@ -3,6 +3,7 @@ package dev.skep.server.rest;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.PushedImageView;
+import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Stream;
@@ -43,6 +44,8 @@ final class ImageRoutes {
       body.close();
       throw e;
     }
+    // The connection is idle while the engine unpacks the image. ImageLoad has its own timeouts.
+    EngineProxy.disableIdleTimeout(routing.request());
     Future.fromCompletionStage(pushed, routing.vertx().getOrCreateContext())
         .onComplete(_ -> body.close())
         .onSuccess(result ->
