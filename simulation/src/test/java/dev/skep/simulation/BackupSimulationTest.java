@@ -82,6 +82,11 @@ class BackupSimulationTest implements FeatureSimulation {
         "restore failed");
   }
 
+  @Test
+  void taskStartsAfterDeletedVolumeIsRestored() {
+    checkSeed(108);
+  }
+
   @Override
   public Set<String> run(SimWorld world) {
     Scenario scenario = new Scenario(world);

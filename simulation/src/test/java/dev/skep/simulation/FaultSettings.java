@@ -34,6 +34,9 @@ final class FaultSettings {
   /** Probability that an image pull stalls. */
   double pullStallRate;
 
+  /** Time in milliseconds after which a stalled pull fails. The default is that of the agent. */
+  long pullStallTimeout = 120_000;
+
   /** Probability that a container exits on its own within about a minute. */
   double earlyExitRate;
 

@@ -91,6 +91,8 @@ final class GrowthLimitInvariant implements Invariant {
             .tasksInSlot(task.service(), task.slotKey())
             .filter(other -> other.revision().equals(task.revision()))
             .filter(other -> other.desired() != TaskState.REMOVE)
+            // A rebalance or a volume operation does not use up an attempt.
+            .filter(other -> other.moveTarget() == null && !other.displacement())
             .filter(other -> other.meta().version() > lastShutdownVersion)
             .count();
     boolean limited = policy.maxAttempts() > 0 && policy.window().isZero();

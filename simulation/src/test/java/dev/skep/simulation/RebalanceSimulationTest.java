@@ -27,6 +27,11 @@ class RebalanceSimulationTest implements FeatureSimulation {
     checkSeeds(0, 4, "moved", "COMPLETED");
   }
 
+  @Test
+  void moveCountsForItsTargetAfterTheOldTaskExits() {
+    checkSeed(299);
+  }
+
   @Override
   public Set<String> run(SimWorld world) {
     RebalanceInvariant invariant = new RebalanceInvariant();

@@ -20,6 +20,12 @@ class RouteSimulationTest implements FeatureSimulation {
     checkSeeds(0, 8, "created", "updated", "removed");
   }
 
+  @Test
+  void proxyIsNotUpdatedOrRemovedInTheBatchThatCreatesItsTasks() {
+    checkSeed(88);
+    checkSeed(382);
+  }
+
   @Override
   public Set<String> run(SimWorld world) {
     RouteInvariant invariant = new RouteInvariant();

@@ -22,9 +22,6 @@ final class SimEngine {
   private static final long MAX_CREATE_TIME = 6_000;
   private static final long STALL_POLL_INTERVAL = 5_000;
 
-  /** Time in milliseconds after which the agent cancels an image pull that makes no progress. */
-  private static final long PULL_STALL_TIMEOUT = 120_000;
-
   private static final long MAX_START_TIME = 1_500;
   private static final long MAX_STOP_TIME = 10_000;
   private static final long MAX_TIME_TO_EARLY_EXIT = 90_000;
@@ -139,7 +136,7 @@ final class SimEngine {
     boolean fails = world.random().withProbability(world.faultSettings().startFailureRate);
     if (world.random().withProbability(world.faultSettings().pullStallRate)) {
       stalledPulls.add(task.id());
-      stallPull(task, done, world.eventQueue().millis() + PULL_STALL_TIMEOUT);
+      stallPull(task, done, world.eventQueue().millis() + world.faultSettings().pullStallTimeout);
       return;
     }
     schedule(

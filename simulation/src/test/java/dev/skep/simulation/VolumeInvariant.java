@@ -3,10 +3,12 @@ package dev.skep.simulation;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
@@ -73,6 +75,17 @@ final class VolumeInvariant implements Invariant {
   @Override
   public void check(Commit commit) {
     for (Change change : commit.committed().changes()) {
+      // A restore recreates the volume before the node reports it.
+      if (change instanceof Change.Updated(ScheduledBackup before, ScheduledBackup after)) {
+        before
+            .activeRestores()
+            .filter(restore ->
+                after.restores().stream()
+                    .anyMatch(now ->
+                        now.id().equals(restore.id())
+                            && now.phase() == VolumeRestore.Phase.SUCCEEDED))
+            .forEach(restore -> deletedVolumes.remove(restore.volume()));
+      }
       switch (change) {
         case Change.Updated(Task before, Task after)
             when before.node() == null && after.node() != null ->

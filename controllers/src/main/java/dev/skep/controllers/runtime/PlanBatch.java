@@ -1,6 +1,7 @@
 package dev.skep.controllers.runtime;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
@@ -33,6 +34,15 @@ final class PlanBatch {
   private final Set<Id> describedNodes = new HashSet<>();
 
   private final Set<String> boundVolumes = new HashSet<>();
+
+  /** IDs of the services that this batch replaces, for example to roll them back. */
+  private final Set<Id> replacedServices = new HashSet<>();
+
+  /**
+   * IDs of the services that a plan in this batch creates tasks for or requires to be unchanged.
+   */
+  private final Set<Id> requiredServices = new HashSet<>();
+
   private boolean deletesTaskDependency;
   private int bytes;
 
@@ -73,6 +83,8 @@ final class PlanBatch {
    *   <li>One plan assigns tasks to a node and another changes the description, and possibly the
    *       capacity, of that node.
    *   <li>It binds a volume that another plan in the batch also binds.
+   *   <li>One plan replaces a service that another creates tasks for or requires to be unchanged.
+   *       The store checks all preconditions before it applies the first mutation.
    * </ul>
    *
    * @return whether the plan was added
@@ -101,6 +113,14 @@ final class PlanBatch {
     if (volumes.stream().anyMatch(boundVolumes::contains)) {
       return false;
     }
+    List<Id> replaced = planMutations.stream().flatMap(PlanBatch::replacedService).toList();
+    List<Id> required = requiredServices(planPreconditions, planMutations);
+    if (replaced.stream().anyMatch(requiredServices::contains)
+        || required.stream().anyMatch(replacedServices::contains)) {
+      return false;
+    }
+    replacedServices.addAll(replaced);
+    requiredServices.addAll(required);
     boundVolumes.addAll(volumes);
     planMutations.forEach(this::trackNode);
     deletesTaskDependency |= deletes;
@@ -148,5 +168,25 @@ final class PlanBatch {
       }
     }
     return tasks;
+  }
+
+  private static Stream<Id> replacedService(Mutation mutation) {
+    return mutation instanceof Mutation.Put(Service service)
+        ? Stream.of(service.id())
+        : Stream.empty();
+  }
+
+  private static List<Id> requiredServices(
+      List<Precondition> preconditions, List<Mutation> mutations) {
+    return Stream.concat(
+            preconditions.stream()
+                .filter(precondition -> precondition.kind() == Kind.SERVICE)
+                .map(Precondition::id),
+            mutations.stream()
+                .flatMap(mutation ->
+                    mutation instanceof Mutation.Put(Task task)
+                        ? Stream.of(task.service())
+                        : Stream.empty()))
+        .toList();
   }
 }

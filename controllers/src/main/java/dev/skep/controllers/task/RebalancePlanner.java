@@ -89,7 +89,8 @@ final class RebalancePlanner {
 
   private void count(Slot slot, PlacedTask placed) {
     Task task = placed.task();
-    @Nullable NodeLoad load = nodes.get(slot.isMoving() ? task.moveTarget() : task.node());
+    // If the old task exits during a move, the new one is still likely to start on its target.
+    @Nullable NodeLoad load = nodes.get(task.node() == null ? task.moveTarget() : task.node());
     if (load != null) {
       load.addTasks(1);
       if (task.node() == null) {
