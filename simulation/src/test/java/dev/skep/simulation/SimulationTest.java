@@ -37,6 +37,16 @@ class SimulationTest {
     assertThat(totals.minOperations()).isGreaterThanOrEqualTo(Simulation.MIN_OPERATIONS);
   }
 
+  @Test
+  void volumeStaysBoundIfTheOnlyReportOfItsTaskIsThatItWasFenced() {
+    assertThat(Simulation.run(8301, Trace.DEFAULT_LIMIT).problem()).isEmpty();
+  }
+
+  @Test
+  void updateWithPendingTaskPullsOnNodeThatBecomesSuitable() {
+    assertThat(Simulation.run(2511, Trace.DEFAULT_LIMIT).problem()).isEmpty();
+  }
+
   private static void printSummary(Campaign campaign) {
     Campaign.Totals totals = campaign.totals();
     System.out.printf(

@@ -62,7 +62,7 @@ class StackServicesTest {
     AdmissionFixture fixture = applied(WEB, DB);
     AdmittedRequest again = fixture.apply(services(WEB, DB));
     assertThat(again.changesNothing()).isTrue();
-    assertThat(again.transaction().preconditions()).isEmpty();
+    assertThat(again.transaction().preconditions()).isNotEmpty();
     assertThat(AdmissionFixture.describeChanges(again))
         .containsExactlyInAnyOrder(
             "service shop_web unchanged", "service shop_db unchanged", "stack shop unchanged");

@@ -10,6 +10,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -95,8 +96,10 @@ record VolumeRules(StateDraft draft) {
     if (!hadContainer && (!after.state().isTerminal() || before.state().isTerminal())) {
       return;
     }
+    // A node that stopped a task on its own was disconnected, and could not report that it ran.
+    boolean fenced = after.state() == TaskState.SHUTDOWN && after.shouldRun();
     for (Volume volume : provisionalVolumes(after)) {
-      if (hadContainer || !reportedByNode || mayExist(volume)) {
+      if (hadContainer || fenced || !reportedByNode || mayExist(volume)) {
         confirm(volume);
       } else if (!hasOtherUser(volume, after)) {
         drop(volume);

@@ -76,6 +76,7 @@ class VolumeRulesTest {
     report("db", TaskState.REJECTED);
     assertThat(data().provisional()).isTrue();
 
+    apply(new Mutation.SetDesiredState(id("backup.1"), TaskState.SHUTDOWN));
     report("backup", TaskState.SHUTDOWN);
     assertThat(state.volumes()).isEmpty();
   }
@@ -106,6 +107,7 @@ class VolumeRulesTest {
     assign("db", "a");
     apply(new Mutation.ReportNode(id("a"), new Node.Status(Node.State.DOWN, "", "")));
     apply(new Mutation.ReportNode(id("a"), new Node.Status(Node.State.READY, "", "")));
+    apply(new Mutation.SetDesiredState(id("db.1"), TaskState.SHUTDOWN));
     report("db", TaskState.SHUTDOWN);
 
     assertThat(data().provisional()).isFalse();
@@ -115,6 +117,7 @@ class VolumeRulesTest {
   void bindingRemainsIfTheNodeReportsBeforeItsInventoryIsCurrent() {
     assign("db", "a");
     apply(new Mutation.ReportNode(id("a"), Node.Status.unknown()));
+    apply(new Mutation.SetDesiredState(id("db.1"), TaskState.SHUTDOWN));
     report("db", TaskState.SHUTDOWN);
 
     assertThat(data().provisional()).isFalse();

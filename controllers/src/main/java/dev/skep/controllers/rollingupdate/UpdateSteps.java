@@ -205,6 +205,12 @@ final class UpdateSteps {
                   WaitPhrases.UPDATE_UNSCHEDULABLE,
                   whyBlocked(outdated.getFirst(), rollout.policy()).orElseThrow());
     }
+    if (next.isEmpty()
+        && rollout.status().pull() == null
+        && rollout.unassignedTasks().findAny().isPresent()) {
+      // A node that becomes suitable for the remaining slots must start to pull the image.
+      requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
+    }
     List<Slot> waitedFor =
         Stream.concat(sorted(inProgress.stream()).stream(), sorted(next.stream()).stream())
             .toList();
