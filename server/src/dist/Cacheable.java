@@ -30,7 +30,7 @@ import java.util.jar.Manifest;
  *   <li>Hides the Bouncy Castle security provider from Netty, which would instantiate it and load
  *       900 more classes. Only Git sources need the provider, for Ed25519 keys.
  *   <li>Removes the service registrations of security providers. The JDK instantiates them all when
- *       it searches for one of its own providers that the minimal runtime omits.
+ *       it searches for a built-in provider that the minimal runtime omits.
  *   <li>Adds stack maps to picocli's classes. They are compiled for Java 5 and have no stack maps,
  *       which prevents the JVM from caching them.
  * </ul>
