@@ -8,6 +8,12 @@ public final class WaitPhrases {
   /** Starts the reason of a task that no node can run. The wording is Swarm's. */
   public static final String NO_SUITABLE_NODE = "no suitable node";
 
+  /**
+   * Describes a node that has not connected to the current leader yet, for example just after it
+   * joined. The node soon becomes ready or is marked down, so the wait is not a failure.
+   */
+  public static final String NODE_CONNECTING = "in an unknown state";
+
   /** Starts the reason of a task whose pinned volume is unavailable. */
   public static final String VOLUME = "waiting for volume";
 

@@ -249,8 +249,10 @@ final class ServiceHealth {
     }
     String waitReason =
         state.waitReason(service.id()).orElse("").replaceFirst("^" + WaitPhrases.UPDATE, "");
-    if (waitReason.contains(WaitPhrases.UPDATE_UNSCHEDULABLE)
-        || waitReason.startsWith(WaitPhrases.UPDATE_ABANDONED)) {
+    boolean unschedulable =
+        waitReason.contains(WaitPhrases.UPDATE_UNSCHEDULABLE)
+            && !waitReason.contains(WaitPhrases.NODE_CONNECTING);
+    if (unschedulable || waitReason.startsWith(WaitPhrases.UPDATE_ABANDONED)) {
       return Optional.of(degraded("UpdateBlocked", waitReason, changedAt()));
     }
     if (!inProgress && outdated.stream().allMatch(task -> pausedNode(task).isPresent())) {

@@ -85,11 +85,13 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
         .orElseGet(() -> starting(task, failures, waitReason));
   }
 
-  /** Returns the condition of a task that cannot run until an operator intervenes. */
+  /** Returns the condition of a task that waits for a node, a volume, or an address. */
   Optional<HealthView> blocked(Task task, List<Task> history, String waitReason) {
     Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
     Instant since = node.map(found -> found.status().downSince()).orElse(task.meta().createdAt());
-    if (waitReason.startsWith(WaitPhrases.VOLUME)) {
+    if (waitReason.contains(WaitPhrases.NODE_CONNECTING)) {
+      return Optional.of(progressing("WaitingForNode", waitReason, since));
+    } else if (waitReason.startsWith(WaitPhrases.VOLUME)) {
       return Optional.of(
           waitReason.contains(WaitPhrases.VOLUME_BUSY)
                   || waitReason.contains(WaitPhrases.VOLUME_NOT_LISTED)

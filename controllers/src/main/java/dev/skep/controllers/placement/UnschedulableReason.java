@@ -183,7 +183,7 @@ final class UnschedulableReason {
           node.status().state() == Node.State.READY
               ? "flapping"
               : node.status().state() == Node.State.UNKNOWN
-                  ? "in an unknown state"
+                  ? WaitPhrases.NODE_CONNECTING
                   : node.status().state().name().toLowerCase(Locale.ROOT);
     };
   }

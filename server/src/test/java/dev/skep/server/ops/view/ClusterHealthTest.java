@@ -304,12 +304,28 @@ class ClusterHealthTest {
       delimiter = '|',
       value = {
         "no suitable node (insufficient resources on 2 nodes) | Degraded Unschedulable",
+        "no suitable node; 1 is drained, 1 is in an unknown state | Progressing WaitingForNode",
+        "waiting for volume data on node a, which is in an unknown state | Progressing WaitingForNode",
         "waiting for volume data on node a, which is down | Degraded VolumeUnavailable",
         "waiting for volume data, which is being moved from node a | Progressing WaitingForVolume"
       })
   void classifiesWaitReasons(String reason, String expected) {
     create(Samples.spec("web", 1));
     commit(new Mutation.SetWaitReason(Kind.TASK, pendingTask("web", TaskState.RUNNING), reason));
+    assertService("web", expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"drained, Degraded UpdateBlocked", "in an unknown state, Progressing Updating"})
+  void updateIsNotBlockedByANodeThatIsConnecting(String nodeState, String expected) {
+    ServiceSpec spec = Samples.spec("web", 1);
+    create(spec);
+    start("web");
+    elapse(60);
+    rollOut(nextRevision(spec, "web:2"));
+    String reason = "update: 1 of 1 slots keep running an earlier revision: 1 is " + nodeState;
+    commit(new Mutation.SetWaitReason(Kind.SERVICE, id("web"), reason));
+
     assertService("web", expected);
   }
 

@@ -29,6 +29,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.SlotKey;
@@ -195,6 +196,23 @@ class RouteHealthTest {
     createWeb(1, HTTP);
 
     assertRoute("failed", "ProxyUnavailable", "no available node satisfies");
+  }
+
+  @Test
+  void routeIsPendingWhileTheProxyWaitsForANodeToConnect() {
+    create(ProxyService.spec(Ingress.Spec.DEFAULTS));
+    createWeb(1, HTTP);
+    Id proxy = id(ProxyService.NAME);
+    Id revision = id(ProxyService.NAME + "@1");
+    Task task =
+        Task.pending(
+            id("proxy"), proxy, revision, SlotKey.forNode(id("node-1")), TaskState.RUNNING);
+    commit(new Mutation.Put(task));
+    commit(
+        new Mutation.SetWaitReason(
+            Kind.TASK, task.id(), "no suitable node; 1 is in an unknown state"));
+
+    assertRoute("pending", "ProxyStarting", "unknown state");
   }
 
   @Test
