@@ -94,6 +94,14 @@ class VolumeRulesTest {
   }
 
   @Test
+  void bindingRemainsIfTheOnlyReportIsThatTheNodeFencedTheTask() {
+    assign("db", "a");
+    report("db", TaskState.SHUTDOWN);
+
+    assertThat(data().provisional()).isFalse();
+  }
+
+  @Test
   void bindingRemainsIfTheNodeHasTheVolume() {
     assign("db", "a");
     list(VolumeInventory.of(List.of("data"), List.of()));

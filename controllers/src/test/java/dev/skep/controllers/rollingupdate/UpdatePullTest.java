@@ -103,6 +103,18 @@ class UpdatePullTest {
   }
 
   @Test
+  void updateWithPendingTaskChecksAgainForANodeThatCanPull() {
+    fixture.service("web", 2).tasks("web", "1 pending", "2 running@a");
+    fixture.updateService("web", NEW_IMAGE, SpecModifier.constraints("node.hostname==e"));
+    reconcile();
+    assertThat(status(fixture).pull()).isNull();
+    assertThat(fixture.waitReason(WEB)).contains("waiting for slot 1");
+
+    assertThat(fixture.plan(UPDATE, WEB).requeueAt())
+        .contains(fixture.now().plus(UpdateSteps.PLACEMENT_RECHECK_INTERVAL));
+  }
+
+  @Test
   void secondNodePullsIfStoppingTaskHoldsHostPort() {
     fixture.service("web", 1, SpecModifier.hostPort(80)).tasks("web", "1 running@a");
     fixture.updateService("web", NEW_IMAGE).reconcile(UPDATE, WEB);

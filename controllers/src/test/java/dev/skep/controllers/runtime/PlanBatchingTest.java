@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
@@ -144,6 +145,24 @@ class PlanBatchingTest {
     assertThat(batch.add(work, List.of(), List.of(FakeController.event("b")))).isTrue();
     assertThat(batch.add(work, List.of(), List.of(new Mutation.Put(task)))).isFalse();
     assertThat(batch.mutations()).hasSize(2);
+  }
+
+  @Test
+  void doesNotBatchReplacementOfServiceWithCreationOfItsTask() {
+    Mutation replace =
+        Samples.create(Samples.spec("web", 1)).stream()
+            .filter(mutation -> mutation instanceof Mutation.Put(Service _))
+            .findFirst()
+            .orElseThrow();
+    Mutation create = new Mutation.Put(Samples.task("web", 1));
+    WorkItem<?, ?> work = new WorkItem<>(FakeController.emittingOneEventPerKey("a"), "a");
+    for (List<Mutation> pair : List.of(List.of(replace, create), List.of(create, replace))) {
+      PlanBatch batch = new PlanBatch(9, 1 << 20);
+      assertThat(batch.add(work, List.of(), List.of(pair.getFirst()))).isTrue();
+      assertThat(batch.add(work, List.of(), List.of(pair.getLast()))).isFalse();
+      assertThat(batch.add(work, List.of(), List.of(new Mutation.Put(Samples.task("db", 1)))))
+          .isTrue();
+    }
   }
 
   @Test

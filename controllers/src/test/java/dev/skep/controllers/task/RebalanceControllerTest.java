@@ -202,6 +202,20 @@ class RebalanceControllerTest {
   }
 
   @Test
+  void pendingMoveCountsForItsTargetAfterTheOldTaskExits() {
+    runOnFirstNode(3);
+    fixture.apply(new Mutation.ReportRebalance(WEB, RebalanceStatus.REQUESTED));
+    fixture.reconcile(new RebalanceController(StartDeadlineController.Timeouts.defaults()), WEB);
+    assertThat(fixture.newestTask("web", 3).moveTarget()).isEqualTo(Samples.id("n2"));
+
+    Task old = fixture.oldestTask("web", 3);
+    fixture.reportTask(old, TaskState.FAILED);
+    fixture.apply(new Mutation.SetDesiredState(old.id(), TaskState.SHUTDOWN));
+
+    assertThat(targets()).containsExactly("n3");
+  }
+
+  @Test
   void updateEndsTheRebalance() {
     runOnFirstNode(3);
     request();
