@@ -398,11 +398,12 @@ public final class GitServer implements AutoCloseable {
         Command.find("sshd")
             .or(() -> Command.find(unpacked.resolve("usr/sbin/sshd").toString()))
             .orElseGet(() -> Prerequisites.unpackSshd(unpacked));
-    Path accounts =
-        writeFile(
-            directory.resolve("passwd"),
-            "git:*:0:0::%s:/usr/bin/git-shell\nsshd:*:65534:65534::/run/sshd:/bin/false\n"
-                .formatted(root));
+    // The kernel would detach a mount on /etc/passwd itself if a package added a user meanwhile.
+    Path etc = directory.resolve("etc");
+    writeFile(
+        etc.resolve("passwd"),
+        "git:*:0:0::%s:/usr/bin/git-shell\nsshd:*:65534:65534::/run/sshd:/bin/false\n"
+            .formatted(root));
     StringBuilder settings =
         new StringBuilder(
             """
@@ -428,7 +429,7 @@ public final class GitServer implements AutoCloseable {
     Path configuration = writeFile(directory.resolve("sshd_config"), settings.toString());
     String script =
         """
-        mount --bind "$2" /etc/passwd
+        mount --bind "$2" /etc
         mount -t tmpfs -o mode=755 run /run
         mkdir /run/sshd
         exec "$0" -De -f "$1"
@@ -439,7 +440,7 @@ public final class GitServer implements AutoCloseable {
                 List.of("unshare", "--mount", "sh", "-ec", script),
                 executable.toString(),
                 configuration.toString(),
-                accounts.toString())
+                etc.toString())
             .processBuilder()
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
