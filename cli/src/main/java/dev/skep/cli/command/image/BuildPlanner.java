@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * @param files determines the syntax of local paths
  */
 record BuildPlanner(Set<String> architectures, Environment variables, FileSystem files) {
-  /** The supported keys, for spelling suggestions. */
+  /** The supported keys of the {@code build} section. */
   private static final List<String> KEYS =
       List.of(
           "additional_contexts",
@@ -84,11 +84,16 @@ record BuildPlanner(Set<String> architectures, Environment variables, FileSystem
   }
 
   private Stream<String> options(String key, Tree value) {
+    if (!KEYS.contains(key)) {
+      String fix =
+          SpellingSuggester.findClosest(key, KEYS)
+              .map(match -> "did you mean '" + match + "'?")
+              .orElse("remove it, or build the image yourself and use 'skep image push'");
+      throw invalid(value, "'build.%s' is not supported; %s".formatted(key, fix));
+    }
     String option = "--" + key.replace('_', '-') + "=";
     return switch (key) {
       case "context", "dockerfile", "dockerfile_inline", "platforms" -> Stream.empty();
-      case "target", "network", "shm_size", "no_cache", "pull" ->
-          Stream.of(option + text(key, value));
       case "cache_from", "cache_to", "ssh" -> list(key, value).map(option::concat);
       case "tags" -> list(key, value).map("--tag="::concat);
       case "extra_hosts" -> list(key, value).map("--add-host="::concat);
@@ -99,16 +104,7 @@ record BuildPlanner(Set<String> architectures, Environment variables, FileSystem
               .map(pair -> "--build-context=" + pair.getKey() + "=" + location(pair.getValue()));
       case "args" ->
           pairs(key, value).flatMap(pair -> buildArgument(pair.getKey(), pair.getValue()).stream());
-      default ->
-          throw invalid(
-              value,
-              "'build.%s' is not supported; %s"
-                  .formatted(
-                      key,
-                      SpellingSuggester.findClosest(key, KEYS)
-                          .map(match -> "did you mean '" + match + "'?")
-                          .orElse(
-                              "remove it, or build the image yourself and use 'skep image push'")));
+      default -> Stream.of(option + text(key, value));
     };
   }
 
