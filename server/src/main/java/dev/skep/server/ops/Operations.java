@@ -68,6 +68,7 @@ public record Operations(
     NetworkChecker networkChecker = new NetworkChecker(daemons);
     NodeChecker nodeChecker = new NodeChecker(daemons, clock);
     LostImageChecker lostImages = new LostImageChecker(endpoints::images, clock);
+    RollbackImageCheck rollbackImages = new RollbackImageCheck(endpoints::images);
     Semaphore uploads = new Semaphore(ImageOperations.MAX_UPLOADS);
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
@@ -76,9 +77,9 @@ public record Operations(
           new SwarmOperations(authorizer),
           new CaOperations(authorizer),
           new NodeOperations(authorizer),
-          new ServiceOperations(authorizer, images),
+          new ServiceOperations(authorizer, images, rollbackImages),
           new RebalanceOperations(authorizer),
-          new StackOperations(authorizer, images),
+          new StackOperations(authorizer, images, rollbackImages),
           new ResourceOperations(authorizer),
           new VolumeOperations(authorizer, endpoints.volumes()),
           new ImageOperations(authorizer, endpoints, uploads),

@@ -41,10 +41,12 @@ public final class ServiceOperations {
 
   private final Authorizer authorizer;
   private final ImageLookup images;
+  private final RollbackImageCheck imageCheck;
 
-  ServiceOperations(Authorizer authorizer, ImageLookup images) {
+  ServiceOperations(Authorizer authorizer, ImageLookup images, RollbackImageCheck imageCheck) {
     this.authorizer = authorizer;
     this.images = images;
+    this.imageCheck = imageCheck;
   }
 
   /** Creates a service from command-line flags, and pins its image to a digest. */
@@ -160,13 +162,16 @@ public final class ServiceOperations {
   /**
    * Restores a service's previous spec.
    *
-   * @param force whether to accept that the service is left without an eligible node
+   * @param force whether to accept that the service is left without an eligible node, or that no
+   *     node has its pushed image
    */
   public CompletionStage<ChangeReport> rollback(String ref, boolean force) {
     ChangeRequest change = authorizer.changeStacks().withForce(force);
-    return change.commit(
-        change.forManaged(
-            Kind.SERVICE, ref, (state, request) -> ServiceAdmission.rollback(state, request, ref)));
+    return imageCheck
+        .addTo(
+            change.cluster().store(),
+            (state, request) -> ServiceAdmission.rollback(state, request, ref))
+        .thenCompose(rollback -> change.commit(change.forManaged(Kind.SERVICE, ref, rollback)));
   }
 
   /** Removes a service. Its tasks stop afterward. */
@@ -244,18 +249,24 @@ public final class ServiceOperations {
       ImageAuth auth,
       Optional<Function<ClusterState, ServiceEdit>> edit) {
     ChangeRequest change = authorizer.changeStacks();
-    return submit(
-            change,
-            auth,
-            ImpactReview.withEligibilityCheck((state, request) -> {
-              Service service = ObjectLookup.service(state, ref);
-              change.requireManaged(service);
-              OperationException.requireVersion(service, version);
-              String id = service.id().toString();
-              return edit.isPresent()
-                  ? ServiceAdmission.updateOrTouch(state, request, id, edit.get().apply(state))
-                  : ServiceAdmission.rollback(state, request, id);
-            }))
+    CompletionStage<AdmissionFunction> admission =
+        edit.isPresent()
+            ? CompletableFuture.completedStage((state, request) ->
+                ServiceAdmission.updateOrTouch(state, request, ref, edit.get().apply(state)))
+            : imageCheck.addTo(
+                change.cluster().store(),
+                (state, request) -> ServiceAdmission.rollback(state, request, ref));
+    return admission
+        .thenCompose(replacement ->
+            submit(
+                change,
+                auth,
+                ImpactReview.withEligibilityCheck((state, request) -> {
+                  Service service = ObjectLookup.service(state, ref);
+                  change.requireManaged(service);
+                  OperationException.requireVersion(service, version);
+                  return replacement.evaluate(state, request);
+                })))
         .thenApply(result -> ImpactReview.harms(result.admitted()));
   }
 

@@ -22,10 +22,12 @@ import java.util.concurrent.CompletionStage;
 public final class StackOperations {
   private final Authorizer authorizer;
   private final ImageLookup images;
+  private final RollbackImageCheck imageCheck;
 
-  StackOperations(Authorizer authorizer, ImageLookup images) {
+  StackOperations(Authorizer authorizer, ImageLookup images, RollbackImageCheck imageCheck) {
     this.authorizer = authorizer;
     this.images = images;
+    this.imageCheck = imageCheck;
   }
 
   /** Applies the Compose files of a stack in one transaction. */
@@ -39,17 +41,19 @@ public final class StackOperations {
         authorizer.changeStacks().withTarget("", set).withForce(force), images, files);
   }
 
-  /** Restores an earlier revision of a stack, or a removed stack. */
+  /**
+   * Restores an earlier revision of a stack, or a removed stack. This also requires force if no
+   * node has one of its pushed images.
+   */
   public CompletionStage<ChangeReport> rollback(
       String stack, StackView.RollbackRequest body, boolean force) {
     OptionalLong revision = body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
-    return authorizer
-        .changeStack(stack)
-        .withForce(force)
-        .commitOrPreview(
-            body.dryRun(),
-            (state, request) -> StackAdmission.rollback(state, request, stack, revision),
-            List.of());
+    ChangeRequest change = authorizer.changeStack(stack).withForce(force);
+    return imageCheck
+        .addTo(
+            change.cluster().store(),
+            (state, request) -> StackAdmission.rollback(state, request, stack, revision))
+        .thenCompose(rollback -> change.commitOrPreview(body.dryRun(), rollback, List.of()));
   }
 
   /**

@@ -155,6 +155,20 @@ class PushedImagesIT {
     }
     skep(1, "service", "rollback", "app_web").orThrow();
     awaitVersion("app_web", "one", 1, 2, 3);
+
+    for (int host : List.of(1, 2, 3)) {
+      CLUSTER
+          .get()
+          .await(
+              "a prune to remove the second image",
+              () -> {
+                host(host).docker("container", "prune", "-f").orThrow();
+                host(host).docker("image", "prune", "-af").orThrow();
+                return pushedImages(host).size() == 1;
+              });
+    }
+    assertThat(skep(2, "service", "rollback", "app_web").stderr())
+        .contains("which no reachable node has", "Nothing was changed");
   }
 
   @Test

@@ -69,9 +69,11 @@ public final class ClusterImages {
         : Optional.empty();
   }
 
-  /** Returns whether all nodes that are not down confirm that they do not have the image. */
+  /** Returns whether no reachable node has the image. Returns false if no node is reachable. */
   public boolean isLost(PushedImage image) {
-    return candidates(image).stream().allMatch(node -> check(node, image) == Presence.ABSENT);
+    List<Node> nodes = candidates(image);
+    return nodes.stream().noneMatch(node -> check(node, image) == Presence.PRESENT)
+        && nodes.stream().anyMatch(node -> !unreachable.contains(node.id()));
   }
 
   /** Verifies an untrusted archive and loads it on one node. Returns the node's name. */

@@ -1,9 +1,7 @@
 package dev.skep.server.ops.status;
 
 import dev.skep.api.model.Service;
-import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.StatusView.Problem;
@@ -13,15 +11,16 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Finds services whose current or previous pushed image is on no node, for example after {@code
- * docker image prune --all}. Thread-safe and non-blocking.
+ * Finds services whose pushed image is on no node, for example after {@code docker image prune
+ * --all}. Thread-safe and non-blocking.
  */
 public final class LostImageChecker {
   /**
@@ -32,6 +31,8 @@ public final class LostImageChecker {
 
   /** How long a result is shared between clients. */
   private static final Duration CACHE_TTL = Duration.ofSeconds(10);
+
+  private static final Logger LOG = LoggerFactory.getLogger(LostImageChecker.class);
 
   private final ClusterImages.Connector connector;
   private final InstantSource clock;
@@ -50,12 +51,16 @@ public final class LostImageChecker {
     Instant now = clock.instant();
     if (scan.isDone() && Duration.between(checkedAt, now).abs().compareTo(CACHE_TTL) >= 0) {
       checkedAt = now;
-      List<Problem> known = scan.isCompletedExceptionally() ? previous : scan.resultNow();
+      List<Problem> known = scan.resultNow();
       previous = known;
       ClusterImages images = new ClusterImages(state, connector);
       scan =
           CompletableFuture.supplyAsync(
-              () -> problems(state, images::isLost, known, now), Thread::startVirtualThread);
+                  () -> problems(state, images::isLost, known, now), Thread::startVirtualThread)
+              .exceptionally(failure -> {
+                LOG.warn("cannot check the pushed images", failure);
+                return known;
+              });
     }
     return scan.copy().completeOnTimeout(previous, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
@@ -74,29 +79,20 @@ public final class LostImageChecker {
               .orElse(now);
       state
           .spec(service.id())
-          .flatMap(LostImageChecker::image)
+          .flatMap(spec -> PushedImage.parse(spec.task().container().image()))
           .filter(isLost)
-          .map(image -> lost("ImageLost", image, "new tasks cannot start", since))
-          .or(() ->
-              PreviousSpec.of(state, service)
-                  .flatMap(LostImageChecker::image)
-                  .filter(isLost)
-                  .map(image -> lost("RollbackImageLost", image, "a rollback would fail", since)))
+          .map(image -> lost(image, since))
           .ifPresent(
               health -> problems.add(new Problem("service", id, service.meta().name(), health)));
     }
     return problems;
   }
 
-  private static Optional<PushedImage> image(ServiceSpec spec) {
-    return PushedImage.parse(spec.task().container().image());
-  }
-
-  private static HealthView lost(String reason, PushedImage image, String effect, Instant since) {
+  private static HealthView lost(PushedImage image, Instant since) {
     return HealthView.degraded(
-        reason,
-        "no reachable node has image %s, so %s; upload it with 'skep image push', or deploy a new build"
-            .formatted(image.displayName(), effect),
+        "ImageLost",
+        "no reachable node has image %s, so new tasks cannot start; upload it with 'skep image push', or deploy a new build"
+            .formatted(image.displayName()),
         since);
   }
 }

@@ -3,8 +3,6 @@ package dev.skep.server.ops.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Node;
-import dev.skep.api.model.Service;
-import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -118,27 +116,16 @@ class StatusViewsTest {
   }
 
   @Test
-  void reportsLostImagesOfCurrentAndPreviousRevision() {
-    PushedImage old = new PushedImage("web", "amd64", "a".repeat(64));
-    commit("create", Samples.create(web(old)));
-    Service service = store.state().serviceByName("web").orElseThrow();
-    ServiceRevision next =
-        ServiceRevision.of(
-            Samples.id("next"),
-            service.id(),
-            2,
-            web(new PushedImage("web", "amd64", "b".repeat(64))));
-    commit("update", List.of(new Mutation.Put(next), new Mutation.Put(service.startRollout(next))));
+  void lostImageKeepsTheTimeAtWhichItWasFound() {
+    commit("create", Samples.create(web(new PushedImage("web", "amd64", "a".repeat(64)))));
     ClusterState state = store.state();
 
-    var rollback = LostImageChecker.problems(state, old::equals, List.of(), NOW);
-    var both = LostImageChecker.problems(state, _ -> true, List.of(), NOW);
+    var found = LostImageChecker.problems(state, _ -> true, List.of(), NOW);
 
-    assertThat(reasons(status(true, NodeChecks.NONE.plus(rollback)))).contains("RollbackImageLost");
-    assertThat(both).extracting(problem -> problem.health().reason()).containsExactly("ImageLost");
-    assertThat(LostImageChecker.problems(state, old::equals, rollback, NOW.plusSeconds(10)))
-        .isEqualTo(rollback);
-    assertThat(LostImageChecker.problems(state, _ -> false, both, NOW)).isEmpty();
+    assertThat(reasons(status(true, NodeChecks.NONE.plus(found)))).contains("ImageLost");
+    assertThat(LostImageChecker.problems(state, _ -> true, found, NOW.plusSeconds(10)))
+        .isEqualTo(found);
+    assertThat(LostImageChecker.problems(state, _ -> false, found, NOW)).isEmpty();
   }
 
   private static ServiceSpec web(PushedImage image) {

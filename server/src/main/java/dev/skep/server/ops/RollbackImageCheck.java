@@ -1,0 +1,93 @@
+package dev.skep.server.ops;
+
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Request;
+import dev.skep.api.Id;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.store.Store;
+import dev.skep.api.value.PushedImage;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.leader.image.ClusterImages;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Requires force for a rollback to a pushed image that no node has. A rollback does not wait for a
+ * pull, so it would stop working tasks and then fail to replace them.
+ */
+record RollbackImageCheck(ClusterImages.Connector connector) {
+  /** Time after which a rollback continues unchecked, because it is often urgent. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** Queries the nodes, and returns the rollback with a warning for each lost image. */
+  CompletionStage<AdmissionFunction> addTo(Store store, AdmissionFunction rollback) {
+    return store
+        .latest()
+        .thenCompose(state ->
+            CompletableFuture.supplyAsync(
+                    () -> lostImages(state, rollback), Thread::startVirtualThread)
+                .completeOnTimeout(Set.of(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
+        .thenApply(lost -> withWarnings(rollback, lost));
+  }
+
+  private Set<PushedImage> lostImages(ClusterState state, AdmissionFunction rollback) {
+    AdmittedRequest admitted;
+    try {
+      admitted = rollback.evaluate(state, new Request(new Id(0, 0), state.time(), ""));
+    } catch (RejectedException reportedByTheCommit) {
+      return Set.of();
+    }
+    return specsWithAnotherImage(state, admitted)
+        .flatMap(spec -> pushedImage(spec).stream())
+        .distinct()
+        .filter(new ClusterImages(state, connector)::isLost)
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  private static AdmissionFunction withWarnings(AdmissionFunction rollback, Set<PushedImage> lost) {
+    return (state, request) -> {
+      AdmittedRequest admitted = rollback.evaluate(state, request);
+      Stream<AdmissionWarning> warnings =
+          specsWithAnotherImage(state, admitted)
+              .flatMap(spec ->
+                  pushedImage(spec).filter(lost::contains).stream()
+                      .map(image -> warning(spec, image)));
+      return admitted.withWarnings(Stream.concat(admitted.warnings().stream(), warnings).toList());
+    };
+  }
+
+  private static AdmissionWarning warning(ServiceSpec spec, PushedImage image) {
+    return new AdmissionWarning(
+        "service %s would use image %s, which no reachable node has; upload it with 'skep image push', or deploy that version with 'skep apply --build'"
+            .formatted(spec.name(), image.displayName()),
+        true);
+  }
+
+  private static Stream<ServiceSpec> specsWithAnotherImage(
+      ClusterState state, AdmittedRequest admitted) {
+    return admitted.transaction().mutations().stream()
+        .flatMap(mutation ->
+            mutation instanceof Mutation.Put(ServiceRevision revision)
+                    && !state
+                        .spec(revision.service())
+                        .flatMap(RollbackImageCheck::pushedImage)
+                        .equals(pushedImage(revision.spec()))
+                ? Stream.of(revision.spec())
+                : Stream.empty());
+  }
+
+  private static Optional<PushedImage> pushedImage(ServiceSpec spec) {
+    return PushedImage.parse(spec.task().container().image());
+  }
+}
