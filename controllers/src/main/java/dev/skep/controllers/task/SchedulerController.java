@@ -11,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.WaitPhrases;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
@@ -185,13 +186,17 @@ public final class SchedulerController
         return false;
       }
       // Tasks with volumes form one group each, so their events need a limit.
-      if (!changed.isEmpty()
-          && group.obstacle() != Obstacle.VOLUME_IN_USE
-          && events++ < MAX_EVENTS) {
+      if (!changed.isEmpty() && !isRoutineWait(group) && events++ < MAX_EVENTS) {
         mutations.add(pendingEvent(state, group));
       }
     }
     return true;
+  }
+
+  /** Returns whether a wait is part of normal operation, so that it needs no warning event. */
+  private static boolean isRoutineWait(Unschedulable group) {
+    return group.obstacle() == Obstacle.VOLUME_IN_USE
+        || group.reason().contains(WaitPhrases.NODE_CONNECTING);
   }
 
   private static Mutation pendingEvent(ClusterState state, Unschedulable group) {

@@ -292,6 +292,17 @@ class SchedulerControllerTest {
   }
 
   @Test
+  void nodeThatIsConnectingCausesAWarningOnlyAfterItIsDown() {
+    ClusterFixture fixture = ClusterFixture.nodes("a").node("a", Node.State.UNKNOWN);
+    schedule(addPendingService(fixture, "web", 1));
+    assertThat(fixture.waitReason(fixture.newestTask("web", 1).id())).contains("unknown state");
+    assertThat(fixture.events()).noneMatch(event -> event.startsWith("NoSuitableNode"));
+
+    schedule(fixture.node("a", Node.State.DOWN));
+    assertThat(fixture.events()).anyMatch(event -> event.startsWith("NoSuitableNode"));
+  }
+
+  @Test
   void olderServiceGetsScarceCapacityFirst() {
     SpecModifier wholeNode = SpecModifier.reservation(new Amount(4_000_000_000L, 0, 0, Map.of()));
     ClusterFixture fixture =
