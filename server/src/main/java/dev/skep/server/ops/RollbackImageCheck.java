@@ -69,8 +69,8 @@ record RollbackImageCheck(ClusterImages.Connector connector) {
 
   private static AdmissionWarning warning(ServiceSpec spec, PushedImage image) {
     return new AdmissionWarning(
-        "service %s would use image %s, which no reachable node has; upload it with 'skep image push', or deploy that version with 'skep apply --build'"
-            .formatted(spec.name(), image.displayName()),
+        "service %s would use image %s, which no reachable node has; %s"
+            .formatted(spec.name(), image.displayName(), ClusterImages.restoreHint(image)),
         true);
   }
 

@@ -134,6 +134,16 @@ class CliImagesTest {
   }
 
   @Test
+  void pushedImageIsNotLookedUpInARegistry() {
+    String pushed = "skep.invalid/app:amd64-" + "a".repeat(64);
+    host.setUnreachable(true);
+
+    assertThat(cli.skep("service", "create", "-d", "--name", "web", pushed).err()).isEmpty();
+    assertThat(cli.skep("service", "update", "-d", "--image", pushed, "web").err()).isEmpty();
+    assertThat(spec("web").task().placement().platforms()).containsExactly("linux/amd64");
+  }
+
+  @Test
   void showsTagInListingsAndDigestInInspect() {
     apply();
     Polling.until(() -> !cli.runOk("service", "ps", "-q", "s_web").isBlank());

@@ -194,9 +194,14 @@ class PushedImagesApiTest {
     deploy(OLD);
     awaitLostImage();
 
+    assertThat(freshStatus()).containsPattern("Services: +1 degraded").contains("image push web'");
+
+    // The clock does not advance, so only a result without problems is reused.
     stored.add(OLD);
-    assertThat(skep("status").stdout()).as("the cached result").contains("(ImageLost)");
-    await().atMost(TIMEOUT).until(() -> !freshStatus().contains("ImageLost"));
+    await().atMost(TIMEOUT).until(() -> !skep("status").stdout().contains("ImageLost"));
+    connections.set(0);
+    skep("status");
+    assertThat(connections).hasValue(0);
   }
 
   @Test

@@ -25,7 +25,7 @@ public final class ImageCommands extends CommandGroup {
     public Integer call() {
       LocalDocker.Export image = new LocalDocker(invocation()).inspect(name);
       new ImageUploader(invocation(), daemon()).push(image);
-      invocation().printNotice("To run the image, use this reference instead of " + name + ":");
+      invocation().printNotice("In services, use the printed reference instead of " + name + ".");
       println(image.reference().toString());
       return ok();
     }

@@ -14,8 +14,12 @@ final class RemoteHosts implements AutoCloseable {
   /** Limits the number of uploads that share this computer's connection. */
   private static final int MAX_PARALLEL = 8;
 
+  private static final String INTERRUPTED =
+      "\nInterrupted. Some hosts may have been changed. To continue, run the same command again.";
+
   private final List<RemoteHost> hosts = new ArrayList<>();
   private final HostProblems problems = new HostProblems();
+  private final Invocation.InterruptRegistry.Registration interruptNotice;
 
   /** Logs in to one host at a time, because ssh may prompt. A failed login becomes a problem. */
   RemoteHosts(List<DaemonHost.Ssh> addresses, Invocation invocation) {
@@ -25,6 +29,7 @@ final class RemoteHosts implements AutoCloseable {
       problems.attempt(
           RemoteHost.login(address), () -> hosts.add(new RemoteHost(address, invocation)));
     }
+    interruptNotice = invocation.interrupts().register(() -> invocation.printNotice(INTERRUPTED));
   }
 
   /** Returns the hosts whose login succeeded, in the given order. */
@@ -50,6 +55,7 @@ final class RemoteHosts implements AutoCloseable {
 
   @Override
   public void close() {
+    interruptNotice.close();
     hosts.forEach(RemoteHost::close);
   }
 }

@@ -76,6 +76,12 @@ public final class ClusterImages {
         && nodes.stream().anyMatch(node -> !unreachable.contains(node.id()));
   }
 
+  /** Returns the instructions for restoring a lost image. The local name must match its path. */
+  public static String restoreHint(PushedImage image) {
+    return "deploy a new build, or tag the same build as %1$s and run 'skep image push %1$s'"
+        .formatted(image.path());
+  }
+
   /** Verifies an untrusted archive and loads it on one node. Returns the node's name. */
   public String store(PushedImage image, InputStream archive) throws InterruptedException {
     Node node = uploadTarget(image);
@@ -141,8 +147,7 @@ public final class ClusterImages {
         LOG.warn("image {}: {}", image, problem);
       }
     }
-    throw new ImageTransferException(
-        problem + "; upload it again with 'skep apply --build' or 'skep image push'");
+    throw new ImageTransferException(problem + "; " + restoreHint(image));
   }
 
   private void load(PushedImage image, InputStream archive, Node target)

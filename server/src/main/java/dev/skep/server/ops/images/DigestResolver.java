@@ -9,6 +9,7 @@ import dev.skep.agent.runtime.ImageResolver.Origin;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.value.RegistryName;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -75,6 +76,9 @@ public final class DigestResolver implements ImageLookup {
       Set<String> images, ResolveImageMode mode, Function<ImageName, Optional<Bytes>> logins) {
     Map<String, CompletableFuture<ResolvedImage>> results = new TreeMap<>();
     for (String image : images) {
+      if (PushedImage.matches(image)) {
+        continue;
+      }
       results.put(
           image,
           CompletableFuture.supplyAsync(() -> findWithPermit(ImageName.of(image), logins), executor)

@@ -15,6 +15,7 @@ import java.util.function.Function;
 public interface ImageLookup extends AutoCloseable {
   /**
    * Resolves a set of images. The returned stage never fails and completes within a bounded time.
+   * Pushed images are omitted from the result, because no registry has them.
    *
    * @param images the image references as they appear in service specs; see {@link
    *     ImagePinning#imagesToResolve}

@@ -29,7 +29,7 @@ public final class LostImageChecker {
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** How long a result is shared between clients. */
+  /** How long a result without problems is reused. A repair must be visible at once. */
   private static final Duration CACHE_TTL = Duration.ofSeconds(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(LostImageChecker.class);
@@ -49,7 +49,8 @@ public final class LostImageChecker {
   /** Returns a recent result, with at most one problem for each service. */
   public synchronized CompletionStage<List<Problem>> check(ClusterState state) {
     Instant now = clock.instant();
-    if (scan.isDone() && Duration.between(checkedAt, now).abs().compareTo(CACHE_TTL) >= 0) {
+    boolean expired = Duration.between(checkedAt, now).abs().compareTo(CACHE_TTL) >= 0;
+    if (scan.isDone() && (expired || !scan.resultNow().isEmpty())) {
       checkedAt = now;
       List<Problem> known = scan.resultNow();
       previous = known;
@@ -91,8 +92,8 @@ public final class LostImageChecker {
   private static HealthView lost(PushedImage image, Instant since) {
     return HealthView.degraded(
         "ImageLost",
-        "no reachable node has image %s, so new tasks cannot start; upload it with 'skep image push', or deploy a new build"
-            .formatted(image.displayName()),
+        "no reachable node has image %s; %s"
+            .formatted(image.displayName(), ClusterImages.restoreHint(image)),
         since);
   }
 }

@@ -19,7 +19,9 @@ import dev.skep.controllers.health.RouteHealth;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -82,12 +84,19 @@ public final class StatusViews {
         quorum,
         count(nodes.stream().map(Problem::health)),
         count(stacks),
-        count(services.stream().map(Problem::health)),
+        count(withFindings(services, checks)),
         problems.subList(0, listed),
         problems.size() - listed,
         checks.fullestDisk().orElse(null),
         checks.firstToExpire().orElse(null),
         Math.max(0, nodes.size() - checks.reports().size()));
+  }
+
+  /** Returns the condition of each service, or the problem that a check found with it. */
+  private static Stream<HealthView> withFindings(List<Problem> services, NodeChecks checks) {
+    Map<String, HealthView> findings = new HashMap<>();
+    checks.problems().forEach(problem -> findings.put(problem.id(), problem.health()));
+    return services.stream().map(service -> findings.getOrDefault(service.id(), service.health()));
   }
 
   private static List<Problem> routeProblems(RouteHealth health) {
