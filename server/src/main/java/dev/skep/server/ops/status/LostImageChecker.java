@@ -29,7 +29,7 @@ public final class LostImageChecker {
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** How long a result without problems is reused. A repair must be visible at once. */
+  /** How long a result without problems is reused. Problems are rechecked on each request. */
   private static final Duration CACHE_TTL = Duration.ofSeconds(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(LostImageChecker.class);
