@@ -104,6 +104,9 @@ final class ResticOutput {
       return "the repository is locked; a lock expires 30 minutes after its process has ended";
     } else if (exit.stderr().contains("Host key verification failed")) {
       return "the server's host key is not in 'repository.knownHosts'";
+    } else if (exit.stderr().contains("unable to start the sftp session")) {
+      // restic can exit before it has printed the error message of ssh.
+      return "the SSH connection failed; check the address, 'repository.knownHosts', and 'repository.secrets.sshKey'";
     }
     return switch (exit.code()) {
       case INCOMPLETE ->

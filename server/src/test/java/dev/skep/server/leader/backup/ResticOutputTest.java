@@ -41,4 +41,12 @@ class ResticOutputTest {
         .contains("invalid key (hidden)")
         .doesNotContain("\033");
   }
+
+  @Test
+  void failedSshConnectionIsExplainedWithoutTheMessageOfSsh() {
+    String error = "Fatal: unable to open repository: unable to start the sftp session, error: EOF";
+
+    assertThat(ResticOutput.describeFailure(new JobRunner.Exit(1, "", error), List.of()))
+        .contains("'repository.knownHosts'", "error: EOF");
+  }
 }
