@@ -9,10 +9,11 @@ public final class WaitPhrases {
   public static final String NO_SUITABLE_NODE = "no suitable node";
 
   /**
-   * Describes a node that has not connected to the current leader yet, for example just after it
-   * joined. The node soon becomes ready or is marked down, so the wait is not a failure.
+   * Describes a node that might run the task but has not connected to the current leader yet, for
+   * example just after it joined. The node becomes ready or is marked down within its grace period,
+   * so the wait is not a failure.
    */
-  public static final String NODE_CONNECTING = "in an unknown state";
+  public static final String NODE_CONNECTING = "still connecting";
 
   /** Starts the reason of a task whose pinned volume is unavailable. */
   public static final String VOLUME = "waiting for volume";

@@ -118,7 +118,8 @@ public final class ClusterHealth {
     return servicesByStack.getOrDefault(stack.meta().name(), List.of());
   }
 
-  static String stackName(Service service) {
+  /** Returns the name of a service's stack, or an empty string if it has none. */
+  public static String stackName(Service service) {
     return service.meta().labels().getOrDefault(Stack.NAMESPACE_LABEL, "");
   }
 

@@ -5,7 +5,10 @@ import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Strings;
+import dev.skep.api.wire.rest.HealthView;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,29 +16,40 @@ import java.util.Optional;
 
 /** The routing mesh ports that ready nodes cannot open. */
 final class PortConflicts {
-  /** The names of the affected nodes, sorted by node ID. */
-  private final Map<Node.Port, List<String>> nodesByPort = new HashMap<>();
+  /** The affected nodes, sorted by node ID. */
+  private final Map<Node.Port, List<Node>> nodesByPort = new HashMap<>();
 
   PortConflicts(ClusterState state) {
     for (Node node : state.nodesById()) {
       if (node.status().state() == Node.State.READY) {
         for (Node.Port port : node.description().conflictingPorts()) {
-          nodesByPort.computeIfAbsent(port, _ -> new ArrayList<>()).add(node.meta().name());
+          nodesByPort.computeIfAbsent(port, _ -> new ArrayList<>()).add(node);
         }
       }
     }
   }
 
-  /** Returns a message that names the nodes that cannot open a port, or empty if all can. */
-  Optional<String> describe(PublishedPort published) {
+  /**
+   * Returns the condition of a service whose port some nodes cannot open, or empty if all can. The
+   * start of a conflict is not recorded, so the condition has the earliest possible time.
+   *
+   * @param changedAt the time of the service's last change
+   */
+  Optional<HealthView> condition(PublishedPort published, Instant changedAt) {
     Node.Port port = new Node.Port(published.protocol(), published.published());
-    List<String> nodes = nodesByPort.getOrDefault(port, List.of());
+    List<Node> nodes = nodesByPort.getOrDefault(port, List.of());
     if (published.mode() != PublishMode.INGRESS || nodes.isEmpty()) {
       return Optional.empty();
     }
     String others =
         nodes.size() == 1 ? "" : " and " + Strings.pluralize(nodes.size() - 1, "other node");
+    String message =
+        "another process is using port %s on %s%s"
+            .formatted(port, nodes.getFirst().meta().name(), others);
+    Instant joinedAt =
+        Collections.min(nodes.stream().map(node -> node.meta().createdAt()).toList());
     return Optional.of(
-        "another process is using port %s on %s%s".formatted(port, nodes.getFirst(), others));
+        HealthView.degraded(
+            "PortUnavailable", message, joinedAt.isAfter(changedAt) ? joinedAt : changedAt));
   }
 }

@@ -188,15 +188,14 @@ final class ServiceHealth {
               slots.stream().filter(slot -> slot.reason().equals(worst.reason())).count();
           return slots.size() == 1
               ? worst
-              : worst.withPrefix(affected + " of " + slots.size() + " replicas: ");
+              : worst.withPrefix(affected + " of " + slots.size() + " replicas affected: ");
         });
   }
 
   private Optional<HealthView> unavailablePort() {
     return spec.endpoint().resolvePorts(service.allocatedEndpoint().ports()).stream()
-        .flatMap(port -> cluster.portConflicts().describe(port).stream())
-        .findFirst()
-        .map(message -> degraded("PortUnavailable", message, changedAt()));
+        .flatMap(port -> cluster.portConflicts().condition(port, changedAt()).stream())
+        .findFirst();
   }
 
   private Optional<HealthView> unmetDependency() {

@@ -153,9 +153,11 @@ final class CandidateNode implements Comparable<CandidateNode> {
 
   /** Returns the first filter that this node fails, or null if it can run the task. */
   @Nullable NodeFilter firstFailedFilter(TaskRequirements requirements) {
-    if (!node.acceptsTasks()) {
-      return NodeFilter.READY;
-    }
+    return node.acceptsTasks() ? firstUnmetRequirement(requirements) : NodeFilter.READY;
+  }
+
+  /** Like {@link #firstFailedFilter}, but ignores the node's state and availability. */
+  @Nullable NodeFilter firstUnmetRequirement(TaskRequirements requirements) {
     if (requirements.hasReservations()
         && !Capacity.hasResources(node, reservations, requirements.spec())) {
       return NodeFilter.RESOURCES;

@@ -10,7 +10,6 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -137,7 +136,7 @@ final class UnschedulableReason {
       NodeFilter failed, CandidateNode candidate, TaskRequirements requirements) {
     Node node = candidate.node();
     return switch (failed) {
-      case READY -> Cause.is(unavailable(node));
+      case READY -> Cause.is(unavailable(candidate, requirements));
       case RESOURCES ->
           Cause.has(
               "insufficient "
@@ -175,17 +174,34 @@ final class UnschedulableReason {
     };
   }
 
-  private static String unavailable(Node node) {
+  private static String unavailable(CandidateNode candidate, TaskRequirements requirements) {
+    Node node = candidate.node();
     return switch (node.availability()) {
       case DRAIN -> "drained";
       case PAUSE -> "paused";
       case ACTIVE ->
-          node.status().state() == Node.State.READY
-              ? "flapping"
-              : node.status().state() == Node.State.UNKNOWN
-                  ? WaitPhrases.NODE_CONNECTING
-                  : node.status().state().name().toLowerCase(Locale.ROOT);
+          switch (node.status().state()) {
+            case READY -> "flapping";
+            case DOWN -> "down";
+            case DISCONNECTED -> "disconnected";
+            case UNKNOWN ->
+                mayAcceptTaskSoon(candidate, requirements)
+                    ? WaitPhrases.NODE_CONNECTING
+                    : "in an unknown state";
+          };
     };
+  }
+
+  /**
+   * Returns whether a node without a session might run the task after it connects. This is assumed
+   * for a new node whose engine is not known yet. After a restore, a node can stay away for a long
+   * time.
+   */
+  private static boolean mayAcceptTaskSoon(CandidateNode candidate, TaskRequirements requirements) {
+    Node node = candidate.node();
+    return node.status().reconnectBy() == null
+        && (node.description().engineVersion().isEmpty()
+            || candidate.firstUnmetRequirement(requirements) == null);
   }
 
   /** Returns the name of the first resource that is insufficient on the node. */

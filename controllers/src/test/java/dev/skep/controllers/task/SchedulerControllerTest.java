@@ -295,11 +295,39 @@ class SchedulerControllerTest {
   void nodeThatIsConnectingCausesAWarningOnlyAfterItIsDown() {
     ClusterFixture fixture = ClusterFixture.nodes("a").node("a", Node.State.UNKNOWN);
     schedule(addPendingService(fixture, "web", 1));
-    assertThat(fixture.waitReason(fixture.newestTask("web", 1).id())).contains("unknown state");
+    assertThat(fixture.waitReason(fixture.newestTask("web", 1).id())).contains("still connecting");
     assertThat(fixture.events()).noneMatch(event -> event.startsWith("NoSuitableNode"));
 
     schedule(fixture.node("a", Node.State.DOWN));
     assertThat(fixture.events()).anyMatch(event -> event.startsWith("NoSuitableNode"));
+  }
+
+  @Test
+  void connectingNodeCausesNoWarningOnlyIfTheTaskMightFit() {
+    SpecModifier tooLarge = SpecModifier.reservation(new Amount(64_000_000_000L, 0, 0, Map.of()));
+    ClusterFixture known = ClusterFixture.nodes("a", "b").node("a", Node.State.UNKNOWN);
+    ClusterFixture joined =
+        ClusterFixture.nodes("a", "b")
+            .node("a", Node.State.UNKNOWN)
+            .apply(new Mutation.DescribeNode(Samples.id("a"), Node.Description.unknown("a")));
+
+    schedule(addPendingService(known, "web", 1, tooLarge));
+    schedule(addPendingService(joined, "web", 1, tooLarge));
+
+    assertThat(known.events().getLast()).startsWith("NoSuitableNode").contains("unknown state");
+    assertThat(joined.events()).noneMatch(event -> event.startsWith("NoSuitableNode"));
+  }
+
+  @Test
+  void nodeThatHasNotReturnedAfterARestoreCausesAWarning() {
+    Node.Status awaited =
+        Node.Status.unknown().withReconnectBy(ClusterFixture.START.plusSeconds(3600));
+    ClusterFixture fixture =
+        ClusterFixture.nodes("a").apply(new Mutation.ReportNode(Samples.id("a"), awaited));
+
+    schedule(addPendingService(fixture, "web", 1));
+
+    assertThat(fixture.events().getLast()).startsWith("NoSuitableNode").contains("unknown state");
   }
 
   @Test

@@ -253,6 +253,24 @@ class ClusterHealthTest {
   }
 
   @Test
+  void portConflictStartsNoEarlierThanItsNodeJoined() {
+    PublishedPort port =
+        new PublishedPort(Protocol.TCP, 80, 8080, PublishedPort.PublishMode.INGRESS);
+    create(Samples.spec("web", 1, port));
+    start("web");
+    elapse(600);
+    Instant joined = now;
+    Node node = Samples.node("node-3");
+    List<Node.Port> conflicts = List.of(new Node.Port(Protocol.TCP, 8080));
+    commit(
+        new Mutation.Put(node.withDescription(node.description().withConflictingPorts(conflicts))));
+    elapse(5);
+
+    String message = "another process is using port 8080/tcp on node-3";
+    assertThat(condition("web")).isEqualTo(HealthView.degraded("PortUnavailable", message, joined));
+  }
+
+  @Test
   void rareFailuresAreNotACrashLoop() {
     create(Samples.spec("web", 1));
     crash(start("web"), 3600);
@@ -304,8 +322,8 @@ class ClusterHealthTest {
       delimiter = '|',
       value = {
         "no suitable node (insufficient resources on 2 nodes) | Degraded Unschedulable",
-        "no suitable node; 1 is drained, 1 is in an unknown state | Progressing WaitingForNode",
-        "waiting for volume data on node a, which is in an unknown state | Progressing WaitingForNode",
+        "no suitable node; 1 is drained, 1 is still connecting | Progressing WaitingForNode",
+        "waiting for volume data on node a, which is still connecting | Progressing WaitingForNode",
         "waiting for volume data on node a, which is down | Degraded VolumeUnavailable",
         "waiting for volume data, which is being moved from node a | Progressing WaitingForVolume"
       })
@@ -316,7 +334,7 @@ class ClusterHealthTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"drained, Degraded UpdateBlocked", "in an unknown state, Progressing Updating"})
+  @CsvSource({"drained, Degraded UpdateBlocked", "still connecting, Progressing Updating"})
   void updateIsNotBlockedByANodeThatIsConnecting(String nodeState, String expected) {
     ServiceSpec spec = Samples.spec("web", 1);
     create(spec);

@@ -210,9 +210,9 @@ class RouteHealthTest {
     commit(new Mutation.Put(task));
     commit(
         new Mutation.SetWaitReason(
-            Kind.TASK, task.id(), "no suitable node; 1 is in an unknown state"));
+            Kind.TASK, task.id(), "no suitable node; 1 is still connecting"));
 
-    assertRoute("pending", "ProxyStarting", "unknown state");
+    assertRoute("pending", "ProxyStarting", "still connecting");
   }
 
   @Test
