@@ -2508,7 +2508,7 @@ components:
       in: query
       description: >-
         Commit a change that would otherwise fail with `force-required`, because it leaves a running service without an
-        eligible node or prunes every stack of an apply set.
+        eligible node, rolls back to a pushed image that no node has, or prunes every stack of an apply set.
       schema: { type: boolean, default: false }
     VolumeName:
       name: name

@@ -21,6 +21,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Requires force for a rollback to a pushed image that no node has. A rollback does not wait for a
@@ -30,14 +32,20 @@ record RollbackImageCheck(ClusterImages.Connector connector) {
   /** Time after which a rollback continues unchecked, because it is often urgent. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** Queries the nodes, and returns the rollback with a warning for each lost image. */
+  private static final Logger LOG = LoggerFactory.getLogger(RollbackImageCheck.class);
+
+  /** Returns the rollback with a warning for each image that is lost or could not be checked. */
   CompletionStage<AdmissionFunction> addTo(Store store, AdmissionFunction rollback) {
     return store
         .latest()
         .thenCompose(state ->
             CompletableFuture.supplyAsync(
-                    () -> lostImages(state, rollback), Thread::startVirtualThread)
-                .completeOnTimeout(Set.of(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
+                    () -> Optional.of(lostImages(state, rollback)), Thread::startVirtualThread)
+                .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> {
+                  LOG.warn("cannot check the pushed images of a rollback: {}", failure.toString());
+                  return Optional.empty();
+                }))
         .thenApply(lost -> withWarnings(rollback, lost));
   }
 
@@ -55,23 +63,37 @@ record RollbackImageCheck(ClusterImages.Connector connector) {
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  private static AdmissionFunction withWarnings(AdmissionFunction rollback, Set<PushedImage> lost) {
+  /** Adds the warnings to a rollback. An empty {@code lost} means that the check failed. */
+  private static AdmissionFunction withWarnings(
+      AdmissionFunction rollback, Optional<Set<PushedImage>> lost) {
     return (state, request) -> {
       AdmittedRequest admitted = rollback.evaluate(state, request);
       Stream<AdmissionWarning> warnings =
           specsWithAnotherImage(state, admitted)
               .flatMap(spec ->
-                  pushedImage(spec).filter(lost::contains).stream()
-                      .map(image -> warning(spec, image)));
+                  pushedImage(spec)
+                      .filter(image -> lost.isEmpty() || lost.get().contains(image))
+                      .stream()
+                      .map(image ->
+                          lost.isEmpty()
+                              ? uncheckedWarning(spec, image)
+                              : lostWarning(spec, image)));
       return admitted.withWarnings(Stream.concat(admitted.warnings().stream(), warnings).toList());
     };
   }
 
-  private static AdmissionWarning warning(ServiceSpec spec, PushedImage image) {
+  private static AdmissionWarning lostWarning(ServiceSpec spec, PushedImage image) {
     return new AdmissionWarning(
         "service %s would use image %s, which no reachable node has; %s"
             .formatted(spec.name(), image.displayName(), ClusterImages.restoreHint(image)),
         true);
+  }
+
+  private static AdmissionWarning uncheckedWarning(ServiceSpec spec, PushedImage image) {
+    return new AdmissionWarning(
+        "cannot check whether a node still has image %s; watch the rollback with 'skep service ps %s'"
+            .formatted(image.displayName(), spec.name()),
+        false);
   }
 
   private static Stream<ServiceSpec> specsWithAnotherImage(

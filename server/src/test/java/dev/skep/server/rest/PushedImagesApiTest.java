@@ -144,7 +144,10 @@ class PushedImagesApiTest {
   @Test
   void rollbackToLostImageRequiresForce() throws IOException {
     stored.add(NEW);
-    deploy(OLD, NEW);
+    deploy(OLD);
+    // Loading the engine client can take longer than the timeout of the rollback check.
+    awaitLostImage();
+    deploy(NEW);
 
     assertThat(skep("service", "rollback", "shop_web").stderr())
         .contains("shop_web would use image " + OLD.displayName(), "use --force");
@@ -161,6 +164,7 @@ class PushedImagesApiTest {
   @Test
   void removedStackWithLostImageIsRestoredOnlyAfterAPush() throws IOException {
     deploy(OLD);
+    awaitLostImage();
     skep("stack", "rm", "shop").orThrow();
     await().atMost(TIMEOUT).until(() -> manager.store().state().stackByName("shop").isEmpty());
     assertThat(skep("rollback", "stack", "shop").stderr()).contains("no reachable node has");
@@ -179,6 +183,25 @@ class PushedImagesApiTest {
   }
 
   @Test
+  void rollbackContinuesWithAWarningIfTheCheckFailsOrHangs() throws IOException {
+    deploy(OLD, NEW);
+    engines =
+        _ -> {
+          throw new IllegalStateException("injected failure");
+        };
+    assertThat(skep("service", "rollback", "shop_web").stderr())
+        .contains("cannot check", OLD.displayName());
+    assertThat(currentImage()).isEqualTo(OLD.toString());
+
+    deploy(NEW);
+    CompletableFuture<EngineAddress> hanging = new CompletableFuture<>();
+    engines = _ -> hanging;
+    assertThat(skep("rollback", "stack", "shop", "--to", "1").stderr()).contains("cannot check");
+    assertThat(currentImage()).isEqualTo(OLD.toString());
+    hanging.cancel(true);
+  }
+
+  @Test
   void registryImagesCauseNoEngineRequests() throws IOException {
     deploy("web:1", "web:2");
 
@@ -194,7 +217,10 @@ class PushedImagesApiTest {
     deploy(OLD);
     awaitLostImage();
 
-    assertThat(freshStatus()).containsPattern("Services: +1 degraded").contains("image push web'");
+    assertThat(freshStatus())
+        .containsPattern("Services: +1 degraded")
+        .containsPattern("Stacks: +1 degraded")
+        .contains("image push web'");
 
     // The clock does not advance, so only a result without problems is reused.
     stored.add(OLD);

@@ -6,7 +6,8 @@ import picocli.CommandLine.Option;
 public final class ForceOption {
   @Option(
       names = "--force",
-      description = "Make the change even if it leaves a running service without an eligible node")
+      description =
+          "Make the change even if it leaves a service without an eligible node or without its image")
   private boolean force;
 
   /** Returns whether the option is set. */

@@ -57,12 +57,13 @@ public final class StatusViews {
     List<Problem> nodes = state.nodes().map(node -> entry(node, health.of(node, alarms))).toList();
     List<Problem> services =
         state.activeServices().map(service -> entry(service, health.of(service))).toList();
+    Map<String, HealthView> stackFindings = findingsByStack(state, checks);
     Stream<HealthView> stacks =
         state
             .resources(Kind.STACK)
             .map(Stack.class::cast)
             .filter(stack -> !stack.isRemoving())
-            .map(health::of);
+            .map(stack -> stackFindings.getOrDefault(stack.meta().name(), health.of(stack)));
     Quorum quorum = quorum(state, hasQuorum, alarms);
     List<Problem> problems =
         Stream.of(
@@ -97,6 +98,19 @@ public final class StatusViews {
     Map<String, HealthView> findings = new HashMap<>();
     checks.problems().forEach(problem -> findings.put(problem.id(), problem.health()));
     return services.stream().map(service -> findings.getOrDefault(service.id(), service.health()));
+  }
+
+  /** Returns a problem that a check found with one of each stack's services, by stack name. */
+  private static Map<String, HealthView> findingsByStack(ClusterState state, NodeChecks checks) {
+    Map<String, HealthView> findings = new HashMap<>();
+    checks.problems().stream()
+        .filter(problem -> problem.kind().equals("service"))
+        .forEach(problem ->
+            state
+                .serviceByName(problem.name())
+                .ifPresent(
+                    service -> findings.put(ClusterHealth.stackName(service), problem.health())));
+    return findings;
   }
 
   private static List<Problem> routeProblems(RouteHealth health) {
