@@ -3,7 +3,10 @@ package dev.skep.cli.command.install;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.text.NaturalOrder;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -37,10 +40,15 @@ final class HostProblems {
     if (byHost.isEmpty()) {
       return;
     }
-    StringBuilder message = new StringBuilder(heading).append(":\n");
+    // A problem that several hosts have, such as a damaged download, is listed once.
+    Map<String, List<String>> hostsByProblem = new LinkedHashMap<>();
     byHost.forEach((host, problems) ->
-        problems.forEach(problem ->
-            message.append("  " + host + ": " + problem.replace("\n", "\n    ") + "\n")));
+        problems.forEach(
+            problem -> hostsByProblem.computeIfAbsent(problem, _ -> new ArrayList<>()).add(host)));
+    StringBuilder message = new StringBuilder(heading).append(":\n");
+    hostsByProblem.forEach((problem, hosts) ->
+        message.append(
+            "  " + String.join(", ", hosts) + ": " + problem.replace("\n", "\n    ") + "\n"));
     throw CliException.failed(message + "Fix the cause, and then run the command again.");
   }
 }

@@ -4,6 +4,8 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.PortView;
+import dev.skep.api.wire.rest.ServiceView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -120,6 +122,22 @@ record JoinPreflight(
         .filter(host::isBound)
         .map("port %s is in use; find the program with 'sudo ss -tulpn' and stop it"::formatted)
         .toList();
+  }
+
+  /** Returns a warning for each routing mesh port of the services that a new host cannot open. */
+  static List<String> publishedPortWarnings(HostFacts host, List<ServiceView> services) {
+    List<String> warnings = new ArrayList<>();
+    for (ServiceView service : services) {
+      for (PortView port : service.ports()) {
+        String name = port.published() + "/" + port.protocol();
+        if (!host.isMember() && port.mode().equals("ingress") && host.isBound(name)) {
+          warnings.add(
+              "warning: port %s of service %s is in use on %s, so the service will not be reachable through this host; find the program with 'sudo ss -tulpn' and stop it"
+                  .formatted(name, service.name(), host.hostname()));
+        }
+      }
+    }
+    return warnings;
   }
 
   /** Returns the address that a host advertises, or empty if the user must choose one. */

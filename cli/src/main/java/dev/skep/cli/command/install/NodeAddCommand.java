@@ -3,6 +3,7 @@ package dev.skep.cli.command.install;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.NetworkCheckView;
+import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
@@ -44,6 +45,10 @@ public final class NodeAddCommand extends ClientCommand {
       HostProvisioner provisioner =
           new HostProvisioner(invocation(), hosts, files, preflight, _ -> role.equals("manager"));
       provisioner.check(cluster.encryptNetworks());
+      List<ServiceView> services = daemon().list("/services", ServiceView.class);
+      preflight.hosts().stream()
+          .flatMap(host -> JoinPreflight.publishedPortWarnings(host, services).stream())
+          .forEach(invocation()::printNotice);
       if (options.dryRun) {
         println(HostProblems.DRY_RUN_PASSED);
         return ok();

@@ -4,9 +4,13 @@ import static dev.skep.cli.command.install.InstallFixtures.host;
 import static dev.skep.cli.command.install.InstallFixtures.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.PortView;
+import dev.skep.api.wire.rest.ServiceView;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,6 +36,29 @@ class JoinPreflightTest {
         host(1, "problem=no VXLAN", "hostname=HOST-2", "bound=2378/tcp", "bound=4789/udp");
     assertThat(String.join("\n", preflight("", host, host(2)).problems(host, true)))
         .contains("no VXLAN", "ann@host-2 also has the hostname", "2378/tcp", "4789/udp");
+  }
+
+  @Test
+  void warnsIfAnotherProgramUsesARoutingMeshPort() {
+    List<PortView> ports =
+        List.of(
+            new PortView("tcp", 80, 8080, "ingress"),
+            new PortView("udp", 80, 8080, "ingress"),
+            new PortView("tcp", 80, 9090, "host"));
+    List<ServiceView> services =
+        List.of(
+            RecordMapper.read(
+                RecordMapper.toTree(Map.of("name", "web", "ports", ports)), ServiceView.class));
+
+    assertThat(
+            JoinPreflight.publishedPortWarnings(
+                host(1, "bound=8080/tcp", "bound=9090/tcp"), services))
+        .singleElement()
+        .asString()
+        .contains("port 8080/tcp of service web is in use on host-1");
+    assertThat(
+            JoinPreflight.publishedPortWarnings(host(1, "bound=8080/tcp", "member=true"), services))
+        .isEmpty();
   }
 
   @Test
