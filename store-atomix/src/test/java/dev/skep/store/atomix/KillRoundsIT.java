@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -24,7 +25,8 @@ class KillRoundsIT {
    */
   private static final String SEGMENT_SIZE_OPTION = "-Dskep.test.segment=" + (1 << 20);
 
-  @TempDir Path directory;
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
 
   @Test
   void acknowledgedWritesSurviveEveryKill() throws Exception {
@@ -68,6 +70,7 @@ class KillRoundsIT {
     List<ManagerProcess> victims = victims(cluster, random);
     for (ManagerProcess victim : victims) {
       victim.kill();
+      assertThat(victim.crashReport()).isEmpty();
     }
     if (victims.size() == 1 && random.nextBoolean()) {
       // Let the other managers make progress so that the restarted one has to catch up.

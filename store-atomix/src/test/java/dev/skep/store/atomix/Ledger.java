@@ -160,7 +160,11 @@ final class Ledger implements AutoCloseable {
 
   private String describe() {
     return cluster.all().stream()
-        .map(manager -> "\n" + manager.id() + " " + manager.tryCall("describe"))
+        .map(manager ->
+            "\n"
+                + manager.id()
+                + " "
+                + manager.crashReport().orElseGet(() -> manager.tryCall("describe")))
         .collect(Collectors.joining());
   }
 

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -86,6 +87,7 @@ final class ManagerProcess implements AutoCloseable {
 
   /** Sends SIGKILL and waits for the process to exit. */
   void kill() {
+    current.killed |= alive();
     current.process.destroyForcibly().onExit().join();
   }
 
@@ -128,6 +130,22 @@ final class ManagerProcess implements AutoCloseable {
 
   /** Returns the warnings and errors logged since the last start, without timestamps. */
   List<String> warnings() {
+    return log()
+        .lines()
+        .filter(line -> WARNING_PREFIX.matcher(line).find())
+        .map(line -> WARNING_PREFIX.matcher(line).replaceFirst(""))
+        .toList();
+  }
+
+  /** Returns the exit code and the log of a process that has exited without being killed. */
+  Optional<String> crashReport() {
+    return alive() || current.killed
+        ? Optional.empty()
+        : Optional.of(
+            "%s exited with code %d:%n%s".formatted(directory, current.process.exitValue(), log()));
+  }
+
+  private String log() {
     byte[] all;
     try {
       all = Files.readAllBytes(errorLog());
@@ -135,11 +153,7 @@ final class ManagerProcess implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     int begin = (int) current.errorLogOffset;
-    return new String(all, begin, all.length - begin, StandardCharsets.UTF_8)
-        .lines()
-        .filter(line -> WARNING_PREFIX.matcher(line).find())
-        .map(line -> WARNING_PREFIX.matcher(line).replaceFirst(""))
-        .toList();
+    return new String(all, begin, all.length - begin, StandardCharsets.UTF_8);
   }
 
   private Path errorLog() {
@@ -163,6 +177,7 @@ final class ManagerProcess implements AutoCloseable {
     private final long errorLogOffset = errorLog().toFile().length();
     private final Executor writer = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory());
     private volatile boolean exited;
+    private volatile boolean killed;
 
     RunningProcess() throws IOException {
       process =
