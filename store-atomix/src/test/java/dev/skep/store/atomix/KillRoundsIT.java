@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class KillRoundsIT {
   /**
-   * Sets a small segment size so that segment rollover, snapshots and log compaction happen while
-   * managers are being killed.
+   * Sets a small segment size so that segments roll over while managers are being killed. Managers
+   * that survive for at least 20 seconds also take snapshots and compact their logs.
    */
   private static final String SEGMENT_SIZE_OPTION = "-Dskep.test.segment=" + (1 << 20);
 

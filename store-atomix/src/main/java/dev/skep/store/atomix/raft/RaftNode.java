@@ -11,6 +11,7 @@ import dev.skep.store.atomix.proposal.RaftCommand;
 import dev.skep.store.atomix.snapshot.AppliedState;
 import dev.skep.store.atomix.snapshot.ReplicatedStateMachine;
 import dev.skep.store.atomix.snapshot.SnapshotManager;
+import dev.skep.store.atomix.snapshot.WriteOnceSnapshotStore;
 import dev.skep.store.atomix.snapshot.files.SnapshotTransfer;
 import dev.skep.store.atomix.transport.PeerTransport;
 import io.atomix.cluster.MemberId;
@@ -165,6 +166,7 @@ public final class RaftNode implements AutoCloseable {
             type,
             ThreadModel.SHARED_THREAD_POOL.factory("raft-%d", ATOMIX_THREADS, LOG),
             true);
+    WriteOnceSnapshotStore.install(raft);
     raft.setElectionTimeout(settings.electionTimeout());
     raft.setHeartbeatInterval(BACKOFF_UNIT);
     this.thread = new RaftThread(raft);

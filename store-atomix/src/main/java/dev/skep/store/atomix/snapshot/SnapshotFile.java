@@ -31,6 +31,11 @@ public record SnapshotFile(Path path, long index) {
   private static final int LENGTH_POSITION = 64;
   private static final int CONTENT_POSITION = LENGTH_POSITION + Integer.BYTES;
 
+  /** Returns the file for a log index, which may not exist. */
+  static SnapshotFile of(Path directory, long index) {
+    return new SnapshotFile(directory.resolve("store-" + index + ".snapshot"), index);
+  }
+
   public static Optional<SnapshotFile> fromPath(Path path) {
     Matcher name = NAME_PATTERN.matcher(path.getFileName().toString());
     return name.matches()

@@ -136,7 +136,10 @@ public final class SnapshotRetention {
     if (snapshotIndex == 0) {
       return 0;
     }
-    return activeSnapshot(snapshotIndex).chain().map(SnapshotChain::lastIndex).orElse(0L);
+    return SnapshotFile.of(raftDirectory, snapshotIndex)
+        .chain()
+        .map(SnapshotChain::lastIndex)
+        .orElse(0L);
   }
 
   /**
@@ -145,11 +148,7 @@ public final class SnapshotRetention {
    * @param snapshotIndex the nonzero index that {@link #restore} returned
    */
   public boolean isLoadable(long snapshotIndex) throws IOException {
-    return hasState(activeSnapshot(snapshotIndex));
-  }
-
-  private SnapshotFile activeSnapshot(long index) {
-    return new SnapshotFile(raftDirectory.resolve("store-" + index + ".snapshot"), index);
+    return hasState(SnapshotFile.of(raftDirectory, snapshotIndex));
   }
 
   private Path checksumFile(SnapshotFile snapshot) {
@@ -194,8 +193,12 @@ public final class SnapshotRetention {
    */
   public void discardSegmentsAfter(long end) throws IOException {
     for (Path file : files(retainedDirectory)) {
-      if (isSegment(file) && LogValidator.firstIndex(file).orElse(Long.MAX_VALUE) > end) {
-        Files.deleteIfExists(file);
+      try {
+        if (isSegment(file) && LogValidator.firstIndex(file).orElse(Long.MAX_VALUE) > end) {
+          Files.deleteIfExists(file);
+        }
+      } catch (NoSuchFileException e) {
+        LOG.debug("{} was deleted by a concurrent refresh", file);
       }
     }
   }

@@ -55,6 +55,16 @@ public class SnapshotRetentionTest {
     Files.write(raft.resolve("store-" + index + ".snapshot"), bytes.array());
   }
 
+  @Test
+  void discardIgnoresSegmentThatDisappears() throws IOException {
+    writeSegment(2, 50);
+    retention.refresh();
+    // Like a file that was just deleted, a dangling link is listed but cannot be opened.
+    Files.createSymbolicLink(directory.resolve("retained/store-1.log"), directory.resolve("gone"));
+    retention.discardSegmentsAfter(10);
+    assertThat(directory.resolve("retained/store-2.log")).doesNotExist();
+  }
+
   private void writeSegment(int id, long first) throws IOException {
     ByteBuffer header = ByteBuffer.allocate(64).putInt(1).putLong(id).putLong(first);
     Files.write(raft.resolve("store-" + id + ".log"), header.array());

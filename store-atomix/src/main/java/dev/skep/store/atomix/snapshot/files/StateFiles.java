@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -59,8 +60,12 @@ public final class StateFiles {
     List<StateFile> found = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {
       for (Path file : (Iterable<Path>) files::iterator) {
-        StateFile.fromFileName(file.getFileName().toString(), Files.size(file))
-            .ifPresent(found::add);
+        try {
+          StateFile.fromFileName(file.getFileName().toString(), Files.size(file))
+              .ifPresent(found::add);
+        } catch (NoSuchFileException e) {
+          LOG.debug("{} was renamed or deleted by another thread", file);
+        }
       }
     }
     found.sort(Comparator.comparingLong(StateFile::index));

@@ -22,6 +22,14 @@ class StateFilesTest {
     files = new StateFiles(directory.resolve("own"));
   }
 
+  @Test
+  void listIgnoresFileThatDisappears() throws IOException {
+    StateFile kept = files.writeFullSnapshot(3, text("state"));
+    // Like a file that was just renamed, a dangling link is listed but cannot be opened.
+    Files.createSymbolicLink(directory.resolve("own/writing.part"), directory.resolve("renamed"));
+    assertThat(files.list()).containsExactly(kept);
+  }
+
   private static StateSnapshot text(String text) {
     return out -> out.write(text.getBytes(StandardCharsets.UTF_8));
   }
