@@ -6,6 +6,7 @@ import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.NetworkCheckView;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.cli.command.base.Invocation;
 import java.time.Duration;
@@ -160,16 +161,54 @@ record HostProvisioner(
 
   private void enroll(RemoteHost host, String step, List<String> command, List<String> options) {
     host.report(step);
+    List<String> arguments =
+        Stream.concat(Stream.of("--advertise-addr", address(host)), options.stream()).toList();
+    ConditionWaiter waiter = new ConditionWaiter(invocation, ConditionWaiter.DEFAULT_TIMEOUT);
     hosts
         .problems()
         .attempt(
             host.facts().login(),
-            () ->
-                host.run(
-                    command,
-                    Stream.concat(Stream.of("--advertise-addr", address(host)), options.stream())
-                        .toList()));
+            () -> awaitJoin(() -> host.run(command, arguments), host::daemonInfo, waiter));
     hosts.problems().requireNone("skep is installed, but not all hosts have joined");
+  }
+
+  /**
+   * Runs a join command. On a slow host, the command times out while the daemon continues to join,
+   * so this method then waits for the daemon.
+   */
+  static void awaitJoin(
+      Runnable command, Supplier<Optional<DaemonInfo>> daemon, ConditionWaiter waiter) {
+    try {
+      command.run();
+    } catch (CliException failure) {
+      if (!isJoining(daemon, failure)) {
+        throw failure;
+      }
+      waiter.await(
+          Duration.ZERO,
+          () -> isJoining(daemon, failure) ? Optional.of("still joining") : Optional.empty());
+      Optional<DaemonInfo> result = daemon.get();
+      if (result.filter(info -> info.state().equals("active")).isEmpty()) {
+        throw result
+            .map(DaemonInfo::error)
+            .filter(error -> !error.isEmpty())
+            .map(CliException::failed)
+            .orElse(failure);
+      }
+    }
+  }
+
+  private static boolean isJoining(Supplier<Optional<DaemonInfo>> daemon, CliException failure) {
+    try {
+      return daemon
+          .get()
+          .filter(info -> List.of("pending", "loading").contains(info.state()))
+          .filter(info -> info.error().isEmpty())
+          .isPresent();
+    } catch (CliException _) {
+      // The SSH connection was lost.
+      throw failure;
+    }
   }
 
   /** Waits until the hosts are healthy nodes and can exchange container traffic. */
