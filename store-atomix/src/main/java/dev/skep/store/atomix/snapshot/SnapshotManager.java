@@ -12,6 +12,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -273,6 +274,9 @@ public final class SnapshotManager {
       if (file.index() > state.index()) {
         try (DataInputStream in = new DataInputStream(files.open(file))) {
           load(file, in);
+        } catch (NoSuchFileException e) {
+          LOG.debug("state file {} must be fetched from another manager", file);
+          return false;
         } catch (IOException e) {
           LOG.warn("discarding unusable state file {}: {}", file, e.getMessage());
           files.discard(file);

@@ -67,7 +67,9 @@ public final class SnapshotRetention {
         retain(file);
       }
       for (SnapshotFile snapshot : snapshots(retainedDirectory)) {
-        if (!Files.exists(checksumFile(snapshot)) && !corruptSnapshots.contains(snapshot.index())) {
+        if (!Files.exists(checksumFile(snapshot))
+            && !corruptSnapshots.contains(snapshot.index())
+            && !awaitsStateFiles(snapshot)) {
           verify(snapshot);
         }
       }
@@ -99,6 +101,15 @@ public final class SnapshotRetention {
   private static boolean isCompleteSnapshot(Path file) throws IOException {
     Optional<SnapshotFile> snapshot = SnapshotFile.fromPath(file);
     return snapshot.isPresent() && snapshot.get().isComplete();
+  }
+
+  /**
+   * Returns whether it is too early to verify a snapshot. A snapshot from the leader arrives before
+   * the state files that it refers to.
+   */
+  private boolean awaitsStateFiles(SnapshotFile snapshot) throws IOException {
+    long required = snapshot.chain().map(SnapshotChain::lastIndex).orElse(0L);
+    return required > 0 && stateFiles.list().stream().noneMatch(file -> file.index() >= required);
   }
 
   private void verify(SnapshotFile snapshot) throws IOException {

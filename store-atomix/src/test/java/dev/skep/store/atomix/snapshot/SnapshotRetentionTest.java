@@ -150,6 +150,19 @@ public class SnapshotRetentionTest {
   }
 
   @Test
+  void verifiesLeadersSnapshotAfterItsStateFilesArrive() throws Exception {
+    Path leader = directory.resolve("leader");
+    writeSnapshot(raft, new StateFiles(leader), 60);
+    Path checksum = directory.resolve("retained/store-60.checksum");
+    retention.refresh();
+    assertThat(checksum).doesNotExist();
+
+    Files.copy(leader.resolve("snapshot-60.skep"), directory.resolve("state/snapshot-60.skep"));
+    retention.refresh();
+    assertThat(checksum).exists();
+  }
+
+  @Test
   void keepsSoleSnapshotEvenIfItsStateFileIsCorrupt() throws Exception {
     writeSegment(1, 1);
     writeSnapshot(60);
