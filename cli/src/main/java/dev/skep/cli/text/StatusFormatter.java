@@ -75,7 +75,7 @@ public final class StatusFormatter {
           "  " + DockerFormat.truncate(HealthFormatter.problem(health, true), MAX_MESSAGE_LENGTH));
     }
     int more = problems.size() + status.omittedProblems() - MAX_PROBLEMS;
-    out.addIf(more > 0, "... and " + more + " more; run 'skep service ls' or 'skep node ls'");
+    out.addIf(more > 0, "... and " + more + " more; for a longer list, run 'skep status -o json'");
     out.add("");
   }
 

@@ -129,6 +129,7 @@ class ClusterLifecycleIT {
     assertThat(fails(ADD)).contains("installing the Docker Engine", "the network test failed");
     hosts.root(4, "iptables -D INPUT -p udp -j DROP");
     assertThat(succeeds(ADD)).contains("already a worker", "node-4: ready");
+    assertThat(fails(ADD + " --role manager")).contains("skep node promote node-4");
     succeeds("skep service scale app_web=4");
     assertThat(hosts.root(4, "docker ps")).contains("app_web");
   }

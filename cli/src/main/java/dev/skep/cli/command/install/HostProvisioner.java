@@ -6,8 +6,10 @@ import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.NetworkCheckView;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ContextStore;
+import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Invocation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
 /**
@@ -164,64 +167,74 @@ record HostProvisioner(
     List<String> arguments =
         Stream.concat(Stream.of("--advertise-addr", address(host)), options.stream()).toList();
     ConditionWaiter waiter = new ConditionWaiter(invocation, ConditionWaiter.DEFAULT_TIMEOUT);
-    hosts
-        .problems()
-        .attempt(
-            host.facts().login(),
-            () -> awaitJoin(() -> host.run(command, arguments), host::daemonInfo, waiter));
+    try {
+      awaitJoin(() -> host.run(command, arguments), host::daemonInfo, waiter);
+    } catch (CliException e) {
+      hosts
+          .problems()
+          .add(
+              host.facts().login(),
+              withSshCommands(String.valueOf(e.getMessage()), host.address()));
+    }
     hosts.problems().requireNone("skep is installed, but not all hosts have joined");
   }
 
   /**
-   * Runs a join command. On a slow host, the command times out while the daemon continues to join,
-   * so this method then waits for the daemon.
+   * Prefixes the commands in a host's error message with {@code ssh}. On the user's computer, they
+   * would otherwise act on a manager of the current context.
+   */
+  static String withSshCommands(String message, DaemonHost.Ssh address) {
+    String login = RemoteHost.login(address);
+    String prefix = "ssh ssh://" + login + (login.startsWith("root@") ? " " : " sudo ");
+    return message.replaceAll(
+        "(?:sudo )?(skep (?:swarm leave|info))", Matcher.quoteReplacement(prefix) + "$1");
+  }
+
+  /**
+   * Runs a join command. The command fails if the join is slow, or if an earlier run has started
+   * one. The daemon continues to join in both cases, so this method then waits for the daemon.
    */
   static void awaitJoin(
       Runnable command, Supplier<Optional<DaemonInfo>> daemon, ConditionWaiter waiter) {
     try {
       command.run();
     } catch (CliException failure) {
-      if (!isJoining(daemon, failure)) {
-        throw failure;
-      }
-      waiter.await(
-          Duration.ZERO,
-          () -> isJoining(daemon, failure) ? Optional.of("still joining") : Optional.empty());
-      Optional<DaemonInfo> result = daemon.get();
-      if (result.filter(info -> info.state().equals("active")).isEmpty()) {
-        throw result
-            .map(DaemonInfo::error)
-            .filter(error -> !error.isEmpty())
-            .map(CliException::failed)
-            .orElse(failure);
+      try {
+        waiter.await(Duration.ZERO, () -> joinProgress(daemon, failure));
+      } catch (CliException e) {
+        throw e.code() == ExitCode.NOT_CONVERGED
+            ? CliException.failed(
+                e.getMessage()
+                    + ". The join continues in the background; to cancel it, run 'skep swarm leave'")
+            : e;
       }
     }
   }
 
-  private static boolean isJoining(Supplier<Optional<DaemonInfo>> daemon, CliException failure) {
+  /** Returns why a join is incomplete, or empty if it has succeeded. Throws if it has failed. */
+  private static Optional<String> joinProgress(
+      Supplier<Optional<DaemonInfo>> daemon, CliException failure) {
+    DaemonInfo info;
     try {
-      return daemon
-          .get()
-          .filter(info -> List.of("pending", "loading").contains(info.state()))
-          .filter(info -> info.error().isEmpty())
-          .isPresent();
+      info = daemon.get().orElseThrow(() -> failure);
     } catch (CliException _) {
-      // The SSH connection was lost.
+      // The daemon does not respond, or the SSH connection was lost.
       throw failure;
     }
+    return switch (info.state()) {
+      case "active" -> Optional.empty();
+      case "pending", "loading" ->
+          Optional.of(
+              "the host is still joining" + (info.error().isEmpty() ? "" : ": " + info.error()));
+      default -> throw info.error().isEmpty() ? failure : CliException.failed(info.error());
+    };
   }
 
   /** Waits until the hosts are healthy nodes and can exchange container traffic. */
   void verify(Supplier<List<NodeView>> nodes, Supplier<NetworkCheckView> networkCheck) {
     List<String> names = hosts.all().stream().map(host -> host.facts().hostname()).toList();
     new ConditionWaiter(invocation, ConditionWaiter.DEFAULT_TIMEOUT)
-        .await(
-            Duration.ZERO,
-            () ->
-                nodes.get().stream()
-                    .filter(node -> names.contains(node.hostname()))
-                    .flatMap(node -> UpgradeRules.unavailability(node).stream())
-                    .findFirst());
+        .await(Duration.ZERO, () -> unavailability(names, nodes.get()));
     invocation.out().println("Testing the network between the nodes");
     invocation.out().flush();
     AtomicInteger tests = new AtomicInteger();
@@ -247,6 +260,19 @@ record HostProvisioner(
               }
               return findings.stream().map(NetworkCheckView.Finding::message).findFirst();
             });
+  }
+
+  /** Returns why one of the hosts is not a healthy node, or empty if all of them are. */
+  static Optional<String> unavailability(List<String> hostnames, List<NodeView> nodes) {
+    Stream<String> missing =
+        hostnames.stream()
+            .filter(name -> nodes.stream().noneMatch(node -> node.hostname().equals(name)))
+            .map(name -> name + " is not a node of this cluster");
+    Stream<String> unhealthy =
+        nodes.stream()
+            .filter(node -> hostnames.contains(node.hostname()))
+            .flatMap(node -> UpgradeRules.unavailability(node).stream());
+    return Stream.concat(missing, unhealthy).findFirst();
   }
 
   /** Returns the context with the SSH addresses of the hosts. */

@@ -73,6 +73,20 @@ record JoinPreflight(
     return Optional.empty();
   }
 
+  /** Returns a problem if the host is already a node, and its role is not the requested one. */
+  Optional<String> roleProblem(HostFacts host, String role) {
+    return nodes.stream()
+        .filter(node -> host.isMember() && host.isHostOf(node) && !node.role().equals(role))
+        .findFirst()
+        .map(node ->
+            "the host is already a %s of this cluster; to make it a %s, run 'skep node %s %s'"
+                .formatted(
+                    node.role(),
+                    role,
+                    role.equals("manager") ? "promote" : "demote",
+                    node.hostname()));
+  }
+
   private Optional<String> nameProblem(HostFacts host) {
     String name = host.hostname();
     String rename = "rename the host with 'hostnamectl set-hostname NAME'";

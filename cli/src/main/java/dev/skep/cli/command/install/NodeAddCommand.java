@@ -8,6 +8,8 @@ import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -22,10 +24,11 @@ public final class NodeAddCommand extends ClientCommand {
       names = "--role",
       paramLabel = "worker|manager",
       description = "Role of the new nodes (default: worker)")
-  private String role = "worker";
+  private @Nullable String requestedRole;
 
   @Override
   public Integer call() {
+    String role = Objects.requireNonNullElse(requestedRole, "worker");
     if (!role.matches("worker|manager")) {
       throw CliException.usage("unknown role " + role + ": use worker or manager");
     }
@@ -42,6 +45,13 @@ public final class NodeAddCommand extends ClientCommand {
               inventory.nodes(),
               cluster.dataPathPort(),
               options.network);
+      if (requestedRole != null) {
+        for (HostFacts host : preflight.hosts()) {
+          preflight
+              .roleProblem(host, role)
+              .ifPresent(problem -> hosts.problems().add(host.login(), problem));
+        }
+      }
       HostProvisioner provisioner =
           new HostProvisioner(invocation(), hosts, files, preflight, _ -> role.equals("manager"));
       provisioner.check(cluster.encryptNetworks());

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.Invocation;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -27,9 +29,38 @@ class HostProvisionerTest {
   }
 
   @Test
+  void joinIsAwaitedWhileDaemonRetries() {
+    join(info("pending", "connection refused"), info("active", ""));
+    assertThat(polls).isEqualTo(1);
+  }
+
+  @Test
+  void joinThatFinishesRightAfterTimeoutSucceeds() {
+    join(info("active", ""));
+    assertThat(polls).isZero();
+  }
+
+  @Test
+  void suggestedCommandsRunOnTheJoiningHost() {
+    String message = "check it with 'skep info', or run 'sudo skep swarm leave --force'";
+    assertThat(HostProvisioner.withSshCommands(message, RemoteHost.parse("ann@host-3:2222")))
+        .isEqualTo(
+            "check it with 'ssh ssh://ann@host-3:2222 sudo skep info', or run"
+                + " 'ssh ssh://ann@host-3:2222 sudo skep swarm leave --force'");
+    assertThat(HostProvisioner.withSshCommands(message, RemoteHost.parse("root@host-3")))
+        .doesNotContain("sudo");
+  }
+
+  @Test
+  void hostThatJoinedAnotherClusterIsNotReady() {
+    List<NodeView> nodes = List.of(InstallFixtures.node("host-1", "leader", "0.1.0"));
+    assertThat(HostProvisioner.unavailability(List.of("host-1", "host-2"), nodes))
+        .contains("host-2 is not a node of this cluster");
+  }
+
+  @Test
   void rejectedJoinFailsImmediately() {
     assertThatThrownBy(() -> join(info("inactive", ""))).isSameAs(failure);
-    assertThatThrownBy(() -> join(info("pending", "connection refused"))).isSameAs(failure);
     assertThat(polls).isZero();
   }
 
@@ -41,8 +72,8 @@ class HostProvisionerTest {
 
   @Test
   void waitIsBounded() {
-    assertThatThrownBy(() -> join(info("pending", "")))
-        .hasMessage("timed out after 10 s: still joining");
+    assertThatThrownBy(() -> join(info("pending", "connection refused")))
+        .hasMessageContainingAll("timed out after 10 s", "connection refused", "skep swarm leave");
   }
 
   /** Runs a join command that fails. The daemon moves to its next status after each poll. */

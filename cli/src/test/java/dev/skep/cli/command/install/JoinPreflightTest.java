@@ -62,6 +62,15 @@ class JoinPreflightTest {
   }
 
   @Test
+  void existingNodeMustHaveTheRequestedRole() {
+    HostFacts member = host(1, "member=true", "daemon={\"nodeId\":\"old\"}");
+    assertThat(existing(member).roleProblem(member, "worker").orElseThrow())
+        .contains("already a manager", "skep node demote old");
+    assertThat(existing(member).roleProblem(member, "manager")).isEmpty();
+    assertThat(existing(host(1)).roleProblem(host(1), "worker")).isEmpty();
+  }
+
+  @Test
   void workerDoesNotNeedManagerPorts() {
     HostFacts host = host(1, "bound=2377/tcp");
     assertThat(preflight("", host).problems(host, false)).isEmpty();

@@ -23,6 +23,8 @@ import org.slf4j.LoggerFactory;
  * --all}. Thread-safe and non-blocking.
  */
 public final class LostImageChecker {
+  static final String REASON = "ImageLost";
+
   /**
    * Time after which a caller gets the previous result, so that a slow engine cannot delay the
    * status.
@@ -91,7 +93,7 @@ public final class LostImageChecker {
 
   private static HealthView lost(PushedImage image, Instant since) {
     return HealthView.degraded(
-        "ImageLost",
+        REASON,
         "no reachable node has image %s; %s"
             .formatted(image.displayName(), ClusterImages.restoreHint(image)),
         since);

@@ -34,6 +34,8 @@ public final class StatusViews {
 
   private static final Comparator<Problem> WORST_FIRST =
       Comparator.comparing(Problem::health, HealthView.WORST_FIRST)
+          // A lost image affects only future tasks, and one prune can affect many services.
+          .thenComparing(problem -> problem.health().reason().equals(LostImageChecker.REASON))
           .thenComparingInt(problem -> KINDS.indexOf(problem.kind()))
           .thenComparing(Problem::name);
 

@@ -10,6 +10,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.value.PushedImage;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.api.wire.rest.NodeStatusView.Certificate;
 import dev.skep.api.wire.rest.NodeStatusView.Disk;
@@ -126,6 +127,21 @@ class StatusViewsTest {
     assertThat(LostImageChecker.problems(state, _ -> true, found, NOW.plusSeconds(10)))
         .isEqualTo(found);
     assertThat(LostImageChecker.problems(state, _ -> false, found, NOW)).isEmpty();
+  }
+
+  @Test
+  void lostImagesDoNotHideOtherProblems() {
+    HealthView lost = HealthView.degraded("ImageLost", "no reachable node has the image", NOW);
+    HealthView down = HealthView.degraded("CrashLoop", "tasks keep failing", NOW);
+    List<StatusView.Problem> problems =
+        Stream.concat(
+                IntStream.range(0, 8)
+                    .mapToObj(i -> new StatusView.Problem("service", "j" + i, "job" + i, lost)),
+                Stream.of(new StatusView.Problem("service", "w", "web", down)))
+            .toList();
+
+    assertThat(StatusFormatter.format(status(true, NodeChecks.NONE.plus(problems)), NOW))
+        .containsSubsequence("service web", "service job0", "and 2 more", "skep status -o json");
   }
 
   private static ServiceSpec web(PushedImage image) {

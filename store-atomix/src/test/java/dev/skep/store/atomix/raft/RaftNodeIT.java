@@ -7,6 +7,7 @@ import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.proposal.ProposalException;
 import dev.skep.store.atomix.proposal.ProposalResult;
 import dev.skep.store.atomix.raft.TestCluster.Member;
+import dev.skep.store.atomix.snapshot.WriteOnceSnapshotStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -63,6 +64,16 @@ class RaftNodeIT {
       cluster.start(followers.getLast(), mode);
 
       assertThat(cluster.leader().id()).isEqualTo(followers.getFirst());
+    }
+  }
+
+  /** The race that overwrites a snapshot is too rare to reproduce with a running cluster. */
+  @Test
+  void usesTheWriteOnceSnapshotStore() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a")) {
+      assertThat(cluster.leader().node())
+          .extracting("raft.snapshotStore")
+          .isInstanceOf(WriteOnceSnapshotStore.class);
     }
   }
 
