@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /**
  * Measures commit latency while a large state is being snapshotted. The three managers run in
  * separate processes. The arguments are a directory and the state size in MiB. The benchmark fails
- * if the leader changes or if no snapshot is written.
+ * if a manager exits, if the leader changes, or if no snapshot is written.
  */
 final class SnapshotPauseBenchmark {
   private static final int SMALL_STATE_MIB = 16;
@@ -46,6 +46,13 @@ final class SnapshotPauseBenchmark {
     Set<Path> before = snapshots(directory);
     String view = leader.call("view");
     String latencies = leader.send("disturb " + size + " " + written).join();
+    for (ManagerProcess manager : cluster.all()) {
+      manager
+          .crashReport()
+          .ifPresent(report -> {
+            throw new AssertionError(report);
+          });
+    }
     Set<Path> created = new HashSet<>(snapshots(directory));
     created.removeAll(before);
     System.out.printf(

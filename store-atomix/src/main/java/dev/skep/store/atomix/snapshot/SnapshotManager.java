@@ -19,10 +19,11 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -91,12 +92,15 @@ public final class SnapshotManager {
   private final Executor writer;
   private final Deque<Entry> tail = new ArrayDeque<>();
   private final Deque<Long> basesInUse = new ArrayDeque<>();
-  private final AtomicReference<Optional<StateFile>> written =
-      new AtomicReference<>(Optional.empty());
   private long tailBytes;
   private volatile SnapshotChain chain = SnapshotChain.EMPTY;
-  private volatile boolean writing;
-  private volatile long notBeforeNanos = System.nanoTime();
+  private long notBeforeNanos = System.nanoTime();
+
+  /**
+   * The write whose file has not been added to the chain yet. Its result is empty if it has failed.
+   * No other write may start until this field is cleared, because a delta continues the chain.
+   */
+  private @Nullable CompletableFuture<Optional<StateFile>> pendingWrite;
 
   public SnapshotManager(
       AppliedState state,
@@ -150,25 +154,26 @@ public final class SnapshotManager {
 
   private void writeFile() {
     long fullSnapshotBytes = chain.fullSnapshotBytes();
-    if (writing
+    if (pendingWrite != null
         || System.nanoTime() - notBeforeNanos < 0
         || disk.checkFreeSpace(2 * fullSnapshotBytes + tailBytes).isPresent()) {
       return;
     }
-    writing = true;
     boolean fullSnapshot = chain.deltaBytes() + tailBytes > fullSnapshotBytes / DELTA_SIZE_DIVISOR;
     WriteJob job = fullSnapshot ? fullSnapshotJob() : deltaJob();
-    writer.execute(() -> run(job));
+    CompletableFuture<Optional<StateFile>> result = new CompletableFuture<>();
+    pendingWrite = result;
+    writer.execute(() -> run(job, result));
   }
 
-  private void run(WriteJob job) {
+  private static void run(WriteJob job, CompletableFuture<Optional<StateFile>> result) {
+    Optional<StateFile> file = Optional.empty();
     try {
-      written.set(Optional.of(job.write()));
+      file = Optional.of(job.write());
     } catch (IOException | RuntimeException e) {
       LOG.error("failed to write a state file; will retry later", e);
-      notBeforeNanos = System.nanoTime() + WRITE_RETRY_DELAY_NANOS;
     } finally {
-      writing = false;
+      result.complete(file);
     }
   }
 
@@ -207,8 +212,14 @@ public final class SnapshotManager {
   }
 
   private void addWrittenFileToChain() {
-    Optional<StateFile> finished = written.getAndSet(Optional.empty());
-    if (finished.isPresent() && finished.get().index() > chain.lastIndex()) {
+    if (pendingWrite == null || !pendingWrite.isDone()) {
+      return;
+    }
+    Optional<StateFile> finished = pendingWrite.resultNow();
+    pendingWrite = null;
+    if (finished.isEmpty()) {
+      notBeforeNanos = System.nanoTime() + WRITE_RETRY_DELAY_NANOS;
+    } else if (finished.get().index() > chain.lastIndex()) {
       chain = chain.with(finished.get());
       while (!tail.isEmpty() && tail.peek().index() <= chain.lastIndex()) {
         tailBytes -= weight(tail.remove());

@@ -18,11 +18,18 @@ import io.atomix.utils.serializer.Serializer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,7 +46,7 @@ class SnapshotManagerTest {
 
   @TempDir Path directory;
 
-  /** A member's state and its state files. Snapshots are written synchronously. */
+  /** A member's state and its state files. By default, files are written synchronously. */
   private final class Member implements SnapshotManager.ChainFetcher {
     final RecordingStateMachine stateMachine = new RecordingStateMachine();
     final AppliedState state = new AppliedState(stateMachine);
@@ -50,6 +57,10 @@ class SnapshotManagerTest {
     long index;
 
     Member(String name) throws IOException {
+      this(name, Runnable::run);
+    }
+
+    Member(String name, Executor writer) throws IOException {
       files = new StateFiles(directory.resolve(name));
       snapshots =
           new SnapshotManager(
@@ -60,7 +71,7 @@ class SnapshotManagerTest {
               () -> List.of("peer"),
               new DiskSpace(directory, 0),
               MAX_TAIL_BYTES,
-              Runnable::run);
+              writer);
     }
 
     @Override
@@ -167,6 +178,46 @@ class SnapshotManagerTest {
     assertThat(restarted.fetchCount).isZero();
     applyLargeLines(a, 30);
     assertThat(a.snapshots.chain().baseIndex()).isGreaterThan(second.baseIndex());
+  }
+
+  /**
+   * A write can finish at any point during {@code apply}. If the next write starts before that file
+   * is in the chain, its delta does not continue the chain. Several members run at once, so that
+   * the writers preempt the threads that apply entries.
+   */
+  @Test
+  void writeStartsOnlyAfterThePreviousFileIsInTheChain() throws Exception {
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+      List<Future<?>> results = new ArrayList<>();
+      for (int i = 0; i < 4; i++) {
+        Queue<Runnable> jobs = new ArrayDeque<>();
+        Member member = new Member("member-" + i, jobs::add);
+        results.add(threads.submit(() -> applyDuringWrites(member, jobs, threads)));
+      }
+      for (Future<?> result : results) {
+        result.get();
+      }
+    }
+  }
+
+  private static void applyDuringWrites(Member member, Queue<Runnable> jobs, Executor writer) {
+    byte[] entry = RaftCommand.encode(new RaftCommand.Batch(List.of(), false));
+    long previous = -1;
+    CompletableFuture<?> write = CompletableFuture.completedFuture(null);
+    for (int writes = 0; writes < 200; writes++) {
+      // The limit bounds the memory. If the disk is slow, the rest of the write is awaited.
+      long limit = member.index + 200_000;
+      while (jobs.isEmpty() && member.index < limit) {
+        member.snapshots.apply(++member.index, entry);
+      }
+      write.join();
+      while (jobs.isEmpty() && member.index < limit + 100) {
+        member.snapshots.apply(++member.index, entry);
+      }
+      assertThat(member.snapshots.chain().lastIndex()).isGreaterThan(previous);
+      previous = member.snapshots.chain().lastIndex();
+      write = CompletableFuture.runAsync(jobs.remove(), writer);
+    }
   }
 
   @Test
