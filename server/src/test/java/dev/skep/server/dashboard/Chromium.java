@@ -159,9 +159,17 @@ final class Chromium implements AutoCloseable {
   /** Opens the dashboard and waits until it has rendered a view. */
   void open(String address) {
     call("Page.navigate", Map.of("url", Tree.of(address)));
+    awaitPage("the page", "document.querySelector('main h1')");
+  }
+
+  /**
+   * Waits until a condition is true in a page that is loading. The page is reloaded if Chromium
+   * aborts one of its requests because another test has changed the host's network.
+   */
+  void awaitPage(String description, String condition) {
     // Chromium rejects a reload during a navigation, so it stays due until it is accepted.
     AtomicBoolean reloadDue = new AtomicBoolean();
-    Awaitility.await("the page")
+    Awaitility.await(description)
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(100))
         .ignoreExceptionsMatching(error ->
@@ -173,7 +181,7 @@ final class Chromium implements AutoCloseable {
             call("Page.reload", Map.of());
             reloadDue.set(false);
           }
-          return evaluate("Boolean(document.querySelector('main h1'))").isTrue();
+          return evaluate("Boolean(" + condition + ")").isTrue();
         });
   }
 

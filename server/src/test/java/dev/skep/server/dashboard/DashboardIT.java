@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -570,9 +571,15 @@ class DashboardIT {
     try {
       signOut();
       submitToken(bed.createToken(name, access));
-      browser.await("the user", "document.querySelector('.identity')");
+      browser.awaitPage("the user", "document.querySelector('.identity')");
       browser.awaitText("token:" + name);
       checks.run();
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(
+          "page: %s%nconsole: %s"
+              .formatted(
+                  browser.evaluate("document.body?.innerText").text(), browser.consoleMessages()),
+          e);
     } finally {
       restoreSession();
     }

@@ -96,10 +96,19 @@ class FencingIT {
     return Objects.requireNonNull(leaderHost);
   }
 
-  /** Returns the host that runs the singleton task. */
+  /**
+   * Waits until the singleton task runs, and returns its host. On a loaded machine, the short lease
+   * can expire between two tests.
+   */
   private static Host singletonHost() {
     Host one = cluster().otherThan(leader());
-    return containers(one, "app_db").isEmpty() ? cluster().otherThan(leader(), one) : one;
+    Host other = cluster().otherThan(leader(), one);
+    cluster()
+        .await(
+            "the singleton to run",
+            REPLACEMENT_TIMEOUT,
+            () -> !containers(one, "app_db").isEmpty() || !containers(other, "app_db").isEmpty());
+    return containers(one, "app_db").isEmpty() ? other : one;
   }
 
   private static Instant containerTimestamp(Host host, String container, String field) {

@@ -182,7 +182,7 @@ class SnapshotManagerTest {
 
   /**
    * A write can finish at any point during {@code apply}. If the next write starts before that file
-   * is in the chain, its delta does not continue the chain. Several members run at once, so that
+   * is in the chain, its delta does not continue the chain. The members run concurrently, so that
    * the writers preempt the threads that apply entries.
    */
   @Test
