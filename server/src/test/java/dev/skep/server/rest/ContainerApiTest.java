@@ -13,6 +13,7 @@ import dev.skep.server.http.UnixListener;
 import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.ext.web.Router;
 import java.nio.file.Path;
@@ -29,6 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ContainerApiTest {
   private final Vertx vertx = Vertx.vertx();
+
+  /** A field, because Vert.x closes a client that is garbage-collected. */
+  private final HttpClientAgent client = vertx.createHttpClient();
+
   private final InMemoryManager manager = new InMemoryManager();
 
   private final DaemonClient daemon;
@@ -96,7 +101,7 @@ class ContainerApiTest {
               .setMethod(route.method())
               .setURI(NativeApi.PREFIX + route.path().replaceAll("[{}]", ""));
       BufferedResponse response =
-          BufferedResponse.send(vertx, vertx.createHttpClient(), request, Buffer.buffer()).await();
+          BufferedResponse.send(vertx, client, request, Buffer.buffer()).await();
       assertThat(response.status()).as(route.path()).isEqualTo(403);
     }
   }

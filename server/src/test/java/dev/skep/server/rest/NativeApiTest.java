@@ -46,6 +46,10 @@ class NativeApiTest {
 
   @TempDir private Path files;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+
+  /** A field, because Vert.x closes a client that is garbage-collected. */
+  private final HttpClientAgent client = vertx.createHttpClient();
+
   private final InMemoryManager manager = new InMemoryManager();
   private DaemonClient daemon = new DaemonClient(Path.of("/"));
 
@@ -66,7 +70,6 @@ class NativeApiTest {
   private record Response(int status, String revision, Tree body) {}
 
   private Response send(HttpMethod method, String path, String body) {
-    HttpClientAgent client = vertx.createHttpClient();
     RequestOptions options =
         new RequestOptions()
             .setServer(SocketAddress.domainSocketAddress(files.resolve("skep.sock").toString()))

@@ -50,6 +50,10 @@ class PushedImagesApiTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Vertx vertx = Vertx.vertx();
+
+  /** A field, because Vert.x closes a client that is garbage-collected. */
+  private final HttpClientAgent client = vertx.createHttpClient();
+
   private final InMemoryManager manager = new InMemoryManager();
   private final Set<PushedImage> stored = ConcurrentHashMap.newKeySet();
   private final AtomicInteger connections = new AtomicInteger();
@@ -266,7 +270,6 @@ class PushedImagesApiTest {
             .setHost("skep")
             .setMethod(HttpMethod.PUT)
             .setURI(NativeApi.PREFIX + "/images?name=" + OLD);
-    HttpClientAgent client = vertx.createHttpClient();
 
     Buffer response =
         client

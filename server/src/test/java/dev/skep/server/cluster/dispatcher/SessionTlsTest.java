@@ -42,6 +42,7 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.WebSocketClient;
 import io.vertx.core.http.WebSocketClientOptions;
+import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import java.io.IOException;
@@ -66,6 +67,10 @@ class SessionTlsTest {
   private static final long BUSY_MILLIS = 1_500;
 
   private final Vertx vertx = Vertx.vertx();
+
+  /** A field, because Vert.x closes a client that is garbage-collected. */
+  private final NetClient forwardingClient = vertx.createNetClient();
+
   private TestCertificateAuthority authority = new TestCertificateAuthority(Samples.id("cluster"));
   private final ClusterFixture fixture = new ClusterFixture();
   private final ControllableStore store =
@@ -312,8 +317,7 @@ class SessionTlsTest {
   }
 
   private void forward(NetSocket node, int port) {
-    vertx
-        .createNetClient()
+    forwardingClient
         .connect(port, "127.0.0.1")
         .onSuccess(manager -> {
           node.pipeTo(manager);
