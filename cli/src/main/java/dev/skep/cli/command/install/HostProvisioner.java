@@ -6,7 +6,6 @@ import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.NetworkCheckView;
 import dev.skep.api.wire.rest.NodeView;
-import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.cli.command.base.ExitCode;
@@ -170,11 +169,8 @@ record HostProvisioner(
     try {
       awaitJoin(() -> host.run(command, arguments), host::daemonInfo, waiter);
     } catch (CliException e) {
-      hosts
-          .problems()
-          .add(
-              host.facts().login(),
-              withSshCommands(String.valueOf(e.getMessage()), host.address()));
+      String login = host.facts().login();
+      hosts.problems().add(login, withSshCommands(String.valueOf(e.getMessage()), login));
     }
     hosts.problems().requireNone("skep is installed, but not all hosts have joined");
   }
@@ -182,9 +178,10 @@ record HostProvisioner(
   /**
    * Prefixes the commands in a host's error message with {@code ssh}. On the user's computer, they
    * would otherwise act on a manager of the current context.
+   *
+   * @param login the SSH destination, as {@code [USER@]HOST[:PORT]}
    */
-  static String withSshCommands(String message, DaemonHost.Ssh address) {
-    String login = RemoteHost.login(address);
+  static String withSshCommands(String message, String login) {
     String prefix = "ssh ssh://" + login + (login.startsWith("root@") ? " " : " sudo ");
     return message.replaceAll(
         "(?:sudo )?(skep (?:swarm leave|info))", Matcher.quoteReplacement(prefix) + "$1");

@@ -60,12 +60,12 @@ final class RemoteHost implements AutoCloseable {
   private static String explainLoginFailure(DaemonHost.Ssh address, String error) {
     if (error.contains("HOST IDENTIFICATION HAS CHANGED")) {
       return ("the SSH host key has changed, so the host was reinstalled or the connection is being"
-              + " intercepted; run 'ssh %s' to see the new key and how to accept it")
-          .formatted(address.url());
+              + " intercepted; run 'ssh ssh://%s' to see the new key and how to accept it")
+          .formatted(login(address));
     }
     return error.contains("Host key verification failed")
-        ? "the SSH host key is unknown; run 'ssh %s' once to verify and accept it"
-            .formatted(address.url())
+        ? "the SSH host key is unknown; run 'ssh ssh://%s' once to verify and accept it"
+            .formatted(login(address))
         : error;
   }
 
@@ -87,9 +87,9 @@ final class RemoteHost implements AutoCloseable {
     throw CliException.usage(invalid);
   }
 
-  /** Returns the address as the user writes it. */
+  /** Returns the address as {@code [USER@]HOST[:PORT]}, without the path of the daemon's socket. */
   static String login(DaemonHost.Ssh address) {
-    return address.url().substring("ssh://".length());
+    return address.url().substring("ssh://".length()).replaceFirst("/.*", "");
   }
 
   /** Returns the URL of the host's daemon. */

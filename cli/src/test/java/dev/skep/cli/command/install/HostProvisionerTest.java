@@ -43,12 +43,17 @@ class HostProvisionerTest {
   @Test
   void suggestedCommandsRunOnTheJoiningHost() {
     String message = "check it with 'skep info', or run 'sudo skep swarm leave --force'";
-    assertThat(HostProvisioner.withSshCommands(message, RemoteHost.parse("ann@host-3:2222")))
+    assertThat(HostProvisioner.withSshCommands(message, "ann@host-3:2222"))
         .isEqualTo(
             "check it with 'ssh ssh://ann@host-3:2222 sudo skep info', or run"
                 + " 'ssh ssh://ann@host-3:2222 sudo skep swarm leave --force'");
-    assertThat(HostProvisioner.withSshCommands(message, RemoteHost.parse("root@host-3")))
-        .doesNotContain("sudo");
+    assertThat(HostProvisioner.withSshCommands(message, "root@host-3")).doesNotContain("sudo");
+  }
+
+  @Test
+  void loginOmitsSocketPath() {
+    assertThat(RemoteHost.login(RemoteHost.parse("ssh://ann@host-3:2222/srv/skep/skep.sock")))
+        .isEqualTo("ann@host-3:2222");
   }
 
   @Test
