@@ -9,6 +9,7 @@ import dev.skep.server.cluster.pki.SwarmJoinToken;
 import dev.skep.server.httpclient.BufferedResponse;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -199,6 +200,8 @@ public final class EnrollmentClient {
       case ConnectException _ -> "connection refused" + PORT_HINT;
       case NoRouteToHostException _ -> "no route to host";
       case UnknownHostException _ -> "the hostname cannot be resolved";
+      case SSLException e when e.getCause() instanceof SslHandshakeTimeoutException ->
+          "the TLS handshake timed out; the manager may be overloaded or frozen";
       case SSLException _ -> "the TLS handshake failed" + PORT_HINT;
       case ClosedChannelException _, HttpClosedException _ ->
           "the server closed the connection" + PORT_HINT;

@@ -1,9 +1,17 @@
 package dev.skep.server.cluster.membership.enrollment;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.skep.server.cluster.membership.LifecycleException;
 import io.netty.handler.codec.DecoderException;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpMethod;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.Test;
 
@@ -15,6 +23,24 @@ class JoinErrorsTest {
     assertThat(EnrollmentClient.describe(failure))
         .startsWith("the TLS handshake failed")
         .contains("2377");
+  }
+
+  /** The kernel accepts connections for a frozen process, which then sends nothing. */
+  @Test
+  void handshakeTimeoutIsNotReportedAsWrongPort() throws IOException {
+    Vertx vertx = Vertx.vertx();
+    HttpClientAgent client =
+        vertx.createHttpClient(new HttpClientOptions().setSsl(true).setSslHandshakeTimeout(1));
+    try (ServerSocket frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Throwable failure =
+          catchThrowable(() ->
+              client.request(HttpMethod.GET, frozen.getLocalPort(), "127.0.0.1", "/").await());
+
+      assertThat(EnrollmentClient.describe(failure)).startsWith("the TLS handshake timed out");
+    } finally {
+      client.close().await();
+      vertx.close().await();
+    }
   }
 
   @Test
