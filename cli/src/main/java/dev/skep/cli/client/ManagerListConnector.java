@@ -64,12 +64,14 @@ final class ManagerListConnector implements Connector {
 
   /**
    * Returns the first healthy manager, starting with the current one. If there is none, it returns
-   * the first that responded, which can still serve stale reads and report its own errors.
+   * the first manager that responded, which can still serve stale reads and report its own errors.
+   * A host that is not a manager is returned only if that is true of all hosts.
    */
   private Connector findManager() {
     List<Connector> responding = new ArrayList<>();
     List<String> reasons = new ArrayList<>();
     boolean allForeign = true;
+    int nonManagers = 0;
     int start = managers.indexOf(current);
     for (int i = 0; i < managers.size(); i++) {
       Connector manager = managers.get((start + i) % managers.size());
@@ -82,10 +84,17 @@ final class ManagerListConnector implements Connector {
         } else if (e.hasCode(DaemonException.UNREACHABLE, DaemonException.WRONG_CLUSTER)) {
           allForeign &= e.hasCode(DaemonException.WRONG_CLUSTER);
           reasons.add(e.getMessage());
+        } else if (e.hasCode(ErrorResponse.NOT_MANAGER)) {
+          allForeign = false;
+          nonManagers++;
+          reasons.add(manager.describeTarget() + " is not a manager");
         } else {
           responding.add(manager);
         }
       }
+    }
+    if (nonManagers == managers.size()) {
+      return current;
     }
     if (responding.isEmpty()) {
       String code = allForeign ? DaemonException.WRONG_CLUSTER : DaemonException.UNREACHABLE;

@@ -236,6 +236,33 @@ class RemoteAccessTest {
   }
 
   @Test
+  void demotedNodeDoesNotHideFailureOfManager() throws IOException {
+    useBothManagers();
+    first.json("GET /cluster", 503, "{\"code\":\"not-manager\",\"message\":\"a worker\"}");
+    second.json("GET /cluster", 503, "{\"code\":\"no-quorum\",\"message\":\"no quorum\"}");
+    assertThat(skep("__complete service rm ").out()).isEqualTo("on-second\n");
+
+    second.close();
+    Result result = skep("service rm web");
+
+    assertThat(result.code()).isEqualTo(4);
+    assertThat(result.err())
+        .contains(
+            "no manager is reachable",
+            first.socket() + " is not a manager",
+            second.socket().toString());
+  }
+
+  @Test
+  void usesFirstHostIfNoHostIsManager() {
+    useBothManagers();
+    String notManager = "{\"code\":\"not-manager\",\"message\":\"a worker\"}";
+    first.json("GET /cluster", 503, notManager);
+    second.json("GET /cluster", 503, notManager);
+    assertThat(skep("__complete service rm ").out()).isEqualTo("on-first\n");
+  }
+
+  @Test
   void neverRepeatsRequestThatMayHaveBeenApplied() {
     useBothManagers();
     first.raw(DELETE, "");

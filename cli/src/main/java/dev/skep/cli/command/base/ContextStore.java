@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,21 +51,30 @@ public final class ContextStore {
       nodes = Map.copyOf(nodes);
     }
 
-    /**
-     * Returns a copy with the SSH address of a node.
-     *
-     * @param failover whether to also add it to the hosts; ignored unless all hosts use SSH,
-     *     because SSH would bypass the role of a token
-     */
-    public Context withNode(String hostname, DaemonHost.Ssh address, boolean failover) {
+    /** Returns a copy with the SSH address of a node. The hosts do not change. */
+    public Context withAddress(String hostname, DaemonHost.Ssh address) {
       Map<String, String> updated = new HashMap<>(nodes);
       updated.put(hostname, address.url());
-      boolean connect = failover && hosts.stream().allMatch(DaemonHost.Ssh.class::isInstance);
-      return new Context(
-          name,
-          connect ? Stream.concat(hosts.stream(), Stream.of(address)).distinct().toList() : hosts,
-          token,
-          updated);
+      return new Context(name, hosts, token, updated);
+    }
+
+    /**
+     * Returns a copy with the SSH address of a node, which replaces its previous address. The hosts
+     * include the node only if it is a manager, or if no other host would remain. They change only
+     * if all of them use SSH, because SSH would bypass the role of a token.
+     */
+    public Context withNode(String hostname, DaemonHost.Ssh address, boolean manager) {
+      List<DaemonHost> updated = new ArrayList<>(hosts);
+      if (hosts.stream().allMatch(DaemonHost.Ssh.class::isInstance)) {
+        updated.replaceAll(host -> host.url().equals(nodes.get(hostname)) ? address : host);
+        if (manager) {
+          updated.add(address);
+        } else {
+          updated.removeIf(address::equals);
+        }
+      }
+      List<DaemonHost> result = updated.isEmpty() ? hosts : updated.stream().distinct().toList();
+      return new Context(name, result, token, nodes).withAddress(hostname, address);
     }
 
     /** Returns a copy without a node. The last host is kept, because a context needs one. */

@@ -82,7 +82,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
       });
       hosts.problems().requireNone("the release cannot be installed, and no node was changed");
       plan.forEach((node, host) -> {
-        inventory.update(context -> context.withNode(node.hostname(), host.address(), false));
+        inventory.update(context -> context.withAddress(node.hostname(), host.address()));
         hosts
             .problems()
             .attempt(

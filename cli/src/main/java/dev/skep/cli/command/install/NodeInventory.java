@@ -32,9 +32,20 @@ record NodeInventory(ClientCommand command) {
         });
   }
 
-  /** Changes the command's context, if it uses a stored one. */
+  /** Changes the command's context, if it uses a stored one, and reports changed hosts. */
   void update(UnaryOperator<ContextStore.Context> change) {
-    context().map(change).ifPresent(store()::save);
+    context()
+        .ifPresent(before -> {
+          ContextStore.Context after = change.apply(before);
+          store().save(after);
+          if (!after.hosts().equals(before.hosts())) {
+            command
+                .invocation()
+                .out()
+                .println(
+                    "The context '%s' now connects to %s".formatted(after.name(), after.urls()));
+          }
+        });
   }
 
   private Optional<ContextStore.Context> context() {
