@@ -19,6 +19,7 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,6 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HostileNetworkIT {
   private static final Duration SABOTAGE_DURATION = Duration.ofMinutes(2);
   private static final int CONNECT_TIMEOUT_MILLIS = 200;
+  private static final int RESPONSE_TIMEOUT_MILLIS = 10_000;
   private static final ExampleImages ETCD =
       new ExampleImages(
           "etcd",
@@ -151,6 +153,21 @@ class HostileNetworkIT {
     });
   }
 
+  /**
+   * Sends one request and waits for the response. Unlike {@link #connects}, a loop of these calls
+   * cannot overflow the server's listen queue, which would drop connection attempts.
+   */
+  private static boolean responds(Host host, int port) {
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(host.address(), port), CONNECT_TIMEOUT_MILLIS);
+      socket.setSoTimeout(RESPONSE_TIMEOUT_MILLIS);
+      socket.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+      return socket.getInputStream().readAllBytes().length > 0;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   private static boolean fetches(Host host, String name) {
     return host.docker(
             "exec",
@@ -221,11 +238,13 @@ class HostileNetworkIT {
     for (Host host : List.of(cluster().host(1), cluster().host(2))) {
       String before =
           host.docker("network", "inspect", "-f", "{{.Id}}", "ingress").orThrow().text();
+      String printBridgeIndex = "ip -o link show skep" + vni(host, "ingress") + " | cut -d: -f1";
+      String bridgeIndex = shell(host, printBridgeIndex);
       Thread prune =
           Thread.ofVirtual().start(() -> host.docker("network", "prune", "-f").orThrow());
       AtomicInteger failures = new AtomicInteger();
       while (prune.isAlive()) {
-        failures.addAndGet(connects(NetworkNamespace.CURRENT, host.address(), 8080) ? 0 : 1);
+        failures.addAndGet(responds(host, 8080) ? 0 : 1);
       }
       prune.join();
 
@@ -237,6 +256,8 @@ class HostileNetworkIT {
                 ExecResult now = host.docker("network", "inspect", "-f", "{{.Id}}", "ingress");
                 return now.succeeded() && !now.text().equals(before);
               });
+      // A TCP retransmission can hide a bridge that was deleted and quickly repaired.
+      assertThat(shell(host, printBridgeIndex)).isNotBlank().isEqualTo(bridgeIndex);
     }
   }
 
