@@ -87,7 +87,7 @@ final class ManagerListConnector implements Connector {
         } else if (e.hasCode(ErrorResponse.NOT_MANAGER)) {
           allForeign = false;
           nonManagers++;
-          reasons.add(manager.describeTarget() + " is not a manager");
+          reasons.add(describeNonManager(manager, String.valueOf(e.getMessage())));
         } else {
           responding.add(manager);
         }
@@ -102,6 +102,17 @@ final class ManagerListConnector implements Connector {
           ErrorResponse.of(code, "no manager is reachable:\n  " + String.join("\n  ", reasons)));
     }
     return responding.getFirst();
+  }
+
+  /**
+   * Omits Docker Swarm's advice to create a cluster or promote the node, which does not help during
+   * an outage. Other messages are kept, such as the reason why a manager cannot open its store.
+   */
+  private static String describeNonManager(Connector host, String message) {
+    return host.describeTarget()
+        + (message.startsWith("This node is not a swarm manager")
+            ? " is not a manager"
+            : ": " + message);
   }
 
   private static void checkHealth(Connector manager) {

@@ -238,7 +238,7 @@ class RemoteAccessTest {
   @Test
   void demotedNodeDoesNotHideFailureOfManager() throws IOException {
     useBothManagers();
-    first.json("GET /cluster", 503, "{\"code\":\"not-manager\",\"message\":\"a worker\"}");
+    first.json("GET /cluster", 503, notManager("This node is not a swarm manager. Use swarm init"));
     second.json("GET /cluster", 503, "{\"code\":\"no-quorum\",\"message\":\"no quorum\"}");
     assertThat(skep("__complete service rm ").out()).isEqualTo("on-second\n");
 
@@ -250,15 +250,29 @@ class RemoteAccessTest {
         .contains(
             "no manager is reachable",
             first.socket() + " is not a manager",
-            second.socket().toString());
+            second.socket().toString())
+        .doesNotContain("swarm init");
+  }
+
+  @Test
+  void reportsWhyManagerCannotStart() throws IOException {
+    useBothManagers();
+    first.json("GET /cluster", 503, notManager("This node cannot run as a manager: disk full"));
+    second.close();
+
+    assertThat(skep("service rm web").err())
+        .contains(first.socket() + ": This node cannot run as a manager: disk full");
+  }
+
+  private static String notManager(String message) {
+    return "{\"code\":\"not-manager\",\"message\":\"" + message + "\"}";
   }
 
   @Test
   void usesFirstHostIfNoHostIsManager() {
     useBothManagers();
-    String notManager = "{\"code\":\"not-manager\",\"message\":\"a worker\"}";
-    first.json("GET /cluster", 503, notManager);
-    second.json("GET /cluster", 503, notManager);
+    first.json("GET /cluster", 503, notManager("a worker"));
+    second.json("GET /cluster", 503, notManager("a worker"));
     assertThat(skep("__complete service rm ").out()).isEqualTo("on-first\n");
   }
 
