@@ -44,14 +44,9 @@ class DocumentsTest {
    */
   private static final Pattern TYPE_REFERENCE = Pattern.compile("`(?:\\w+[./])*([A-Z][a-z]\\w*)`");
 
-  private static final List<String> DEVELOPER_DOCUMENTS =
-      List.of(
-          "CONTRIBUTING.md",
-          "docs/internals/architecture.md",
-          "docs/internals/atomix.md",
-          "docs/internals/data-plane.md",
-          "docs/concepts/glossary.md",
-          "docs/internals/swarm-semantics.md");
+  /** The pages in {@code docs/internals} that name the types of other programs and libraries. */
+  private static final Set<String> PAGES_WITH_EXTERNAL_NAMES =
+      Set.of("benchmarks.md", "dependencies.md", "packaging.md", "releasing.md");
 
   private static final SortedMap<Path, String> SOURCES = sources();
 
@@ -98,11 +93,11 @@ class DocumentsTest {
             .map(match -> match.group(1))
             .collect(Collectors.toSet());
     List<String> unknown = new ArrayList<>();
-    for (String document : DEVELOPER_DOCUMENTS) {
-      matches(TYPE_REFERENCE, prose(ROOT.resolve(document)))
+    for (Path document : developerDocuments()) {
+      matches(TYPE_REFERENCE, prose(document))
           .map(match -> match.group(1))
           .filter(name -> !types.contains(name))
-          .forEach(name -> unknown.add(document + ": " + name));
+          .forEach(name -> unknown.add(ROOT.relativize(document) + ": " + name));
     }
     assertThat(unknown).isEmpty();
   }
@@ -126,6 +121,14 @@ class DocumentsTest {
             files(ROOT, 1), files(ROOT.resolve("docs"), 9), files(ROOT.resolve("examples"), 9))
         .flatMap(List::stream)
         .filter(file -> file.toString().endsWith(".md"))
+        .toList();
+  }
+
+  private static List<Path> developerDocuments() {
+    return Stream.concat(
+            Stream.of("CONTRIBUTING.md", "docs/concepts/glossary.md").map(ROOT::resolve),
+            files(ROOT.resolve("docs/internals"), 1).stream())
+        .filter(page -> !PAGES_WITH_EXTERNAL_NAMES.contains(page.getFileName().toString()))
         .toList();
   }
 

@@ -5,8 +5,13 @@
  *
  * <p>The controllers are in the packages {@code service}, {@code task}, {@code nodeavailability},
  * {@code rollingupdate}, {@code rollback}, {@code network}, {@code certificate}, {@code gitsync},
- * {@code backup} and {@code gc}, which never import each other. They share the rules in {@code
- * slots}, {@code placement} and {@code health}. The driver in {@code runtime} runs all controllers.
+ * {@code ingress}, {@code backup} and {@code gc}, which never import each other. They share the
+ * rules in {@code slots}, {@code placement} and {@code health}. The driver in {@code runtime} runs
+ * all controllers.
+ *
+ * <p>A <em>planner</em> makes the decisions of a background task, which performs I/O on the leader.
+ * Planners are as pure as controllers, but the driver does not run them. The package {@code
+ * autoscale} has only a planner.
  *
  * <p>Controllers never use threads, clocks or random numbers. The current time is passed as an
  * argument, new IDs are derived deterministically, and every effect is a mutation that the store
