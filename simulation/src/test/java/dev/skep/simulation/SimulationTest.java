@@ -47,6 +47,11 @@ class SimulationTest {
     assertThat(Simulation.run(2511, Trace.DEFAULT_LIMIT).problem()).isEmpty();
   }
 
+  @Test
+  void interruptedPullResumesWhenAnotherServiceFreesANode() {
+    assertThat(Simulation.run(912290970, Trace.DEFAULT_LIMIT).problem()).isEmpty();
+  }
+
   private static void printSummary(Campaign campaign) {
     Campaign.Totals totals = campaign.totals();
     System.out.printf(

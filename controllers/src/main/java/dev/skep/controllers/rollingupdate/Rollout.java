@@ -59,6 +59,11 @@ record Rollout(
     return service.attempts();
   }
 
+  /** Returns whether the image pull that precedes the update was requested and has ended. */
+  boolean hasFinishedPull() {
+    return status.pull() != null && status.pull().finished();
+  }
+
   /** Returns whether the service has more slots than replicas, so that a scale-down is pending. */
   boolean hasSurplus() {
     OptionalLong replicas = service.spec().replicas();

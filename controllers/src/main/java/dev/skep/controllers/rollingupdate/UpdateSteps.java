@@ -206,9 +206,10 @@ final class UpdateSteps {
                   whyBlocked(outdated.getFirst(), rollout.policy()).orElseThrow());
     }
     if (next.isEmpty()
-        && rollout.status().pull() == null
+        && !rollout.hasFinishedPull()
         && rollout.unassignedTasks().findAny().isPresent()) {
-      // A node that becomes suitable for the remaining slots must start to pull the image.
+      // A node that becomes suitable for the remaining slots must start to pull the image. This
+      // includes a pull that was requested from nodes that are no longer suitable.
       requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
     }
     List<Slot> waitedFor =

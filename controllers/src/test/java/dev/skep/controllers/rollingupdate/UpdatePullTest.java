@@ -115,6 +115,24 @@ class UpdatePullTest {
   }
 
   @Test
+  void updateWithPendingTaskChecksAgainAfterThePullingNodeBecameUnsuitable() {
+    fixture.service("web", 2).tasks("web", "1 pending", "2 running@a");
+    fixture.node("d", Node.Availability.PAUSE);
+    fixture.updateService("web", NEW_IMAGE, SpecModifier.constraints("node.hostname==d"));
+    reconcile();
+    fixture.node("d", Node.Availability.ACTIVE);
+    reconcile();
+    assertThat(pullingNodes()).containsExactly("d");
+
+    fixture.node("d", Node.Availability.PAUSE);
+    reconcile();
+
+    assertThat(fixture.waitReason(WEB)).contains("waiting for slot 1");
+    assertThat(fixture.plan(UPDATE, WEB).requeueAt())
+        .contains(fixture.now().plus(UpdateSteps.PLACEMENT_RECHECK_INTERVAL));
+  }
+
+  @Test
   void secondNodePullsIfStoppingTaskHoldsHostPort() {
     fixture.service("web", 1, SpecModifier.hostPort(80)).tasks("web", "1 running@a");
     fixture.updateService("web", NEW_IMAGE).reconcile(UPDATE, WEB);
