@@ -207,6 +207,7 @@
             <exclude>**/VolumeMoveIT.java</exclude>
             <exclude>**/VolumeBackupIT.java</exclude>
             <exclude>**/VotingIT.java</exclude>
+            <exclude>**/CombinedFeaturesIT.java</exclude>
             <exclude>**/RoutesIT.java</exclude>
             <exclude>**/NetworksIT.java</exclude>
           </excludes>

@@ -1,5 +1,6 @@
 package dev.skep.server;
 
+import dev.skep.server.e2e.CombinedFeaturesIT;
 import dev.skep.server.e2e.NetworksIT;
 import dev.skep.server.e2e.RoutesIT;
 import dev.skep.server.e2e.SwarmWorkflowsIT;
@@ -23,6 +24,7 @@ import org.junit.platform.suite.api.Suite;
   VolumeMoveIT.class,
   VolumeBackupIT.class,
   VotingIT.class,
+  CombinedFeaturesIT.class,
   RoutesIT.class,
   NetworksIT.class
 })
