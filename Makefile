@@ -31,7 +31,7 @@ LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInli
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
   soak-scenarios soak-ipvs soak-package soak-install soak-simulation soak-fuzz mutations
 
-.PHONY: help build test e2e test-one golden test-engine test-corpus coverage lint-workflows simulate soak soak-parts \
+.PHONY: help build test lint e2e test-one golden test-engine test-corpus coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
 
 help: ## List the available targets
@@ -40,8 +40,11 @@ help: ## List the available targets
 build: ## Compile and package all modules without running tests
 	@$(MAVEN) -T 1C -DskipTests package
 
-test: ## Run the static checks, the unit tests, the simulations, and a three-manager cluster (needs no root)
+test: ## Run the unit tests, the simulations, and a three-manager cluster (needs no root)
 	@$(MAVEN) $(TEST_TIMEOUT) -T 1C package
+
+lint: ## Check the formatting, and run Error Prone and NullAway
+	@$(MAVEN) -q -T 1C -Plint test-compile
 
 e2e: require-root ## Run the integration tests with real hosts, Docker Engines, and disks (needs root)
 	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2

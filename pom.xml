@@ -275,41 +275,8 @@
               <arg>-Xlint:all,-processing,-serial,-requires-automatic,-exports,-classfile,-this-escape</arg>
               <!-- Without this option, the JVM generates classes the first time each string concatenation runs. -->
               <arg>-XDstringConcat=inline</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <!--
-                Error Prone runs its default checks, except for these:
-                ArrayRecordComponent: records carry message bytes without copying them.
-                BadImport: nested types such as Mapping.Entry are imported by design.
-                FutureReturnValueIgnored: Netty writes and closes, and scheduled tasks, are not awaited.
-                InlineFormatString: long templates are easier to read as constants.
-                OperatorPrecedence: style only; it requires parentheses around && within ||.
-                StringConcatToTextBlock: style only; short YAML and HTTP fragments stay inline.
-                StringSplitter: it recommends Guava instead of String.split.
-                UnnecessaryLambda: style only; named function constants are used as values.
-              -->
-              <arg>-Xplugin:ErrorProne
-                -XepExcludedPaths:.*/generated-(test-)?sources/.*
-                -Xep:ArrayRecordComponent:OFF
-                -Xep:BadImport:OFF
-                -Xep:FutureReturnValueIgnored:OFF
-                -Xep:InlineFormatString:OFF
-                -Xep:OperatorPrecedence:OFF
-                -Xep:StringConcatToTextBlock:OFF
-                -Xep:StringSplitter:OFF
-                -Xep:UnnecessaryLambda:OFF
-                -Xep:NullAway:ERROR
-                -XepOpt:NullAway:AnnotatedPackages=dev.skep
-                -XepOpt:NullAway:JSpecifyMode=false
-                -XepOpt:NullAway:TreatGeneratedAsUnannotated=true
-                -XepOpt:NullAway:CustomGeneratedCodeAnnotations=io.soabase.recordbuilder.core.RecordBuilderGenerated
-                -XepOpt:NullAway:HandleTestAssertionLibraries=true
-                -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir,picocli.CommandLine.ParentCommand</arg>
             </compilerArgs>
             <annotationProcessorPaths>
-              <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-              <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
               <path><groupId>io.soabase.record-builder</groupId><artifactId>record-builder-processor</artifactId><version>${record-builder.version}</version></path>
             </annotationProcessorPaths>
           </configuration>
@@ -397,18 +364,75 @@
           </java>
           <upToDateChecking><enabled>true</enabled></upToDateChecking>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>validate</phase>
-            <goals><goal>check</goal></goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <!-- Checks the formatting and runs Error Prone, which triples the time that compilation takes. -->
+      <id>lint</id>
+      <build>
+        <!-- In the usual directory, classes that an ordinary build has compiled would not be checked. -->
+        <directory>${project.basedir}/target/lint</directory>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>validate</phase>
+                <goals><goal>check</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <!--
+                  Error Prone runs its default checks, except for these:
+                  ArrayRecordComponent: records carry message bytes without copying them.
+                  BadImport: nested types such as Mapping.Entry are imported by design.
+                  FutureReturnValueIgnored: Netty writes and closes, and scheduled tasks, are not awaited.
+                  InlineFormatString: long templates are easier to read as constants.
+                  OperatorPrecedence: style only; it requires parentheses around && within ||.
+                  StringConcatToTextBlock: style only; short YAML and HTTP fragments stay inline.
+                  StringSplitter: it recommends Guava instead of String.split.
+                  UnnecessaryLambda: style only; named function constants are used as values.
+                -->
+                <arg>-Xplugin:ErrorProne
+                  -XepExcludedPaths:.*/generated-(test-)?sources/.*
+                  -Xep:ArrayRecordComponent:OFF
+                  -Xep:BadImport:OFF
+                  -Xep:FutureReturnValueIgnored:OFF
+                  -Xep:InlineFormatString:OFF
+                  -Xep:OperatorPrecedence:OFF
+                  -Xep:StringConcatToTextBlock:OFF
+                  -Xep:StringSplitter:OFF
+                  -Xep:UnnecessaryLambda:OFF
+                  -Xep:NullAway:ERROR
+                  -XepOpt:NullAway:AnnotatedPackages=dev.skep
+                  -XepOpt:NullAway:JSpecifyMode=false
+                  -XepOpt:NullAway:TreatGeneratedAsUnannotated=true
+                  -XepOpt:NullAway:CustomGeneratedCodeAnnotations=io.soabase.recordbuilder.core.RecordBuilderGenerated
+                  -XepOpt:NullAway:HandleTestAssertionLibraries=true
+                  -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir,picocli.CommandLine.ParentCommand</arg>
+              </compilerArgs>
+              <annotationProcessorPaths combine.children="append">
+                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- Runs the integration tests (*IT), which start real processes and Docker Engines. -->
       <id>it</id>

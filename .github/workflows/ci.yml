@@ -20,6 +20,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25", cache: maven}
+      - run: make lint
       - run: make test
       - name: Check the workflows
         run: |
