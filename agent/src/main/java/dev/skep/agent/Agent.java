@@ -69,7 +69,7 @@ public final class Agent implements AutoCloseable {
   private final PayloadStore payloads = new PayloadStore();
   private final UpdateImagePuller updateImages;
   private final ImageFetcher fetcher;
-  private final TaskWorkers workers;
+  private final TaskReconcilers reconcilers;
   private List<ContainerRuntime.Watch> watches = List.of();
 
   /** The state that the previous agent process saved in the assignment cache. */
@@ -185,8 +185,9 @@ public final class Agent implements AutoCloseable {
             fetcher,
             settings);
     this.updateImages = new UpdateImagePuller(taskExecutor, scheduler, outbox::wakeSender);
-    this.workers =
-        new TaskWorkers(taskExecutor, payloads, leases, outbox, scheduler, this::scheduleCacheSave);
+    this.reconcilers =
+        new TaskReconcilers(
+            taskExecutor, payloads, leases, outbox, scheduler, this::scheduleCacheSave);
   }
 
   /** Loads the cached assignments and starts watching the runtime. */
@@ -195,11 +196,11 @@ public final class Agent implements AutoCloseable {
     if (cached.isPresent()) {
       cachedState = cached.get();
       // Queued DNS queries are answered immediately, and depend on the tasks' DNS settings.
-      workers.loadCached(cachedState);
+      reconcilers.loadCached(cachedState);
       networks.preload(cachedState.networks());
       scheduler.schedule(settings.restoreDelay(), this::continueOffline);
     }
-    proxy.ifPresent(manager -> manager.start(workers::wakeAll));
+    proxy.ifPresent(manager -> manager.start(reconcilers::wakeAll));
     images.ifPresent(collector -> collector.start(cachedState.images()));
     watches =
         List.of(
@@ -208,8 +209,8 @@ public final class Agent implements AutoCloseable {
             runtime.watchNetworks(networks::resync, this::onNetworkStatusChanged));
     volumes.refresh();
     scheduler.schedulePeriodically(settings.resyncInterval(), volumes::retryIfFailed);
-    scheduler.schedulePeriodically(settings.resyncInterval(), workers::resync);
-    scheduler.schedulePeriodically(LEASE_CHECK_INTERVAL, workers::checkLeases);
+    scheduler.schedulePeriodically(settings.resyncInterval(), reconcilers::resync);
+    scheduler.schedulePeriodically(LEASE_CHECK_INTERVAL, reconcilers::checkLeases);
     scheduler.schedulePeriodically(settings.resyncInterval(), networks::resync);
   }
 
@@ -217,18 +218,18 @@ public final class Agent implements AutoCloseable {
     @Override
     public void onChanged(Id task) {
       networks.onContainersChanged();
-      workers.onContainerChanged(task);
+      reconcilers.onContainerChanged(task);
     }
 
     @Override
     public void onStarted(Id task) {
       networks.onContainersChanged();
-      workers.onContainerStarted(task);
+      reconcilers.onContainerStarted(task);
     }
 
     @Override
     public void onEventsLost() {
-      workers.reinspectAll();
+      reconcilers.reinspectAll();
     }
   }
 
@@ -238,7 +239,7 @@ public final class Agent implements AutoCloseable {
    */
   private void continueOffline() {
     boolean rebooted = !runtime.epoch().equals(cachedState.epoch());
-    if (!workers.continueOffline(rebooted)) {
+    if (!reconcilers.continueOffline(rebooted)) {
       return;
     }
     LOG.warn(
@@ -248,13 +249,13 @@ public final class Agent implements AutoCloseable {
         rebooted ? " and restarting the tasks that the reboot interrupted" : "");
     networks.restore(cachedState.networks());
     updateProxyTasks();
-    workers.wakeAll();
+    reconcilers.wakeAll();
   }
 
   /** Synchronized so that an older list of tasks never replaces a newer one. */
   private synchronized void updateProxyTasks() {
-    if (workers.hasDesiredState()) {
-      proxy.ifPresent(manager -> manager.setTasks(workers.assigned()));
+    if (reconcilers.hasDesiredState()) {
+      proxy.ifPresent(manager -> manager.setTasks(reconcilers.assigned()));
     }
   }
 
@@ -263,7 +264,7 @@ public final class Agent implements AutoCloseable {
    * with empty state.
    */
   private void scheduleCacheSave() {
-    if (workers.hasDesiredState()) {
+    if (reconcilers.hasDesiredState()) {
       delayedSave.request();
     }
   }
@@ -272,15 +273,15 @@ public final class Agent implements AutoCloseable {
     NodeNetworks desired = networks.desiredState();
     return new CachedState(
         runtime.epoch(),
-        workers.assigned(),
-        workers.statuses(),
+        reconcilers.assigned(),
+        reconcilers.statuses(),
         desired.revision() == 0 ? cachedState.networks() : desired,
         images.map(ImageGarbageCollector::pulled).orElse(Map.of()));
   }
 
   /** Returns the tasks that are assigned to this node. */
   public Collection<AssignedTask> assigned() {
-    return workers.assigned();
+    return reconcilers.assigned();
   }
 
   /**
@@ -290,7 +291,7 @@ public final class Agent implements AutoCloseable {
    *     session must be restarted
    */
   public boolean assign(Assignments message) {
-    boolean accepted = workers.assign(message);
+    boolean accepted = reconcilers.assign(message);
     updateProxyTasks();
     return accepted;
   }
@@ -328,7 +329,7 @@ public final class Agent implements AutoCloseable {
 
   /** Returns whether the local task with the given network address has custom DNS servers. */
   public boolean hasNameservers(Ipv4 address) {
-    return workers.assigned().stream()
+    return reconcilers.assigned().stream()
         .filter(task -> !task.spec().container().dns().nameservers().isEmpty())
         .flatMap(task -> task.addresses().stream())
         .anyMatch(attachment -> attachment.address().equals(address));
@@ -350,9 +351,9 @@ public final class Agent implements AutoCloseable {
     return networks.revision();
   }
 
-  /** Wakes all task workers, because some may be waiting for a network. */
+  /** Wakes all task reconcilers, because some may be waiting for a network. */
   private void onNetworksChanged() {
-    workers.wakeAll();
+    reconcilers.wakeAll();
   }
 
   /**
@@ -377,7 +378,7 @@ public final class Agent implements AutoCloseable {
 
   /** Handles a manager's response to a lease request. */
   public void onLeasesGranted(LeaseGrant response) {
-    leases.onGranted(response).forEach(workers::wake);
+    leases.onGranted(response).forEach(reconcilers::wake);
   }
 
   /**
@@ -441,12 +442,12 @@ public final class Agent implements AutoCloseable {
    * Returns the current status of each assigned task. Tasks that have no status yet are omitted.
    */
   public Map<Id, Task.Status> statuses() {
-    return workers.statuses();
+    return reconcilers.statuses();
   }
 
   /** Returns whether no tasks are assigned and the last check found no leftover containers. */
   public boolean isIdle() {
-    return workers.isIdle() && proxy.map(ProxyManager::isIdle).orElse(true);
+    return reconcilers.isIdle() && proxy.map(ProxyManager::isIdle).orElse(true);
   }
 
   /**
@@ -475,7 +476,7 @@ public final class Agent implements AutoCloseable {
       scheduler.stop();
       watches.forEach(ContainerRuntime.Watch::close);
     }
-    if (workers.hasDesiredState()) {
+    if (reconcilers.hasDesiredState()) {
       cache.save(this::currentState);
     }
   }

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Provides the clock, timers and background jobs of one agent. Pending callbacks do not run after
- * the agent has stopped.
+ * Provides the clock, timers and background actions of one agent. Pending callbacks do not run
+ * after the agent has stopped.
  */
 final class AgentScheduler {
   private final Agent.ExecutionContext context;
@@ -30,11 +30,11 @@ final class AgentScheduler {
   }
 
   /**
-   * Wraps a job that may block, so that it runs on the executor and concurrent requests are
+   * Wraps an action that may block, so that it runs on the executor and concurrent requests are
    * coalesced.
    */
-  CoalescingTask newJob(Runnable job) {
-    return new CoalescingTask(context.executor(), job);
+  CoalescingTask coalescing(Runnable action) {
+    return new CoalescingTask(context.executor(), action);
   }
 
   /** Runs a non-blocking callback at the given time. */

@@ -157,7 +157,7 @@ public final class AssignmentCache {
    * Returns a task that saves after a short delay, so that a burst of changes results in one write.
    */
   CoalescingTask delayedSave(AgentScheduler scheduler, Supplier<CachedState> stateSupplier) {
-    CoalescingTask save = scheduler.newJob(() -> save(stateSupplier));
+    CoalescingTask save = scheduler.coalescing(() -> save(stateSupplier));
     return new CoalescingTask(run -> scheduler.schedule(SAVE_DELAY, run), save::request);
   }
 

@@ -52,7 +52,7 @@ final class HealthCheckRunner {
    * not run the command, for example because the container is paused.
    */
   void start(String container, List<String> command, Consumer<OptionalInt> onExit) {
-    scheduler.newJob(() -> onExit.accept(run(container, command))).request();
+    scheduler.coalescing(() -> onExit.accept(run(container, command))).request();
   }
 
   private OptionalInt run(String container, List<String> command) {

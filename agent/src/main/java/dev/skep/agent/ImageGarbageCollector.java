@@ -55,8 +55,8 @@ final class ImageGarbageCollector {
   private final Supplier<Collection<AssignedTask>> tasks;
   private final Runnable onStateChanged;
   private final Runnable onQueryPending;
-  private final CoalescingTask checkJob;
-  private final CoalescingTask cleanupJob;
+  private final CoalescingTask checkAction;
+  private final CoalescingTask cleanupAction;
 
   // The following fields are guarded by this object's monitor.
   private final Map<String, Instant> pulled = new TreeMap<>();
@@ -86,8 +86,8 @@ final class ImageGarbageCollector {
     this.tasks = tasks;
     this.onStateChanged = onStateChanged;
     this.onQueryPending = onQueryPending;
-    this.checkJob = scheduler.newJob(() -> runIgnoringFailure(this::checkDiskUsage));
-    this.cleanupJob = scheduler.newJob(() -> runIgnoringFailure(this::removeUnusedImages));
+    this.checkAction = scheduler.coalescing(() -> runIgnoringFailure(this::checkDiskUsage));
+    this.cleanupAction = scheduler.coalescing(() -> runIgnoringFailure(this::removeUnusedImages));
   }
 
   /**
@@ -99,7 +99,7 @@ final class ImageGarbageCollector {
       pulled.putAll(previouslyPulled);
     }
     if (thresholdPercent != DISABLED) {
-      scheduler.schedulePeriodically(CHECK_INTERVAL, checkJob::request);
+      scheduler.schedulePeriodically(CHECK_INTERVAL, checkAction::request);
     }
   }
 
@@ -118,7 +118,7 @@ final class ImageGarbageCollector {
     }
     onStateChanged.run();
     if (thresholdPercent != DISABLED) {
-      checkJob.request();
+      checkAction.request();
     }
   }
 
@@ -134,7 +134,7 @@ final class ImageGarbageCollector {
     synchronized (this) {
       removable = Set.copyOf(images);
     }
-    cleanupJob.request();
+    cleanupAction.request();
   }
 
   private interface RuntimeOperation {

@@ -55,7 +55,7 @@ final class NetworkReconciler {
   private final AgentScheduler scheduler;
   private final Runnable onChanged;
   private final Runnable onApplied;
-  private final CoalescingTask reconcileJob;
+  private final CoalescingTask reconcileAction;
   private final CoalescingTask retry;
 
   private List<NetworkStateLine> lines = List.of();
@@ -100,9 +100,9 @@ final class NetworkReconciler {
     this.dataPlane = dataPlane;
     this.scheduler = scheduler;
     this.onChanged = onChanged;
-    this.reconcileJob = scheduler.newJob(this::reconcile);
+    this.reconcileAction = scheduler.coalescing(this::reconcile);
     this.retry =
-        new CoalescingTask(run -> scheduler.schedule(RETRY_DELAY, run), reconcileJob::request);
+        new CoalescingTask(run -> scheduler.schedule(RETRY_DELAY, run), reconcileAction::request);
   }
 
   /**
@@ -128,7 +128,7 @@ final class NetworkReconciler {
       }
       desired = NetworkStateLine.parse(message.revision(), message.port(), lines);
     }
-    reconcileJob.request();
+    reconcileAction.request();
     return true;
   }
 
@@ -163,7 +163,7 @@ final class NetworkReconciler {
       }
       desired = desiredState;
     }
-    reconcileJob.request();
+    reconcileAction.request();
   }
 
   /**
@@ -176,7 +176,7 @@ final class NetworkReconciler {
       // if this one never received an update.
       desired = new NodeNetworks(Math.max(1, desired.revision()), desired.port(), List.of());
     }
-    reconcileJob.request();
+    reconcileAction.request();
   }
 
   /**
@@ -193,7 +193,7 @@ final class NetworkReconciler {
    */
   void onContainersChanged() {
     if (dataPlane.hasResourceConflict()) {
-      reconcileJob.request();
+      reconcileAction.request();
     }
   }
 
@@ -205,7 +205,7 @@ final class NetworkReconciler {
   /** Requests a reconciliation to detect and repair drift. */
   void resync() {
     if (desiredState().revision() != 0) {
-      reconcileJob.request();
+      reconcileAction.request();
     }
   }
 

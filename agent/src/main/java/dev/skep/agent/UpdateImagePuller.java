@@ -37,7 +37,7 @@ final class UpdateImagePuller {
 
   private final class Pull {
     private final AssignedTask template;
-    private final CoalescingTask job = scheduler.newJob(() -> run(this));
+    private final CoalescingTask action = scheduler.coalescing(() -> run(this));
     private @Nullable Thread thread;
     private @Nullable PullResult result;
 
@@ -79,7 +79,7 @@ final class UpdateImagePuller {
       added = pulls.values().stream().filter(p -> !before.containsKey(p.template.id())).toList();
       reportPending = pulls.values().stream().anyMatch(pull -> pull.result != null);
     }
-    added.forEach(pull -> pull.job.request());
+    added.forEach(pull -> pull.action.request());
     onReportPending.run();
   }
 
@@ -119,7 +119,7 @@ final class UpdateImagePuller {
       finish(pull, e.message());
     } catch (RuntimeFailure | InterruptedException e) {
       // The retry does nothing if the pull was canceled.
-      scheduler.schedule(RETRY_DELAY, pull.job::request);
+      scheduler.schedule(RETRY_DELAY, pull.action::request);
     } catch (RuntimeException e) {
       // The runtime is closed when the agent stops, which must not fail the update.
       if (!scheduler.isStopped()) {

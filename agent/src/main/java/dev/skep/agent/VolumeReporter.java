@@ -28,7 +28,7 @@ final class VolumeReporter {
   VolumeReporter(ContainerRuntime runtime, AgentScheduler scheduler, Runnable wakeSender) {
     this.runtime = runtime;
     this.wakeSender = wakeSender;
-    this.listing = scheduler.newJob(this::list);
+    this.listing = scheduler.coalescing(this::list);
   }
 
   /** Lists the volumes in the background. */

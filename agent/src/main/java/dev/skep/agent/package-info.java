@@ -3,11 +3,11 @@
  * dev.skep.agent.Agent} receives the assignments, observes the containers and acts until the two
  * match. It queues the resulting status reports in the {@link dev.skep.agent.StatusOutbox}.
  *
- * <p>{@code Agent} is the interface to the manager session. {@code TaskWorkers} tracks all tasks
- * and wakes the {@code TaskWorker} of each task that may need attention. The worker observes the
- * container, gets the next action from {@link dev.skep.agent.task.TaskStateMachine} and passes it
- * to {@code TaskExecutor}. {@code NetworkReconciler} reconciles the node's networks, which must
- * exist before containers are created.
+ * <p>{@code Agent} is the interface to the manager session. {@code TaskReconcilers} tracks all
+ * tasks and wakes the {@code TaskReconciler} of each task that may need attention. The reconciler
+ * observes the container, gets the next action from {@link dev.skep.agent.task.TaskStateMachine}
+ * and passes it to {@code TaskExecutor}. {@code NetworkReconciler} reconciles the node's networks,
+ * which must exist before containers are created.
  *
  * <p>Invariants:
  *

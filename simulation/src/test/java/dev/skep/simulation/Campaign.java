@@ -18,7 +18,7 @@ import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 
 /**
- * Runs many seeds in parallel, with one worker per processor. Only totals are kept for passing
+ * Runs many seeds in parallel, with one thread per processor. Only totals are kept for passing
  * seeds, so memory use does not grow with the length of the run. The campaign prints its progress
  * periodically and stops early once enough seeds have failed.
  */
@@ -101,12 +101,12 @@ final class Campaign {
   void run() {
     int processors = Runtime.getRuntime().availableProcessors();
     try (ExecutorService pool = Executors.newFixedThreadPool(processors)) {
-      List<Future<?>> workers = new ArrayList<>();
+      List<Future<?>> threads = new ArrayList<>();
       for (int i = 0; i < processors; i++) {
-        workers.add(pool.submit(this::work));
+        threads.add(pool.submit(this::work));
       }
-      for (Future<?> worker : workers) {
-        worker.get();
+      for (Future<?> thread : threads) {
+        thread.get();
       }
     } catch (ExecutionException e) {
       throw new IllegalStateException("the simulation itself failed", e.getCause());

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /**
  * The name of a route's HAProxy backend. It contains everything that is needed to derive the
- * backend's servers, so the agent can update a worker without knowing its configuration.
+ * backend's servers, so the agent can update a worker process without knowing its configuration.
  *
  * @param route the {@link #routeKey} of the route
  * @param port the port of the tasks, or 0 for a redirect

@@ -79,7 +79,7 @@ final class BackendSection {
         .formatted(route.path(), route.path().length());
   }
 
-  /** See {@link ServerSync} for the rules that apply to a stopping worker. */
+  /** See {@link ServerSync} for the rules that apply to a stopping worker process. */
   private static String forward(Route route, String name, ProxyLayout layout) {
     Duration tunnel =
         Objects.requireNonNullElse(route.websocketTimeout(), Route.DEFAULT_WEBSOCKET_TIMEOUT);

@@ -31,7 +31,7 @@ record MasterSocket(Path socket, Path link) {
   /** Maximum size of a response, which is enough for about 50,000 servers. */
   private static final int MAX_RESPONSE_BYTES = 16 << 20;
 
-  /** Maximum number of workers that are kept in sync. The newest are listed first. */
+  /** Maximum number of worker processes that are kept in sync. The newest are listed first. */
   private static final int MAX_WORKERS = 1_000;
 
   // File type bits from inode(7).
@@ -44,7 +44,7 @@ record MasterSocket(Path socket, Path link) {
    * A worker process.
    *
    * @param pid the process ID in the container
-   * @param stopping whether the worker only serves its existing connections
+   * @param stopping whether the worker process only serves its existing connections
    */
   record WorkerProcess(int pid, boolean stopping) {}
 
@@ -53,7 +53,7 @@ record MasterSocket(Path socket, Path link) {
     return Files.exists(socket, LinkOption.NOFOLLOW_LINKS);
   }
 
-  /** Returns the workers, starting with the current one. */
+  /** Returns the worker processes, starting with the current one. */
   List<WorkerProcess> workers() throws IOException {
     String response = send("show proc", TIMEOUT);
     if (!response.startsWith("#<PID>")) {
@@ -71,7 +71,7 @@ record MasterSocket(Path socket, Path link) {
     return workers;
   }
 
-  /** Sends a command to a worker and returns the response. */
+  /** Sends a command to a worker process and returns the response. */
   String send(WorkerProcess worker, String command) throws IOException {
     return send("@!" + worker.pid() + " " + command, TIMEOUT);
   }

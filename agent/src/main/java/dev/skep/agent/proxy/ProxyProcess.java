@@ -39,7 +39,7 @@ final class ProxyProcess {
   }
 
   /**
-   * Updates the servers of all workers and records their counters.
+   * Updates the servers of all worker processes and records their counters.
    *
    * @param awaited the draining tasks whose requests must finish
    * @return whether none of those tasks has a request in progress
@@ -52,7 +52,7 @@ final class ProxyProcess {
       try {
         drained &= !sync(worker, servers).hasRequests(awaited);
       } catch (IOException e) {
-        // A stopping worker exits when its last connection is closed.
+        // A stopping worker process exits when its last connection is closed.
         if (!worker.stopping()) {
           throw e;
         }
@@ -62,9 +62,9 @@ final class ProxyProcess {
     return drained;
   }
 
-  /** Returns the worker's state after the update. */
-  private WorkerStats sync(WorkerProcess worker, ServerSync servers) throws IOException {
-    WorkerStats stats = stats(worker);
+  /** Returns the worker process's state after the update. */
+  private WorkerProcessStats sync(WorkerProcess worker, ServerSync servers) throws IOException {
+    WorkerProcessStats stats = stats(worker);
     List<String> commands = commands(worker, stats, servers);
     if (!commands.isEmpty()) {
       for (String command : commands) {
@@ -86,7 +86,7 @@ final class ProxyProcess {
     return stats;
   }
 
-  private List<String> commands(WorkerProcess worker, WorkerStats stats, ServerSync servers)
+  private List<String> commands(WorkerProcess worker, WorkerProcessStats stats, ServerSync servers)
       throws IOException {
     if (!worker.stopping()) {
       return servers.commands(stats);
@@ -95,26 +95,28 @@ final class ProxyProcess {
     return servers.overrideCommands(stats, overridesMap, ServerSync.parseOverrides(overrides));
   }
 
-  private WorkerStats stats(WorkerProcess worker) throws IOException {
-    WorkerStats stats = WorkerStats.parse(socket.send(worker, WorkerStats.COMMAND));
+  private WorkerProcessStats stats(WorkerProcess worker) throws IOException {
+    WorkerProcessStats stats =
+        WorkerProcessStats.parse(socket.send(worker, WorkerProcessStats.COMMAND));
     meter.record(task, worker, stats);
     return stats;
   }
 
   /**
-   * Reloads HAProxy unless its current worker has the given version of the main file.
+   * Reloads HAProxy unless its current worker process has the given version of the main file.
    *
    * @return whether HAProxy was reloaded
-   * @throws IOException if the previous worker is still the current one
+   * @throws IOException if the previous worker process is still the current one
    */
   boolean ensureLoaded(String version) throws IOException, InterruptedException {
-    // Without a current worker, HAProxy is starting or stopping, and a reload would restart it.
+    // Without a current worker process, HAProxy is starting or stopping, and a reload would restart
+    // it.
     if (loadedVersion().map(version::equals).orElse(true)) {
       return false;
     }
     if (!version.equals(failedVersion)
         || System.nanoTime() - failedAtNanos >= ConfigInstaller.RETRY_DELAY.toNanos()) {
-      // The worker's counters are lost when it exits, so they are read as late as possible.
+      // The worker process's counters are lost when it exits, so they are read as late as possible.
       for (WorkerProcess worker : socket.workers()) {
         if (!worker.stopping()) {
           stats(worker);

@@ -42,7 +42,7 @@ final class ProxyReconciler {
    * The result of a pass.
    *
    * @param ready the tasks whose containers can be created
-   * @param drained whether no worker sends requests to the draining tasks or waits for them
+   * @param drained whether no worker process sends requests to the draining tasks or waits for them
    * @param settled false if a container is starting or stopping, so that another pass is due soon
    * @param problem what failed, or empty
    */

@@ -1,6 +1,6 @@
 package dev.skep.agent.proxy;
 
-import dev.skep.agent.proxy.WorkerStats.ServerStats;
+import dev.skep.agent.proxy.WorkerProcessStats.ServerStats;
 import dev.skep.api.Id;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -19,9 +19,9 @@ import java.util.TreeMap;
 /**
  * Decides which servers each backend needs, and returns the runtime API commands that apply this.
  *
- * <p>A stopping worker still receives one request on each of its idle connections, but rejects the
- * commands that enable and disable servers. If its servers are outdated, an entry in {@link
- * #OVERRIDES_FILE} sends all requests of the backend to one serving task instead.
+ * <p>A stopping worker process still receives one request on each of its idle connections, but
+ * rejects the commands that enable and disable servers. If its servers are outdated, an entry in
+ * {@link #OVERRIDES_FILE} sends all requests of the backend to one serving task instead.
  *
  * @param serving the addresses of the tasks that accept requests, by service and task ID
  * @param draining the tasks that only finish their requests
@@ -67,10 +67,10 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
   }
 
   /**
-   * Returns the commands for the current worker. New servers are enabled before old ones are
-   * disabled. A server is deleted in a later pass, when it has no requests.
+   * Returns the commands for the current worker process. New servers are enabled before old ones
+   * are disabled. A server is deleted in a later pass, when it has no requests.
    */
-  List<String> commands(WorkerStats worker) {
+  List<String> commands(WorkerProcessStats worker) {
     List<String> commands = new ArrayList<>();
     worker
         .backends()
@@ -95,7 +95,7 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
   }
 
   /** Returns the commands that delete unused servers. They fail while a connection remains. */
-  List<String> deletions(WorkerStats worker) {
+  List<String> deletions(WorkerProcessStats worker) {
     List<String> commands = new ArrayList<>();
     worker
         .backends()
@@ -112,12 +112,13 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
   }
 
   /**
-   * Returns the commands for a stopping worker.
+   * Returns the commands for a stopping worker process.
    *
    * @param map the path of {@link #OVERRIDES_FILE}
-   * @param overrides the entries of that map in the worker
+   * @param overrides the entries of that map in the worker process
    */
-  List<String> overrideCommands(WorkerStats worker, String map, Map<BackendName, Id> overrides) {
+  List<String> overrideCommands(
+      WorkerProcessStats worker, String map, Map<BackendName, Id> overrides) {
     List<String> commands = new ArrayList<>();
     worker
         .backends()

@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Adds up the counters of all workers, each of which starts at zero. Thread-safe. */
+/** Adds up the counters of all worker processes, each of which starts at zero. Thread-safe. */
 final class TrafficMeter {
-  /** The latest sample of each worker, by task and process ID. */
-  private final Map<Id, Map<Integer, WorkerStats>> samples = new HashMap<>();
+  /** The latest sample of each worker process, by task and process ID. */
+  private final Map<Id, Map<Integer, WorkerProcessStats>> samples = new HashMap<>();
 
   private final Map<String, RouteCounts> totals = new HashMap<>();
   private final Map<String, Duration> responseTimes = new HashMap<>();
@@ -34,12 +34,12 @@ final class TrafficMeter {
     responseTimes.keySet().retainAll(routes.keySet());
   }
 
-  /** Records a worker's counters. Samples are ignored until the routes are known. */
-  synchronized void record(Id task, MasterSocket.WorkerProcess worker, WorkerStats sample) {
+  /** Records a worker process's counters. Samples are ignored until the routes are known. */
+  synchronized void record(Id task, MasterSocket.WorkerProcess worker, WorkerProcessStats sample) {
     if (routes.isEmpty()) {
       return;
     }
-    WorkerStats previous =
+    WorkerProcessStats previous =
         samples.computeIfAbsent(task, _ -> new HashMap<>()).put(worker.pid(), sample);
     sample
         .backends()
@@ -47,7 +47,8 @@ final class TrafficMeter {
           if (!routes.containsKey(name.route())) {
             return;
           }
-          WorkerStats.BackendStats before = previous == null ? null : previous.backends().get(name);
+          WorkerProcessStats.BackendStats before =
+              previous == null ? null : previous.backends().get(name);
           RouteCounts total = totals.getOrDefault(name.route(), RouteCounts.ZERO);
           totals.put(
               name.route(),
@@ -59,7 +60,7 @@ final class TrafficMeter {
         });
   }
 
-  /** Discards the samples of a task's workers that have exited. */
+  /** Discards the samples of a task's worker processes that have exited. */
   synchronized void retainWorkers(Id task, List<MasterSocket.WorkerProcess> workers) {
     Set<Integer> pids =
         workers.stream().map(MasterSocket.WorkerProcess::pid).collect(Collectors.toSet());

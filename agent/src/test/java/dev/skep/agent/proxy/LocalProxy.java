@@ -220,7 +220,7 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
     return result.succeeded() ? Optional.empty() : Optional.of(result.stderr());
   }
 
-  /** Stops HAProxy and its workers. */
+  /** Stops HAProxy and its worker processes. */
   void stop() {
     Process running = process;
     if (running != null) {

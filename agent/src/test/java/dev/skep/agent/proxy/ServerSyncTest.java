@@ -8,7 +8,7 @@ import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.STARTING;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.agent.proxy.WorkerStats.ServerStats;
+import dev.skep.agent.proxy.WorkerProcessStats.ServerStats;
 import dev.skep.api.Id;
 import dev.skep.api.model.Route;
 import java.util.Map;
@@ -22,9 +22,9 @@ class ServerSyncTest {
   private static final String SECOND =
       task(2) + " 127.200.0.12:80 pool-max-conn -1 pool-purge-delay 5s";
 
-  private static WorkerStats worker(Map<Id, ServerStats> servers) {
-    return new WorkerStats(
-        Map.of(BACKEND, new WorkerStats.BackendStats(servers, RouteCounts.ZERO, 0)));
+  private static WorkerProcessStats worker(Map<Id, ServerStats> servers) {
+    return new WorkerProcessStats(
+        Map.of(BACKEND, new WorkerProcessStats.BackendStats(servers, RouteCounts.ZERO, 0)));
   }
 
   @Test
@@ -47,7 +47,7 @@ class ServerSyncTest {
 
   @Test
   void deletesOnlyIdleServersOfStoppedTasks() {
-    WorkerStats worker =
+    WorkerProcessStats worker =
         worker(Map.of(task(1), DISABLED, task(2), new ServerStats(false, 1), task(3), DISABLED));
 
     assertThat(ServerSync.of(ingress(DRAINING, UNAVAILABLE)).deletions(worker))
@@ -56,7 +56,7 @@ class ServerSyncTest {
 
   @Test
   void overridesStoppingWorkerOnlyIfItUsesOutdatedServer() {
-    WorkerStats worker = worker(Map.of(task(1), ENABLED));
+    WorkerProcessStats worker = worker(Map.of(task(1), ENABLED));
     ServerSync replaced = ServerSync.of(ingress(DRAINING, SERVING));
 
     assertThat(ServerSync.of(ingress(SERVING, SERVING)).overrideCommands(worker, "m", Map.of()))

@@ -61,7 +61,7 @@ import org.slf4j.LoggerFactory;
 /** Creates and owns all components of a running daemon. */
 final class Daemon implements AutoCloseable {
   private static final int EVENT_LOOPS = 2;
-  private static final int WORKERS = 4;
+  private static final int BLOCKING_THREADS = 4;
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
   /**
@@ -220,8 +220,8 @@ final class Daemon implements AutoCloseable {
     VertxOptions options =
         new VertxOptions()
             .setEventLoopPoolSize(EVENT_LOOPS)
-            .setWorkerPoolSize(WORKERS)
-            .setInternalBlockingPoolSize(WORKERS)
+            .setWorkerPoolSize(BLOCKING_THREADS)
+            .setInternalBlockingPoolSize(BLOCKING_THREADS)
             .setBlockedThreadCheckInterval(BLOCKED_THREAD_CHECK_INTERVAL_MILLIS)
             // Vert.x serves nothing from the class path, so it does not need to copy files to /tmp.
             .setFileSystemOptions(

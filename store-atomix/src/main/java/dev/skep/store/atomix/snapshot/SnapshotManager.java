@@ -78,7 +78,7 @@ public final class SnapshotManager {
   }
 
   /** Writes one state file. */
-  private interface WriteJob {
+  private interface PendingWrite {
     StateFile write() throws IOException;
   }
 
@@ -160,16 +160,16 @@ public final class SnapshotManager {
       return;
     }
     boolean fullSnapshot = chain.deltaBytes() + tailBytes > fullSnapshotBytes / DELTA_SIZE_DIVISOR;
-    WriteJob job = fullSnapshot ? fullSnapshotJob() : deltaJob();
+    PendingWrite pending = fullSnapshot ? fullSnapshotWrite() : deltaWrite();
     CompletableFuture<Optional<StateFile>> result = new CompletableFuture<>();
     pendingWrite = result;
-    writer.execute(() -> run(job, result));
+    writer.execute(() -> run(pending, result));
   }
 
-  private static void run(WriteJob job, CompletableFuture<Optional<StateFile>> result) {
+  private static void run(PendingWrite pending, CompletableFuture<Optional<StateFile>> result) {
     Optional<StateFile> file = Optional.empty();
     try {
-      file = Optional.of(job.write());
+      file = Optional.of(pending.write());
     } catch (IOException | RuntimeException e) {
       LOG.error("failed to write a state file; will retry later", e);
     } finally {
@@ -177,7 +177,7 @@ public final class SnapshotManager {
     }
   }
 
-  private WriteJob fullSnapshotJob() {
+  private PendingWrite fullSnapshotWrite() {
     long index = state.index();
     byte[] header = state.header().encode();
     StateSnapshot body = machine.snapshot();
@@ -193,7 +193,7 @@ public final class SnapshotManager {
             });
   }
 
-  private WriteJob deltaJob() {
+  private PendingWrite deltaWrite() {
     long after = chain.lastIndex();
     List<Entry> entries = new ArrayList<>(tail);
     return () ->

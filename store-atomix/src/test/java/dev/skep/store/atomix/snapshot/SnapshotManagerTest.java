@@ -190,9 +190,9 @@ class SnapshotManagerTest {
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       List<Future<?>> results = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
-        Queue<Runnable> jobs = new ArrayDeque<>();
-        Member member = new Member("member-" + i, jobs::add);
-        results.add(threads.submit(() -> applyDuringWrites(member, jobs, threads)));
+        Queue<Runnable> queued = new ArrayDeque<>();
+        Member member = new Member("member-" + i, queued::add);
+        results.add(threads.submit(() -> applyDuringWrites(member, queued, threads)));
       }
       for (Future<?> result : results) {
         result.get();
@@ -200,23 +200,23 @@ class SnapshotManagerTest {
     }
   }
 
-  private static void applyDuringWrites(Member member, Queue<Runnable> jobs, Executor writer) {
+  private static void applyDuringWrites(Member member, Queue<Runnable> queued, Executor writer) {
     byte[] entry = RaftCommand.encode(new RaftCommand.Batch(List.of(), false));
     long previous = -1;
     CompletableFuture<?> write = CompletableFuture.completedFuture(null);
     for (int writes = 0; writes < 200; writes++) {
       // The limit bounds the memory. If the disk is slow, the rest of the write is awaited.
       long limit = member.index + 200_000;
-      while (jobs.isEmpty() && member.index < limit) {
+      while (queued.isEmpty() && member.index < limit) {
         member.snapshots.apply(++member.index, entry);
       }
       write.join();
-      while (jobs.isEmpty() && member.index < limit + 100) {
+      while (queued.isEmpty() && member.index < limit + 100) {
         member.snapshots.apply(++member.index, entry);
       }
       assertThat(member.snapshots.chain().lastIndex()).isGreaterThan(previous);
       previous = member.snapshots.chain().lastIndex();
-      write = CompletableFuture.runAsync(jobs.remove(), writer);
+      write = CompletableFuture.runAsync(queued.remove(), writer);
     }
   }
 

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * action from {@link TaskStateMachine} and executes it. {@link #wake} may be called from any thread
  * at any time, but only one thread runs the loop at a time.
  */
-final class TaskWorker {
-  private static final Logger LOG = LoggerFactory.getLogger(TaskWorker.class);
+final class TaskReconciler {
+  private static final Logger LOG = LoggerFactory.getLogger(TaskReconciler.class);
 
   /**
    * Maximum number of steps in one reconciliation. A task's whole lifecycle needs far fewer, so
@@ -55,8 +55,8 @@ final class TaskWorker {
   private final LeaseManager leases;
   private final AgentScheduler scheduler;
   private final BiConsumer<Id, Task.Status> report;
-  private final Consumer<TaskWorker> onFinished;
-  private final CoalescingTask reconcileJob;
+  private final Consumer<TaskReconciler> onFinished;
+  private final CoalescingTask reconcileAction;
   private final StartupProbe startupProbe;
   private final RemovalDelay removalDelay;
 
@@ -72,13 +72,14 @@ final class TaskWorker {
   private int failedAttempts;
 
   /**
-   * Creates a worker for the task that owns the given container. The task has no assignment yet.
+   * Creates a reconciler for the task that owns the given container. The task has no assignment
+   * yet.
    *
    * @param anyStopping returns whether a container on the node should stop but is still running
    * @param report receives the task's status changes
    * @param onFinished called when an unassigned task has been completely cleaned up
    */
-  TaskWorker(
+  TaskReconciler(
       ContainerHandle handle,
       TaskExecutor taskExecutor,
       LeaseManager leases,
@@ -86,7 +87,7 @@ final class TaskWorker {
       HealthCheckRunner healthChecks,
       BooleanSupplier anyStopping,
       BiConsumer<Id, Task.Status> report,
-      Consumer<TaskWorker> onFinished) {
+      Consumer<TaskReconciler> onFinished) {
     this.id = handle.task();
     this.record = new TaskRecord(handle);
     this.taskExecutor = taskExecutor;
@@ -94,7 +95,7 @@ final class TaskWorker {
     this.scheduler = scheduler;
     this.report = report;
     this.onFinished = onFinished;
-    this.reconcileJob = scheduler.newJob(this::reconcile);
+    this.reconcileAction = scheduler.coalescing(this::reconcile);
     this.startupProbe = new StartupProbe(record, healthChecks, scheduler, this::onContainerChanged);
     this.removalDelay = new RemovalDelay(anyStopping, scheduler, this::wake);
   }
@@ -134,7 +135,7 @@ final class TaskWorker {
   /** Requests a reconciliation because one of the task's inputs may have changed. */
   void wake() {
     if (!scheduler.isStopped()) {
-      reconcileJob.request();
+      reconcileAction.request();
     }
   }
 

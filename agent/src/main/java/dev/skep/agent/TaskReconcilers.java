@@ -26,12 +26,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds a worker for every task on this node, including unassigned tasks that still need cleanup. A
- * worker is woken whenever its task may have changed. No worker acts until the desired state is
- * known.
+ * Holds a reconciler for every task on this node, including unassigned tasks that still need
+ * cleanup. A reconciler is woken whenever its task may have changed. No reconciler acts until the
+ * desired state is known.
  */
-final class TaskWorkers {
-  private static final Logger LOG = LoggerFactory.getLogger(TaskWorkers.class);
+final class TaskReconcilers {
+  private static final Logger LOG = LoggerFactory.getLogger(TaskReconcilers.class);
 
   private final TaskExecutor taskExecutor;
   private final PayloadStore payloads;
@@ -40,8 +40,8 @@ final class TaskWorkers {
   private final AgentScheduler scheduler;
   private final HealthCheckRunner healthChecks;
   private final Runnable onChanged;
-  private final Map<Id, TaskWorker> workers = new ConcurrentHashMap<>();
-  private final CoalescingTask scanJob;
+  private final Map<Id, TaskReconciler> reconcilers = new ConcurrentHashMap<>();
+  private final CoalescingTask scanAction;
   private volatile AssignmentSource assignmentSource = AssignmentSource.UNKNOWN;
 
   /** Whether a full container scan has completed since the last complete assignment set arrived. */
@@ -59,11 +59,11 @@ final class TaskWorkers {
   }
 
   /**
-   * Creates an empty set of workers.
+   * Creates an empty set of reconcilers.
    *
    * @param onChanged called when an assignment or a task status changes
    */
-  TaskWorkers(
+  TaskReconcilers(
       TaskExecutor taskExecutor,
       PayloadStore payloads,
       LeaseManager leases,
@@ -77,7 +77,7 @@ final class TaskWorkers {
     this.scheduler = scheduler;
     this.healthChecks = new HealthCheckRunner(taskExecutor.runtime()::runHealthCheck, scheduler);
     this.onChanged = onChanged;
-    this.scanJob = scheduler.newJob(this::scanContainers);
+    this.scanAction = scheduler.coalescing(this::scanContainers);
   }
 
   /**
@@ -86,7 +86,7 @@ final class TaskWorkers {
    * @return false if the message is out of sequence
    */
   boolean assign(Assignments message) {
-    List<TaskWorker> affected = new ArrayList<>();
+    List<TaskReconciler> affected = new ArrayList<>();
     synchronized (this) {
       boolean inSequence =
           assignmentSource == AssignmentSource.MANAGER && message.number() == lastNumber + 1;
@@ -101,9 +101,10 @@ final class TaskWorkers {
       payloads.prune(assigned());
       assignmentSource = AssignmentSource.MANAGER;
     }
-    // Any task may be waiting for a newly received secret or config, so wake all workers in that
+    // Any task may be waiting for a newly received secret or config, so wake all reconcilers in
+    // that
     // case.
-    (message.payloads().isEmpty() ? affected : workers.values()).forEach(TaskWorker::wake);
+    (message.payloads().isEmpty() ? affected : reconcilers.values()).forEach(TaskReconciler::wake);
     if (message.complete()) {
       resync();
     }
@@ -111,52 +112,57 @@ final class TaskWorkers {
     return true;
   }
 
-  private TaskWorker assignTask(AssignedTask task, boolean resendStatus) {
-    // After a full scan, every local container has a worker, so a task without a worker has no
+  private TaskReconciler assignTask(AssignedTask task, boolean resendStatus) {
+    // After a full scan, every local container has a reconciler, so a task without a reconciler has
+    // no
     // container.
     boolean isNew =
-        scanned && assignmentSource == AssignmentSource.MANAGER && !workers.containsKey(task.id());
-    TaskWorker worker = worker(ContainerHandle.of(task));
-    worker.assign(task);
+        scanned
+            && assignmentSource == AssignmentSource.MANAGER
+            && !reconcilers.containsKey(task.id());
+    TaskReconciler reconciler = reconciler(ContainerHandle.of(task));
+    reconciler.assign(task);
     if (isNew) {
-      worker.record().markNew();
+      reconciler.record().markNew();
     }
     if (TaskGoal.of(task.desired()) == TaskGoal.PREPARE) {
       // The desired state never moves backward, so no agent can have started this task.
-      worker.record().markNoEarlierStart();
+      reconciler.record().markNoEarlierStart();
     }
-    Task.Status lastStatus = worker.record().lastStatus();
+    Task.Status lastStatus = reconciler.record().lastStatus();
     if (resendStatus && lastStatus.state().isAfter(TaskState.ASSIGNED)) {
       // The managers may not have this status, because it predates the agent's restart or because
-      // they were restored from a backup. The worker may already have queued a newer one.
+      // they were restored from a backup. The reconciler may already have queued a newer one.
       outbox.putIfAbsent(task.id(), lastStatus);
     }
-    return worker;
+    return reconciler;
   }
 
   /**
-   * Clears the assignment of every task removed by the message and returns the affected workers.
+   * Clears the assignment of every task removed by the message and returns the affected
+   * reconcilers.
    */
-  private List<TaskWorker> unassignRemoved(Assignments message) {
+  private List<TaskReconciler> unassignRemoved(Assignments message) {
     Set<Id> put = message.put().stream().map(AssignedTask::id).collect(Collectors.toSet());
     Set<Id> removed = Set.copyOf(message.removed());
-    List<TaskWorker> unassigned =
-        workers.values().stream()
-            .filter(worker ->
-                removed.contains(worker.id()) || (message.complete() && !put.contains(worker.id())))
+    List<TaskReconciler> unassigned =
+        reconcilers.values().stream()
+            .filter(reconciler ->
+                removed.contains(reconciler.id())
+                    || (message.complete() && !put.contains(reconciler.id())))
             .toList();
-    for (TaskWorker worker : unassigned) {
-      worker.assign(null);
-      outbox.drop(worker.id());
+    for (TaskReconciler reconciler : unassigned) {
+      reconciler.assign(null);
+      outbox.drop(reconciler.id());
     }
     return unassigned;
   }
 
-  private TaskWorker worker(ContainerHandle handle) {
-    return workers.computeIfAbsent(
+  private TaskReconciler reconciler(ContainerHandle handle) {
+    return reconcilers.computeIfAbsent(
         handle.task(),
         task ->
-            new TaskWorker(
+            new TaskReconciler(
                 handle,
                 taskExecutor,
                 leases,
@@ -164,12 +170,12 @@ final class TaskWorkers {
                 healthChecks,
                 this::anyStopping,
                 this::report,
-                this::removeWorker));
+                this::removeReconciler));
   }
 
   private boolean anyStopping() {
-    return workers.values().stream()
-        .map(TaskWorker::record)
+    return reconcilers.values().stream()
+        .map(TaskReconciler::record)
         .anyMatch(record -> record.hasProcess() && !record.needsContainer());
   }
 
@@ -178,23 +184,24 @@ final class TaskWorkers {
     onChanged.run();
   }
 
-  /** Drops the worker of a task that has been cleaned up, unless the task is assigned. */
-  private synchronized void removeWorker(TaskWorker worker) {
-    if (worker.record().assigned() == null) {
-      workers.remove(worker.id(), worker);
+  /** Drops the reconciler of a task that has been cleaned up, unless the task is assigned. */
+  private synchronized void removeReconciler(TaskReconciler reconciler) {
+    if (reconciler.record().assigned() == null) {
+      reconcilers.remove(reconciler.id(), reconciler);
     }
   }
 
   /** Loads the cached assignments without acting on them. */
   synchronized void loadCached(CachedState cached) {
     for (AssignedTask task : cached.tasks()) {
-      TaskWorker worker = worker(ContainerHandle.of(task));
-      worker.assign(task);
-      Optional.ofNullable(cached.statuses().get(task.id())).ifPresent(worker.record()::lastStatus);
-      if (!worker.record().needsContainer()) {
-        worker.record().markStopRequested(scheduler.now());
+      TaskReconciler reconciler = reconciler(ContainerHandle.of(task));
+      reconciler.assign(task);
+      Optional.ofNullable(cached.statuses().get(task.id()))
+          .ifPresent(reconciler.record()::lastStatus);
+      if (!reconciler.record().needsContainer()) {
+        reconciler.record().markStopRequested(scheduler.now());
       }
-      if (worker.record().shouldRun()) {
+      if (reconciler.record().shouldRun()) {
         // Track the existing lease, so that it is renewed as soon as a manager is reachable.
         leases.track(task, false);
       }
@@ -213,11 +220,11 @@ final class TaskWorkers {
       return false;
     }
     assignmentSource = AssignmentSource.CACHE;
-    for (TaskWorker worker : workers.values()) {
+    for (TaskReconciler reconciler : reconcilers.values()) {
       if (rebooted) {
-        worker.record().interrupt();
+        reconciler.record().interrupt();
       } else {
-        worker.record().markUnconfirmed();
+        reconciler.record().markUnconfirmed();
       }
     }
     return true;
@@ -229,39 +236,40 @@ final class TaskWorkers {
   }
 
   /**
-   * Wakes all workers, because a dependency that any task may be waiting for has become available.
+   * Wakes all reconcilers, because a dependency that any task may be waiting for has become
+   * available.
    */
   void wakeAll() {
     if (hasDesiredState()) {
-      workers.values().forEach(TaskWorker::wake);
+      reconcilers.values().forEach(TaskReconciler::wake);
     }
   }
 
   /** Handles a change to a task's container. */
   void onContainerChanged(Id task) {
-    notifyWorker(task, TaskWorker::onContainerChanged);
+    notifyReconciler(task, TaskReconciler::onContainerChanged);
   }
 
   /** Handles the start of a task's container. */
   void onContainerStarted(Id task) {
-    notifyWorker(task, TaskWorker::onContainerStarted);
+    notifyReconciler(task, TaskReconciler::onContainerStarted);
   }
 
-  /** Wakes a task's worker because an input other than its container has changed. */
+  /** Wakes a task's reconciler because an input other than its container has changed. */
   void wake(Id task) {
-    notifyWorker(task, TaskWorker::wake);
+    notifyReconciler(task, TaskReconciler::wake);
   }
 
-  private void notifyWorker(Id task, Consumer<TaskWorker> notification) {
-    @Nullable TaskWorker worker = workers.get(task);
-    if (worker != null && hasDesiredState()) {
-      notification.accept(worker);
+  private void notifyReconciler(Id task, Consumer<TaskReconciler> notification) {
+    @Nullable TaskReconciler reconciler = reconcilers.get(task);
+    if (reconciler != null && hasDesiredState()) {
+      notification.accept(reconciler);
     }
   }
 
   /**
-   * Wakes the workers of tasks whose leases have expired. Expiry does not generate an event, so it
-   * must be polled.
+   * Wakes the reconcilers of tasks whose leases have expired. Expiry does not generate an event, so
+   * it must be polled.
    */
   void checkLeases() {
     leases.trackedTasks().stream().filter(leases::isFenced).forEach(task -> wake(task.id()));
@@ -274,16 +282,16 @@ final class TaskWorkers {
    */
   void reinspectAll() {
     if (hasDesiredState()) {
-      workers.values().stream()
-          .filter(worker -> worker.record().hasProcess())
-          .forEach(TaskWorker::onContainerChanged);
+      reconcilers.values().stream()
+          .filter(reconciler -> reconciler.record().hasProcess())
+          .forEach(TaskReconciler::onContainerChanged);
     }
     resync();
   }
 
-  /** Requests a full container scan to detect changes that the workers have not observed. */
+  /** Requests a full container scan to detect changes that the reconcilers have not observed. */
   void resync() {
-    scanJob.request();
+    scanAction.request();
   }
 
   private void scanContainers() {
@@ -291,7 +299,7 @@ final class TaskWorkers {
       return;
     }
     try {
-      findOutdatedWorkers(taskExecutor.list()).forEach(TaskWorker::onContainerChanged);
+      findOutdatedReconcilers(taskExecutor.list()).forEach(TaskReconciler::onContainerChanged);
     } catch (RuntimeFailure e) {
       taskExecutor.recordFailure(e);
     } catch (RuntimeException e) {
@@ -303,38 +311,39 @@ final class TaskWorkers {
   }
 
   /**
-   * Returns the workers whose last observed container state is out of date. Creates and includes
-   * workers for untracked containers.
+   * Returns the reconcilers whose last observed container state is out of date. Creates and
+   * includes reconcilers for untracked containers.
    */
-  private synchronized List<TaskWorker> findOutdatedWorkers(Map<Id, ContainerSummary> containers) {
+  private synchronized List<TaskReconciler> findOutdatedReconcilers(
+      Map<Id, ContainerSummary> containers) {
     if (assignmentSource == AssignmentSource.MANAGER) {
-      containers.values().forEach(summary -> worker(summary.handle()));
+      containers.values().forEach(summary -> reconciler(summary.handle()));
       scanned = true;
     }
-    return workers.values().stream()
-        .filter(worker -> worker.record().differsFrom(containers.get(worker.id())))
+    return reconcilers.values().stream()
+        .filter(reconciler -> reconciler.record().differsFrom(containers.get(reconciler.id())))
         .toList();
   }
 
   /** Returns whether no tasks are assigned and the last scan found no leftover containers. */
   boolean isIdle() {
-    return scanned && workers.isEmpty();
+    return scanned && reconcilers.isEmpty();
   }
 
   /** Returns the assigned tasks. */
   List<AssignedTask> assigned() {
-    return workers.values().stream()
-        .flatMap(worker -> Optional.ofNullable(worker.record().assigned()).stream())
+    return reconcilers.values().stream()
+        .flatMap(reconciler -> Optional.ofNullable(reconciler.record().assigned()).stream())
         .toList();
   }
 
   /** Returns the latest status of each assigned task. Tasks that have no status yet are omitted. */
   Map<Id, Task.Status> statuses() {
     Map<Id, Task.Status> statuses = new HashMap<>();
-    for (TaskWorker worker : workers.values()) {
-      Task.Status status = worker.record().lastStatus();
-      if (worker.record().assigned() != null && status.state().isAfter(TaskState.ASSIGNED)) {
-        statuses.put(worker.id(), status);
+    for (TaskReconciler reconciler : reconcilers.values()) {
+      Task.Status status = reconciler.record().lastStatus();
+      if (reconciler.record().assigned() != null && status.state().isAfter(TaskState.ASSIGNED)) {
+        statuses.put(reconciler.id(), status);
       }
     }
     return statuses;

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The routes' backends in one HAProxy worker.
+ * The routes' backends in one HAProxy worker process.
  *
  * @param backends the state of each backend
  */
-record WorkerStats(Map<BackendName, BackendStats> backends) {
+record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
   /** The command that lists all backends and servers as CSV. */
   static final String COMMAND = "show stat -1 6 -1";
 
@@ -38,7 +38,7 @@ record WorkerStats(Map<BackendName, BackendStats> backends) {
    *
    * @throws IOException if the response has another format
    */
-  static WorkerStats parse(String csv) throws IOException {
+  static WorkerProcessStats parse(String csv) throws IOException {
     if (!csv.startsWith("# pxname,svname,")) {
       throw new IOException("unexpected response to 'show stat'");
     }
@@ -60,7 +60,7 @@ record WorkerStats(Map<BackendName, BackendStats> backends) {
         Id.tryParse(row.text("svname")).ifPresent(task -> servers.put(task, server));
       }
     }
-    return new WorkerStats(backends);
+    return new WorkerProcessStats(backends);
   }
 
   /** Returns whether one of the tasks has a request in progress. */
