@@ -1,6 +1,7 @@
 package dev.skep.api.util;
 
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 
 /** Utility methods for futures. */
@@ -16,5 +17,18 @@ public final class Futures {
     boolean wrapped =
         failure instanceof CompletionException || failure instanceof ExecutionException;
     return wrapped && cause != null ? unwrap(cause) : failure;
+  }
+
+  /**
+   * Waits for a stage and returns its result. An unchecked failure is thrown without its wrappers.
+   *
+   * @throws IllegalStateException if the stage fails with any other exception
+   */
+  public static <T> T await(CompletionStage<T> stage) throws InterruptedException {
+    try {
+      return stage.toCompletableFuture().get();
+    } catch (ExecutionException e) {
+      throw unwrap(e) instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    }
   }
 }

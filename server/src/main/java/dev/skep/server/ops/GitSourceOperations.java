@@ -12,6 +12,7 @@ import dev.skep.api.intent.Problem;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.util.Futures;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.rest.ChangeReport;
@@ -160,10 +161,10 @@ public final class GitSourceOperations {
     for (Map.Entry<String, String> secret : secrets.entrySet()) {
       versions.put(
           secret.getKey(),
-          ManifestSynchronizer.await(
+          Futures.await(
               staging.stage(Kind.SECRET, secret.getKey(), Bytes.utf8(secret.getValue()))));
     }
-    return ManifestSynchronizer.await(
+    return Futures.await(
             change.submit(
                 (state, request) -> GitSourceAdmission.create(state, request, source, versions)))
         .committed()
@@ -234,7 +235,7 @@ public final class GitSourceOperations {
                   new Handover(
                       cluster.store().state(), source, Set.copyOf(accepted.state().names())));
       return GitSourceViews.redact(
-          ManifestSynchronizer.await(
+          Futures.await(
               ApplyOperation.ofSource(change, images, spec, transferred, true)
                   .apply(accepted, _ -> UnaryOperator.identity())),
           authorizer.redaction());

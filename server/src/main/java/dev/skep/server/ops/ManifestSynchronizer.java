@@ -36,8 +36,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -132,7 +130,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
     RouteSecretCheck.check(accepted, Set.of());
     String digest = digest(accepted);
     if (sync.repeatsLatest(digest)) {
-      await(cluster.submit(GitSource.EVENT_SOURCE, sync::unchanged));
+      Futures.await(cluster.submit(GitSource.EVENT_SOURCE, sync::unchanged));
       return;
     }
     Handover handover = handover(source, accepted);
@@ -157,7 +155,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
               (state, request) ->
                   sync.applied(state, request, admission.evaluate(state, request), digest, lines);
         };
-    await(
+    Futures.await(
         ApplyOperation.ofSource(change, images, source.spec(), transferred, false)
             .apply(accepted, bookkeeping)
             // This thread is interrupted when the term ends, which must not lose the record.
@@ -193,7 +191,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
   private void notApplied(SyncAdmission sync, Outcome outcome, List<String> problems)
       throws InterruptedException {
     try {
-      await(
+      Futures.await(
           cluster.submit(
               GitSource.EVENT_SOURCE,
               (state, request) -> sync.notApplied(state, request, outcome, problems)));
@@ -243,7 +241,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
     }
     List<GitSource.Difference> drift = drift(source, parsed);
     if (!drift.equals(source.drift())) {
-      await(
+      Futures.await(
           cluster.submit(
               GitSource.EVENT_SOURCE,
               (state, request) -> StatusAdmission.drift(state, request, source, drift)));
@@ -265,17 +263,6 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
               + problems(source, OperationException.of(e)).getFirst();
       return List.of(
           new GitSource.Difference(Kind.GITSOURCE, source.meta().name(), "", problem, ""));
-    }
-  }
-
-  /** Waits for a stage, and throws its failure unwrapped. */
-  static <T> T await(CompletionStage<T> stage) throws InterruptedException {
-    try {
-      return stage.toCompletableFuture().get();
-    } catch (ExecutionException e) {
-      throw Futures.unwrap(e) instanceof RuntimeException cause
-          ? cause
-          : new IllegalStateException(e);
     }
   }
 }

@@ -10,9 +10,11 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
-import dev.skep.server.leader.volume.VolumeMover;
+import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.rest.CliFixture.CliResult;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -31,7 +33,7 @@ class CliVolumesTest {
   @TempDir private Path directory;
   private CliFixture cli;
   private InMemoryManager manager;
-  private VolumeMover mover;
+  private LeaderTaskRunner mover;
 
   @BeforeEach
   void start() {
@@ -44,11 +46,9 @@ class CliVolumesTest {
     awaitRunningOn(SELF);
   }
 
-  private VolumeMover startMover() {
-    VolumeMover started = new VolumeMover(manager.cluster(), manager::volumes);
-    manager.store().watch(state().revision(), started::committed);
-    started.reconcile();
-    return started;
+  private LeaderTaskRunner startMover() {
+    return new LeaderTaskRunner(
+        manager.cluster(), List.of(new VolumeMoveTask(manager::volumes)), new PrometheusRegistry());
   }
 
   @AfterEach

@@ -1,14 +1,16 @@
 package dev.skep.server.cluster.store;
 
 import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.policy.PolicyReview;
 import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.store.Store;
+import dev.skep.api.store.StoreException;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.SealedValue;
@@ -16,6 +18,7 @@ import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.pki.NewRoot;
 import dev.skep.server.cluster.policy.PolicySchemas;
 import java.time.InstantSource;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
 
@@ -28,7 +31,8 @@ public final class ClusterAccess implements Decryptor {
   private final EnvelopeCipher cipher;
   private final InstantSource clock;
   private final RandomGenerator random;
-  private final SchemaValidator schemaValidator = new PolicySchemas();
+  private final SchemaValidator schemaValidator;
+  private final OptionalLong boundTerm;
 
   /**
    * @param store this manager's store
@@ -38,6 +42,18 @@ public final class ClusterAccess implements Decryptor {
    */
   public ClusterAccess(
       Store store, EnvelopeCipher cipher, InstantSource clock, RandomGenerator random) {
+    this(store, cipher, clock, random, new PolicySchemas(), OptionalLong.empty());
+  }
+
+  private ClusterAccess(
+      Store store,
+      EnvelopeCipher cipher,
+      InstantSource clock,
+      RandomGenerator random,
+      SchemaValidator schemaValidator,
+      OptionalLong boundTerm) {
+    this.schemaValidator = schemaValidator;
+    this.boundTerm = boundTerm;
     this.store = store;
     this.cipher = cipher;
     this.clock = clock;
@@ -69,23 +85,34 @@ public final class ClusterAccess implements Decryptor {
    */
   public CompletionStage<SubmitResult> submit(String actor, AdmissionFunction admission) {
     AdmissionFunction reviewed =
-        (state, request) ->
-            PolicyReview.of(state, admission.evaluate(state, request), schemaValidator);
+        (state, request) -> {
+          boundTerm.ifPresent(term -> requireTerm(state, term));
+          AdmittedRequest result =
+              PolicyReview.of(state, admission.evaluate(state, request), schemaValidator);
+          return boundTerm.isEmpty()
+              ? result
+              : result.withTransaction(result.transaction().withTerm(boundTerm.getAsLong()));
+        };
     return new Submission(store, clock, random, actor, reviewed).start();
   }
 
-  /** Submits a request as {@link #submit} does, but commits it only in the given leader term. */
-  public CompletionStage<SubmitResult> submitInTerm(
-      long term, String actor, AdmissionFunction admission) {
-    return submit(
-        actor,
-        (state, request) -> {
-          if (state.term() != term) {
-            throw Rejection.temporary("the leader has changed");
-          }
-          AdmittedRequest result = admission.evaluate(state, request);
-          return result.withTransaction(result.transaction().withTerm(term));
-        });
+  /**
+   * Returns a view of this object whose requests, including {@link #stage}, commit only in the
+   * given leader term. In any other term, they fail with {@link StoreException.StaleTerm}.
+   */
+  public ClusterAccess inTerm(long term) {
+    return new ClusterAccess(store, cipher, clock, random, schemaValidator, OptionalLong.of(term));
+  }
+
+  /**
+   * Checks that a state belongs to a leader term.
+   *
+   * @throws StoreException.StaleTerm if it does not
+   */
+  public static void requireTerm(ClusterState state, long term) {
+    if (state.term() != term) {
+      throw StoreException.of(new TransactionOutcome.StaleTerm(term, state.term()));
+    }
   }
 
   /**

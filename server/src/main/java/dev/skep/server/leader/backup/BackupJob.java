@@ -27,7 +27,7 @@ final class BackupJob {
   private static final Duration HOLD_MARGIN = Duration.ofSeconds(2);
 
   private final OperationContext context;
-  private final BackupWorker.Manager manager;
+  private final BackupTask.Manager manager;
 
   /** The nodes on which the repository has been opened. */
   private final Set<Id> opened = new HashSet<>();
@@ -35,7 +35,7 @@ final class BackupJob {
   /** The nodes that could not open it. Their other volumes fail without waiting for a timeout. */
   private final Map<Id, VolumeException> unusable = new HashMap<>();
 
-  BackupJob(OperationContext context, BackupWorker.Manager manager) {
+  BackupJob(OperationContext context, BackupTask.Manager manager) {
     this.context = context;
     this.manager = manager;
   }
@@ -44,7 +44,7 @@ final class BackupJob {
   void step(ClusterState state, ScheduledBackup backup) throws InterruptedException {
     BackupStep step = BackupPlanner.next(state, backup);
     try {
-      perform(backup, step);
+      perform(state, backup, step);
     } catch (RuntimeException e) {
       VolumeException failure = OperationContext.classify(e);
       if (failure.isUnreachable() && context.awaitRetry()) {
@@ -59,9 +59,11 @@ final class BackupJob {
     }
   }
 
-  private void perform(ScheduledBackup backup, BackupStep step) throws InterruptedException {
+  private void perform(ClusterState planned, ScheduledBackup backup, BackupStep step)
+      throws InterruptedException {
     switch (step) {
-      case BackupStep.Wait _ -> context.awaitPoll();
+      case BackupStep.Wait _ ->
+          context.term().await(state -> !state.revision().equals(planned.revision()));
       case BackupStep.Fail fail -> throw new VolumeException(fail.cause(), fail.temporary());
       case BackupStep.Stop stop ->
           onNode(

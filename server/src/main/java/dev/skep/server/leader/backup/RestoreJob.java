@@ -10,6 +10,7 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.leader.volume.VolumeException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,9 @@ import org.slf4j.LoggerFactory;
 
 /** Performs the phases of one {@link VolumeRestore}. */
 final class RestoreJob {
+  /** Interval between checks that a volume that its node does not list yet still exists. */
+  private static final Duration VOLUME_CHECK_INTERVAL = Duration.ofSeconds(1);
+
   private static final Logger LOG = LoggerFactory.getLogger(RestoreJob.class);
 
   private final OperationContext context;
@@ -72,12 +76,12 @@ final class RestoreJob {
       restic.download(restore);
       downloaded = true;
     }
-    await(state -> VolumeRestoreAdmission.canAdvance(state, restore));
+    context.term().await(state -> VolumeRestoreAdmission.canAdvance(state, restore));
     context.commit((state, request) -> VolumeRestoreAdmission.advance(state, request, restore));
   }
 
   private void awaitStop(NodeVolumes node, VolumeRestore restore) throws InterruptedException {
-    await(state -> VolumeRestoreAdmission.canAdvance(state, restore));
+    context.term().await(state -> VolumeRestoreAdmission.canAdvance(state, restore));
     requireReplaceable(node, restore.volume());
     List<String> running = node.get(volumes -> volumes.runningContainers(restore.volume()));
     if (!running.isEmpty()) {
@@ -111,15 +115,13 @@ final class RestoreJob {
       }
       volumes.markComplete(stagingCopy(restore));
     });
-    while (context
-        .state()
-        .node(restore.node())
-        .filter(it -> VolumeLookup.isMissing(it, name))
-        .isPresent()) {
+    Predicate<ClusterState> isListed =
+        state ->
+            state.node(restore.node()).filter(it -> VolumeLookup.isMissing(it, name)).isEmpty();
+    while (!context.term().await(isListed, VOLUME_CHECK_INTERVAL)) {
       if (node.get(volumes -> volumes.inspect(name)).isEmpty()) {
         throw node.failure("the restored data was deleted, for example by a prune", false);
       }
-      context.awaitPoll();
     }
     context.commit(
         (state, request) -> VolumeRestoreAdmission.complete(state, request, restore, replaced));
@@ -160,18 +162,11 @@ final class RestoreJob {
     });
   }
 
-  /** The worker interrupts this wait when the restore is canceled or times out. */
-  private void await(Predicate<ClusterState> condition) throws InterruptedException {
-    while (!condition.test(context.state())) {
-      context.awaitPoll();
-    }
-  }
-
   /** Deletes the staging volume of a restore that failed in this term before the switch. */
   void cleanUp() {
     if (disposable.isPresent()
         && BackupAdmission.ownerOf(context.state(), context.id()).isEmpty()
-        && context.isLeader()) {
+        && context.term().isActive()) {
       try (NodeVolumes node = context.connect(disposable.get().node())) {
         deleteStagingVolume(node, disposable.get());
       } catch (VolumeException e) {

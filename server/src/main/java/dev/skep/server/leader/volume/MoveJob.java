@@ -7,26 +7,23 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.Leadership;
-import dev.skep.api.util.Futures;
-import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.api.store.StoreException;
+import dev.skep.server.leader.runtime.TermContext;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Performs one move during one leader term. A worker thread makes the copy, while the job's own
+ * Performs one move during one leader term. A second thread makes the copy, while the calling
  * thread watches for reasons to give up. If the term ends, the next leader starts the copy again.
  */
 final class MoveJob {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   /** Time that a node has to become reachable. Nodes reconnect within seconds of an election. */
@@ -37,70 +34,68 @@ final class MoveJob {
 
   private static final Logger LOG = LoggerFactory.getLogger(MoveJob.class);
 
-  private final ClusterAccess access;
+  private final TermContext context;
   private final NodeVolumes.Connector connector;
   private final String name;
   private final Id source;
   private final Volume.Move move;
-  private final long term;
+  private @Nullable Thread copier;
+  private boolean copied;
   private volatile String step = "";
   private volatile boolean replaced;
   private volatile long lastProgressNanos = System.nanoTime();
 
   MoveJob(
-      ClusterAccess access,
+      TermContext context,
       NodeVolumes.Connector connector,
       String name,
       Id source,
-      Volume.Move move,
-      long term) {
-    this.access = access;
+      Volume.Move move) {
+    this.context = context;
     this.connector = connector;
     this.name = name;
     this.source = source;
     this.move = move;
-    this.term = term;
   }
 
   /** Blocks until the move or the term has ended. */
   void run() throws InterruptedException {
-    FutureTask<Boolean> copy = new FutureTask<>(this::copy);
-    Thread worker = Thread.ofVirtual().name("skep-volume-copy").start(copy);
+    FutureTask<Boolean> copy =
+        new FutureTask<>(this::copy) {
+          @Override
+          protected void done() {
+            context.wakeUp();
+          }
+        };
+    copier = Thread.ofVirtual().name("skep-volume-copy").start(copy);
     Optional<String> failure;
     try {
       failure = supervise(copy);
     } finally {
       copy.cancel(true);
     }
+    copied = failure.isEmpty();
     record(
         failure.map(reason ->
             replaced ? reason + "; the target's earlier copy was already deleted" : reason));
-    worker.join();
-    if (failure.isPresent()) {
-      cleanUp();
-    }
   }
 
   /** Waits for the copy, and returns why it did not succeed. */
   private Optional<String> supervise(FutureTask<Boolean> copy) throws InterruptedException {
-    while (true) {
-      Optional<String> obstacle = findObstacle();
-      if (obstacle.isPresent()) {
-        return obstacle;
-      }
-      try {
-        copy.get(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-        return Optional.empty();
-      } catch (TimeoutException _) {
-        // The copy is still running.
-      } catch (ExecutionException e) {
-        if (e.getCause() instanceof VolumeException expected) {
-          return Optional.of(String.valueOf(expected.getMessage()));
-        }
-        LOG.error("failed to copy volume {}", name, e);
-        return Optional.of("internal error; see the leader's skepd log for details");
-      }
+    Optional<String> obstacle = findObstacle();
+    while (obstacle.isEmpty() && !copy.isDone()) {
+      context.await(
+          _ -> copy.isDone() || findObstacle().isPresent(),
+          STALL_TIMEOUT.minusNanos(System.nanoTime() - lastProgressNanos));
+      obstacle = findObstacle();
     }
+    if (obstacle.isPresent() || copy.state() == Future.State.SUCCESS) {
+      return obstacle;
+    } else if (copy.exceptionNow() instanceof VolumeException expected) {
+      return Optional.of(String.valueOf(expected.getMessage()));
+    }
+    LOG.error("failed to copy volume {}", name, copy.exceptionNow());
+    return Optional.of("internal error; see the leader's skepd log for details");
   }
 
   private Optional<String> findObstacle() {
@@ -124,7 +119,7 @@ final class MoveJob {
 
   private boolean copy() throws InterruptedException {
     await("stopping the tasks", state -> VolumeLookup.usersOn(state, source, name).isEmpty());
-    String id = move.attempt() + "-" + term;
+    String id = move.attempt() + "-" + context.term();
     try (NodeVolumes from = connect(source);
         NodeVolumes to = connect(move.target())) {
       requireReplaceable(to);
@@ -180,7 +175,7 @@ final class MoveJob {
           throw e;
         }
       }
-      Thread.sleep(RETRY_DELAY);
+      context.sleep(RETRY_DELAY);
     }
   }
 
@@ -188,9 +183,7 @@ final class MoveJob {
       throws InterruptedException {
     step = description;
     recordProgress();
-    while (!condition.test(state())) {
-      Thread.sleep(POLL_INTERVAL);
-    }
+    context.await(condition);
     recordProgress();
   }
 
@@ -200,39 +193,28 @@ final class MoveJob {
 
   /** Commits the result, but only in this term, because the next leader replaces the copy. */
   private void record(Optional<String> failure) throws InterruptedException {
-    while (isCurrent()) {
-      try {
-        access
-            .submitInTerm(
-                term,
-                MoveAdmission.OPERATION,
-                (state, request) ->
-                    failure.isPresent()
-                        ? MoveAdmission.abort(state, request, name, move, failure.get())
-                        : MoveAdmission.complete(state, request, name, move))
-            .toCompletableFuture()
-            .get();
-      } catch (ExecutionException e) {
-        LOG.warn(
-            "cannot record the result of moving volume {}: {}",
-            name,
-            Futures.unwrap(e).getMessage());
-        Thread.sleep(RETRY_DELAY);
-      }
-    }
+    context.commitWithRetry(
+        MoveAdmission.OPERATION,
+        (state, request) ->
+            failure.isPresent()
+                ? MoveAdmission.abort(state, request, name, move, failure.get())
+                : MoveAdmission.complete(state, request, name, move));
   }
 
   /**
    * Deletes the helper containers and the copy of a move that has been aborted. The copy is kept
    * unless the original is known to exist, because it might be all that is left of the data.
    */
-  private void cleanUp() throws InterruptedException {
+  void cleanUp() throws InterruptedException {
+    if (copier == null || copied) {
+      return;
+    }
+    copier.join();
     boolean aborted =
-        isLeader()
-            && latest()
-                .flatMap(state -> state.volumeByName(name))
-                .filter(volume -> source.equals(volume.node()) && !move.equals(volume.move()))
-                .isPresent();
+        latest()
+            .flatMap(state -> state.volumeByName(name))
+            .filter(volume -> source.equals(volume.node()) && !move.equals(volume.move()))
+            .isPresent();
     if (aborted) {
       boolean originalExists =
           cleanUp(
@@ -266,19 +248,14 @@ final class MoveJob {
   /** Returns the confirmed state, or empty if there is no quorum. */
   private Optional<ClusterState> latest() throws InterruptedException {
     try {
-      return Optional.of(access.store().latest().toCompletableFuture().get());
-    } catch (ExecutionException _) {
+      return Optional.of(context.confirmedState());
+    } catch (StoreException _) {
       return Optional.empty();
     }
   }
 
   private boolean isCurrent() {
-    return isLeader() && MoveAdmission.moving(state(), name, move).isPresent();
-  }
-
-  private boolean isLeader() {
-    Leadership.View view = access.store().leadership().view();
-    return view.isSelf() && view.term() == term;
+    return MoveAdmission.moving(state(), name, move).isPresent();
   }
 
   private Node node(Id id) {
@@ -292,6 +269,6 @@ final class MoveJob {
   }
 
   private ClusterState state() {
-    return access.store().state();
+    return context.state();
   }
 }

@@ -21,12 +21,13 @@ import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.leader.autoscale.AutoscaleWorker;
-import dev.skep.server.leader.backup.BackupWorker;
+import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.certificate.CertificateWorker;
 import dev.skep.server.leader.git.GitSyncWorker;
 import dev.skep.server.leader.git.PushWebhook;
 import dev.skep.server.leader.image.ImageDistributor;
-import dev.skep.server.leader.volume.VolumeMover;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.leader.webhook.Notifier;
 import dev.skep.server.leader.webhook.WebhookClient;
 import dev.skep.server.metrics.ControllerMetrics;
@@ -40,6 +41,7 @@ import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -178,18 +180,23 @@ public final class ManagerRole implements AutoCloseable {
                 clock,
                 environment.random()));
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
-    VolumeMover mover = register(new VolumeMover(access, environment.volumes()));
     GitSyncWorker git = register(new GitSyncWorker(access, environment.gitSync(), clock));
     CertificateWorker certificates =
         register(new CertificateWorker(access, clock, environment.random()));
     AutoscaleWorker autoscaler = register(new AutoscaleWorker(access, environment.load(), clock));
     String version = environment.host().description().skepVersion();
-    BackupWorker.Manager self =
-        new BackupWorker.Manager(
+    BackupTask.Manager self =
+        new BackupTask.Manager(
             identity.node(),
             clock,
             state -> new Backup(clock.instant(), version, key.text(), state));
-    BackupWorker backups = register(new BackupWorker(access, environment.volumes(), self));
+    register(
+        new LeaderTaskRunner(
+            access,
+            List.of(
+                new BackupTask(environment.volumes(), self),
+                new VolumeMoveTask(environment.volumes())),
+            environment.metrics()));
     ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
     KeyFileUpdater keyFiles =
         register(new KeyFileUpdater(store::state, startup::isReady, files, key, executor));
@@ -199,30 +206,24 @@ public final class ManagerRole implements AutoCloseable {
             committed -> {
               peers.committed(committed);
               reconciler.committed(committed);
-              mover.committed(committed);
               images.committed(committed);
               git.committed(committed);
               certificates.committed(committed);
               autoscaler.committed(committed);
-              backups.committed(committed);
               keyFiles.committed(committed);
             },
             () -> {
               peers.savePeers();
-              mover.reconcile();
               images.reconcile();
               git.reconcile();
               certificates.reconcile();
               autoscaler.reconcile();
-              backups.reconcile();
               keyFiles.request();
             }));
-    register(store.leadership().listen(_ -> mover.reconcile()));
     register(store.leadership().listen(_ -> images.reconcile()));
     register(store.leadership().listen(_ -> git.reconcile()));
     register(store.leadership().listen(_ -> certificates.reconcile()));
     register(store.leadership().listen(_ -> autoscaler.reconcile()));
-    register(store.leadership().listen(_ -> backups.reconcile()));
     Notifier notifier =
         register(
             new Notifier(

@@ -1,0 +1,83 @@
+package dev.skep.server.leader.backup;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.Backup;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.server.leader.runtime.LeaderTask;
+import dev.skep.server.leader.runtime.NextStep;
+import dev.skep.server.leader.runtime.TermContext;
+import dev.skep.server.leader.volume.NodeVolumes;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Performs the backup runs and restores that are in progress. The keys are their IDs. */
+public final class BackupTask implements LeaderTask<Id> {
+  private final NodeVolumes.Connector connector;
+  private final Manager manager;
+
+  /**
+   * The manager on which the task runs.
+   *
+   * @param node its node ID
+   * @param clock the cluster's clock
+   * @param export adds the cluster key to a state
+   */
+  public record Manager(Id node, InstantSource clock, Function<ClusterState, Backup> export) {}
+
+  public BackupTask(NodeVolumes.Connector connector, Manager manager) {
+    this.connector = connector;
+    this.manager = manager;
+  }
+
+  @Override
+  public String name() {
+    return "backup";
+  }
+
+  @Override
+  public Set<Id> keys(ClusterState state) {
+    return state
+        .backups()
+        .flatMap(backup -> backup.operations().stream())
+        .collect(Collectors.toSet());
+  }
+
+  @Override
+  public boolean affects(Change change, ClusterState state) {
+    return change.resource() instanceof ScheduledBackup;
+  }
+
+  @Override
+  public Activity start(Id operation, TermContext term) {
+    OperationContext context = new OperationContext(term, connector, operation);
+    BackupJob backupJob = new BackupJob(context, manager);
+    RestoreJob restoreJob = new RestoreJob(context);
+    return new Activity() {
+      @Override
+      public NextStep step() throws InterruptedException {
+        ClusterState state = context.state();
+        Optional<ScheduledBackup> backup = context.backup(state);
+        Optional<VolumeRestore> restore = backup.flatMap(it -> it.restore(operation));
+        if (backup.isEmpty()) {
+          return NextStep.ON_CHANGE;
+        } else if (restore.isPresent()) {
+          restoreJob.step(backup.get(), restore.get());
+        } else {
+          backupJob.step(state, backup.get());
+        }
+        return NextStep.NOW;
+      }
+
+      @Override
+      public void cleanUp() {
+        restoreJob.cleanUp();
+      }
+    };
+  }
+}

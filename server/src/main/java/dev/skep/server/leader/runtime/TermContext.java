@@ -1,0 +1,173 @@
+package dev.skep.server.leader.runtime;
+
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.Leadership;
+import dev.skep.api.store.StoreException;
+import dev.skep.api.util.Futures;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.cluster.store.ClusterAccess;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives one activity access to the cluster during one leader term. This class is thread-safe.
+ *
+ * <p>Once the key or the term has ended, every blocking method throws {@link InterruptedException},
+ * even if a library has cleared the thread's interrupt status.
+ */
+public final class TermContext {
+  private static final Duration COMMIT_RETRY_DELAY = Duration.ofSeconds(1);
+  private static final Logger LOG = LoggerFactory.getLogger(TermContext.class);
+
+  private final ClusterAccess cluster;
+  private final long term;
+  private final Signal commits;
+  private final Set<ConcurrencyLimit> acquired = ConcurrentHashMap.newKeySet();
+  private volatile boolean canceled;
+
+  TermContext(ClusterAccess cluster, long term, Signal commits) {
+    this.cluster = cluster.inTerm(term);
+    this.term = term;
+    this.commits = commits;
+  }
+
+  /** Returns the leader term in which the activity runs. */
+  public long term() {
+    return term;
+  }
+
+  /** Returns access to secrets and admission. Its requests commit only in this term. */
+  public ClusterAccess cluster() {
+    return cluster;
+  }
+
+  /**
+   * Returns this manager's state. It contains all commits of earlier terms, but it is outdated if
+   * this manager has been deposed and has not noticed yet.
+   */
+  public ClusterState state() {
+    return cluster.store().state();
+  }
+
+  /** Returns whether the key and the term last, as far as this manager knows. */
+  public boolean isActive() {
+    Leadership.View view = cluster.store().leadership().view();
+    return !canceled && view.isSelf() && view.term() == term;
+  }
+
+  /**
+   * Returns the latest state after a quorum has confirmed this term. Call this before an effect
+   * that a deposed leader must not have, such as deleting a volume.
+   *
+   * @throws StoreException if the term has ended or there is no quorum
+   */
+  public ClusterState confirmedState() throws InterruptedException {
+    checkCanceled();
+    ClusterState state = Futures.await(cluster.store().latest());
+    ClusterAccess.requireTerm(state, term);
+    return state;
+  }
+
+  /**
+   * Runs an admission function and waits until its result is committed in this term. A commit that
+   * ends the key can cause an {@link InterruptedException} although it has succeeded.
+   *
+   * @param actor the actor to record in events
+   * @throws dev.skep.admission.decision.RejectedException if admission rejects the request
+   * @throws StoreException if the term has ended, or as described for {@link ClusterAccess#submit}
+   */
+  public void commit(String actor, AdmissionFunction admission) throws InterruptedException {
+    // The result may be a failure that only the cancellation has caused.
+    checkCanceled();
+    Futures.await(cluster.submit(actor, admission));
+  }
+
+  /**
+   * Commits as {@link #commit} does, but retries after a {@link StoreException} until the key or
+   * the term ends. Use this for the result of work that is expensive to repeat. The function must
+   * be idempotent, because a failed attempt may have been committed.
+   */
+  public void commitWithRetry(String actor, AdmissionFunction admission)
+      throws InterruptedException {
+    while (true) {
+      try {
+        commit(actor, admission);
+        return;
+      } catch (StoreException e) {
+        checkCanceled();
+        LOG.warn("cannot store a result of {}; will retry: {}", actor, e.getMessage());
+        sleep(COMMIT_RETRY_DELAY);
+      }
+    }
+  }
+
+  /** Waits until a condition holds. It is checked after every commit and every {@link #wakeUp}. */
+  public void await(Predicate<ClusterState> condition) throws InterruptedException {
+    await(condition, NextStep.ON_CHANGE.delay());
+  }
+
+  /** Waits as {@link #await(Predicate)} does, and returns false if the timeout passes first. */
+  public boolean await(Predicate<ClusterState> condition, Duration timeout)
+      throws InterruptedException {
+    long start = System.nanoTime();
+    long timeoutNanos = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
+    while (true) {
+      long seen = commits.count();
+      checkCanceled();
+      if (condition.test(state())) {
+        return true;
+      }
+      long remaining = timeoutNanos - (System.nanoTime() - start);
+      if (remaining <= 0) {
+        return false;
+      }
+      commits.awaitChange(seen, remaining);
+    }
+  }
+
+  /** Makes {@link #await} check a condition that depends on more than the cluster state. */
+  public void wakeUp() {
+    commits.raise();
+  }
+
+  /** Waits for a fixed time, for example before a node is contacted again. */
+  public void sleep(Duration delay) throws InterruptedException {
+    await(_ -> false, delay);
+  }
+
+  /**
+   * Waits, in order of arrival, until a limit admits the current step. The step counts toward the
+   * limit until it ends. The wait can be long, so read the state again afterward.
+   */
+  public void acquire(ConcurrencyLimit limit) throws InterruptedException {
+    checkCanceled();
+    if (!acquired.contains(limit)) {
+      limit.permits.acquire();
+      acquired.add(limit);
+    }
+  }
+
+  void releaseLimits() {
+    acquired.forEach(limit -> limit.permits.release());
+    acquired.clear();
+  }
+
+  void setCanceled(boolean value) {
+    canceled = value;
+  }
+
+  boolean isCanceled() {
+    return canceled;
+  }
+
+  private void checkCanceled() throws InterruptedException {
+    if (Thread.interrupted() || canceled) {
+      throw new InterruptedException();
+    }
+  }
+}
