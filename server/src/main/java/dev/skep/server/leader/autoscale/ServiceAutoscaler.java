@@ -6,25 +6,23 @@ import dev.skep.api.model.Autoscale;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
-import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.controllers.autoscale.AutoscaleDecision;
 import dev.skep.controllers.autoscale.AutoscaleDecision.Reason;
 import dev.skep.controllers.autoscale.AutoscalePlanner;
 import dev.skep.controllers.autoscale.ObservedLoad;
 import dev.skep.server.cluster.store.AdmissionFunction;
-import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.leader.runtime.TermContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out the decisions for one service and keeps their history. Only the worker's thread calls
+ * Carries out the decisions for one service and keeps their history. Only the task's thread calls
  * {@link #run}. Any thread can call {@link #status}.
  */
 final class ServiceAutoscaler {
@@ -37,7 +35,7 @@ final class ServiceAutoscaler {
   /** How long a problem must be absent before it is reported again. */
   private static final Duration QUIET_PERIOD = Duration.ofMinutes(10);
 
-  private final ClusterAccess cluster;
+  private final TermContext context;
   private final Deque<AutoscaleView.Sample> samples = new ArrayDeque<>();
   private @Nullable AutoscaleDecision decision;
   private Optional<String> rejection = Optional.empty();
@@ -45,13 +43,13 @@ final class ServiceAutoscaler {
   private Instant missingAt = Instant.EPOCH;
   private Instant rejectedAt = Instant.EPOCH;
 
-  ServiceAutoscaler(ClusterAccess cluster) {
-    this.cluster = cluster;
+  ServiceAutoscaler(TermContext context) {
+    this.context = context;
   }
 
   /** Performs one round. It writes only to scale the service or to report a new problem. */
   void run(Service service, ServiceSpec spec, List<Task> serving, ObservedLoad load, Instant now)
-      throws InterruptedException, ExecutionException {
+      throws InterruptedException {
     AutoscaleDecision next = AutoscalePlanner.plan(spec, serving, load, decision, now);
     Optional<String> rejected =
         next.desired() == next.current() ? Optional.empty() : scale(service, next);
@@ -69,7 +67,7 @@ final class ServiceAutoscaler {
 
   /** Returns the reason why the decision was rejected, or empty if it was not. */
   private Optional<String> scale(Service service, AutoscaleDecision next)
-      throws InterruptedException, ExecutionException {
+      throws InterruptedException {
     Optional<String> rejected = scaleTo(service, next.desired(), next);
     if (rejected.isPresent() && next.desired() > next.current() + 1) {
       // A network or a policy may still allow a smaller step.
@@ -79,28 +77,25 @@ final class ServiceAutoscaler {
   }
 
   private Optional<String> scaleTo(Service service, long replicas, AutoscaleDecision next)
-      throws InterruptedException, ExecutionException {
+      throws InterruptedException {
     try {
       submit((state, request) ->
           AutoscaleAdmission.scale(state, request, service, replicas, next.describeLoad()));
       return Optional.empty();
-    } catch (ExecutionException e) {
-      if (Futures.unwrap(e) instanceof RejectedException cause) {
-        return Optional.of("cannot scale to " + replicas + " replicas: " + cause.getMessage());
-      }
-      throw e;
+    } catch (RejectedException e) {
+      return Optional.of("cannot scale to " + replicas + " replicas: " + e.getMessage());
     }
   }
 
   private void warnOnce(Service service, String problem, Instant lastSeen, Instant now)
-      throws InterruptedException, ExecutionException {
+      throws InterruptedException {
     if (now.isAfter(lastSeen.plus(QUIET_PERIOD))) {
       submit((state, request) -> AutoscaleAdmission.blocked(state, request, service, problem));
     }
   }
 
-  private void submit(AdmissionFunction admission) throws InterruptedException, ExecutionException {
-    var _ = cluster.submit(Autoscale.ACTOR, admission).toCompletableFuture().get();
+  private void submit(AdmissionFunction admission) throws InterruptedException {
+    context.commit(Autoscale.ACTOR, admission);
   }
 
   private synchronized void record(AutoscaleDecision next, Optional<String> rejected, Instant now) {

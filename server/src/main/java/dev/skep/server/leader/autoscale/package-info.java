@@ -1,5 +1,5 @@
 /**
- * Runs the autoscaler on the leader. The worker measures the load, passes it to {@link
+ * Runs the autoscaler on the leader. The task measures the load, passes it to {@link
  * dev.skep.controllers.autoscale.AutoscalePlanner}, and submits the decisions to admission.
  */
 @NullMarked

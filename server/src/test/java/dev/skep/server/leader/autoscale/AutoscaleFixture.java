@@ -17,6 +17,7 @@ import dev.skep.controllers.autoscale.AutoscalePlanner;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.leader.runtime.TestLeader;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,9 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 
-/** Runs the worker's rounds against an in-memory store, with one node whose load the test sets. */
+/** Runs the task's rounds against an in-memory store, with one node whose load the test sets. */
 final class AutoscaleFixture {
   static final Id NODE = Samples.id("n");
   static final Autoscale CPU = new Autoscale(2, 900, 50, 0, 0, Duration.ZERO, Duration.ZERO);
@@ -39,7 +39,8 @@ final class AutoscaleFixture {
       new ClusterAccess(
           store, new EnvelopeCipher(ClusterKey.generate(random), random), () -> now, random);
   final FakeNode node = new FakeNode();
-  final AutoscaleWorker.Rounds rounds = new AutoscaleWorker.Rounds(access, node, () -> now);
+  final AutoscaleTask.Rounds rounds =
+      new AutoscaleTask.Rounds(TestLeader.contextOf(access), node, () -> now);
 
   final class FakeNode implements LoadSource {
     final List<Id> queried = new ArrayList<>();
@@ -103,7 +104,7 @@ final class AutoscaleFixture {
     now = now.plusSeconds(60);
   }
 
-  void run(int count) throws InterruptedException, ExecutionException {
+  void run(int count) throws InterruptedException {
     for (int i = 0; i < count; i++) {
       now = now.plus(AutoscalePlanner.INTERVAL);
       rounds.run();

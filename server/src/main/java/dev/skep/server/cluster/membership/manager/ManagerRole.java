@@ -20,7 +20,7 @@ import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
-import dev.skep.server.leader.autoscale.AutoscaleWorker;
+import dev.skep.server.leader.autoscale.AutoscaleTask;
 import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.certificate.CertificateWorker;
 import dev.skep.server.leader.git.GitSyncWorker;
@@ -183,7 +183,7 @@ public final class ManagerRole implements AutoCloseable {
     GitSyncWorker git = register(new GitSyncWorker(access, environment.gitSync(), clock));
     CertificateWorker certificates =
         register(new CertificateWorker(access, clock, environment.random()));
-    AutoscaleWorker autoscaler = register(new AutoscaleWorker(access, environment.load(), clock));
+    AutoscaleTask autoscaler = new AutoscaleTask(environment.load(), clock);
     String version = environment.host().description().skepVersion();
     BackupTask.Manager self =
         new BackupTask.Manager(
@@ -194,6 +194,7 @@ public final class ManagerRole implements AutoCloseable {
         new LeaderTaskRunner(
             access,
             List.of(
+                autoscaler,
                 new BackupTask(environment.volumes(), self),
                 new VolumeMoveTask(environment.volumes())),
             environment.metrics()));
@@ -209,7 +210,6 @@ public final class ManagerRole implements AutoCloseable {
               images.committed(committed);
               git.committed(committed);
               certificates.committed(committed);
-              autoscaler.committed(committed);
               keyFiles.committed(committed);
             },
             () -> {
@@ -217,13 +217,11 @@ public final class ManagerRole implements AutoCloseable {
               images.reconcile();
               git.reconcile();
               certificates.reconcile();
-              autoscaler.reconcile();
               keyFiles.request();
             }));
     register(store.leadership().listen(_ -> images.reconcile()));
     register(store.leadership().listen(_ -> git.reconcile()));
     register(store.leadership().listen(_ -> certificates.reconcile()));
-    register(store.leadership().listen(_ -> autoscaler.reconcile()));
     Notifier notifier =
         register(
             new Notifier(

@@ -3,7 +3,7 @@ package dev.skep.server.cluster.membership.manager;
 import dev.skep.api.store.Store;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ClusterAccess;
-import dev.skep.server.leader.autoscale.AutoscaleWorker;
+import dev.skep.server.leader.autoscale.AutoscaleTask;
 import dev.skep.store.atomix.AtomixStore;
 import dev.skep.store.atomix.ManagerAlarms;
 
@@ -23,7 +23,7 @@ public record RunningManager(
     EnvelopeCipher cipher,
     ManagerStartup startup,
     KeyFileUpdater keyFiles,
-    AutoscaleWorker autoscaler) {
+    AutoscaleTask autoscaler) {
   /** Returns the store, which provides the cluster state and the current leader. */
   public Store store() {
     return atomix;

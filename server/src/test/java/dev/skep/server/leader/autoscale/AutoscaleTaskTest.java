@@ -1,22 +1,26 @@
 package dev.skep.server.leader.autoscale;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.model.Autoscale;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Service;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.server.leader.runtime.TestLeader;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests what the worker's rounds read and write. */
-class AutoscaleWorkerTest {
+/** Tests what the task's rounds read and write. */
+class AutoscaleTaskTest {
   private final AutoscaleFixture leader = new AutoscaleFixture();
 
   private List<String> events(String reason) {
@@ -113,6 +117,28 @@ class AutoscaleWorkerTest {
     assertThat(events("ServiceAutoscaled")).singleElement().asString().contains("from 2 to 3");
     assertThat(events("AutoscaleBlocked")).hasSize(1);
     assertThat(status().message()).startsWith("cannot scale to 4 replicas: ");
+  }
+
+  @Test
+  void roundsRunOnlyOnTheLeaderAndWhileAServiceIsAutoscaled() {
+    AutoscaleTask task =
+        new AutoscaleTask(leader.node, InstantSource.system(), Duration.ofMillis(10));
+    try (TestLeader manager = new TestLeader()) {
+      manager.run(task);
+      manager.commit(Samples.create(Samples.spec("fixed", 1)));
+      assertThat(manager.metric("active")).isZero();
+
+      manager.commit(Samples.create(AutoscaleFixture.spec("web", 2, AutoscaleFixture.CPU)));
+      Service web = manager.state().serviceByName("web").orElseThrow();
+      await().atMost(Duration.ofMinutes(1)).until(() -> task.status(web.id()).isPresent());
+      manager.depose();
+      assertThat(task.status(web.id())).isEmpty();
+
+      manager.elect();
+      await().atMost(Duration.ofMinutes(1)).until(() -> task.status(web.id()).isPresent());
+      manager.commit(new Mutation.Put(web.markRemoving()));
+      await().atMost(Duration.ofMinutes(1)).until(() -> manager.metric("active") == 0);
+    }
   }
 
   @Test
