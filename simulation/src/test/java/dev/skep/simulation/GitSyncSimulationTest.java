@@ -31,7 +31,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
   private static final long STEADY_STATE_DURATION = 30_000;
 
   private static final GitSourceSpec SPEC =
-      GitSourceSpec.of("https://git.example/prod.git", SimSyncWorker.SOURCE)
+      GitSourceSpec.of("https://git.example/prod.git", SimGitSyncTask.SOURCE)
           .withInterval(Duration.ofSeconds(5))
           .withTimeout(Duration.ofMinutes(1))
           .withSelfHeal(true);
@@ -60,7 +60,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
     private final SimWorld world;
     private final SimRepository repository;
     private final GitSyncInvariant invariant;
-    private long lastTermWithWorker;
+    private long lastStartedTerm;
 
     Scenario(SimWorld world) {
       this.world = world;
@@ -71,11 +71,11 @@ class GitSyncSimulationTest implements FeatureSimulation {
 
     void run() {
       world.startWithoutOperators();
-      DesiredGitSource desired = new DesiredGitSource(SimSyncWorker.SOURCE, Map.of(), SPEC);
+      DesiredGitSource desired = new DesiredGitSource(SimGitSyncTask.SOURCE, Map.of(), SPEC);
       submit(
           "add the source",
           (state, request) -> GitSourceAdmission.create(state, request, desired, Map.of()));
-      startWorkers();
+      startSyncTasks();
       act();
       runFor(FAULT_PHASE_DURATION);
       world.stopFaults();
@@ -99,15 +99,15 @@ class GitSyncSimulationTest implements FeatureSimulation {
       return sync;
     }
 
-    private void startWorkers() {
+    private void startSyncTasks() {
       for (SimManager manager : world.managers()) {
         Leadership.View view = manager.store().leadership().view();
-        if (manager.store().isResponsive() && view.isSelf() && view.term() > lastTermWithWorker) {
-          lastTermWithWorker = view.term();
-          new SimSyncWorker(world, manager, repository).step();
+        if (manager.store().isResponsive() && view.isSelf() && view.term() > lastStartedTerm) {
+          lastStartedTerm = view.term();
+          new SimGitSyncTask(world, manager, repository).step();
         }
       }
-      world.eventQueue().schedule(500, this::startWorkers);
+      world.eventQueue().schedule(500, this::startSyncTasks);
     }
 
     private void act() {
@@ -120,7 +120,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
             submit(
                 "request a sync",
                 (state, request) ->
-                    GitSourceAdmission.sync(state, request, SimSyncWorker.SOURCE, false));
+                    GitSourceAdmission.sync(state, request, SimGitSyncTask.SOURCE, false));
         case 1, 2, 3 ->
             submit(
                 ServiceOperations.scale(
@@ -145,7 +145,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
     }
 
     private GitSource source() {
-      return SimSyncWorker.source(world.consensus().state()).orElseThrow();
+      return SimGitSyncTask.source(world.consensus().state()).orElseThrow();
     }
   }
 }

@@ -6,17 +6,18 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Service;
 import dev.skep.api.wire.rest.ChangeReport;
-import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.e2e.GitServer;
 import dev.skep.server.leader.certificate.TestCertificate;
 import dev.skep.server.leader.git.GitClient;
-import dev.skep.server.leader.git.GitSyncWorker;
+import dev.skep.server.leader.git.GitSyncTask;
 import dev.skep.server.leader.git.PushWebhook;
 import dev.skep.server.leader.git.SshKeys;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.ops.ManifestSynchronizer;
 import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.rest.CliFixture.CliResult;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -55,8 +56,7 @@ class CliGitTest {
   private CliFixture cli;
   private GitServer server;
   private GitServer.Repository repository;
-  private GitSyncWorker worker;
-  private ChangeFeed feed;
+  private LeaderTaskRunner runner;
 
   @BeforeEach
   void start() {
@@ -64,20 +64,18 @@ class CliGitTest {
     server = new GitServer(directory.resolve("git"));
     repository = server.create("deploy");
     InMemoryManager manager = cli.manager();
-    worker =
-        new GitSyncWorker(
-            manager.cluster(),
+    GitSyncTask task =
+        new GitSyncTask(
             cluster ->
                 new ManifestSynchronizer(
                     cluster, new GitClient(), ImageLookup.none(), manager.auditLog()),
             InstantSource.system());
-    feed = new ChangeFeed(manager.store(), worker::committed, worker::reconcile);
+    runner = new LeaderTaskRunner(manager.cluster(), List.of(task), new PrometheusRegistry());
   }
 
   @AfterEach
   void stop() {
-    feed.close();
-    worker.close();
+    runner.close();
     server.close();
     cli.close();
   }

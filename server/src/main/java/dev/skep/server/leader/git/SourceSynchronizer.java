@@ -19,7 +19,7 @@ public interface SourceSynchronizer {
   /** Records the differences between the cluster and the source's latest sync. */
   void checkDrift(GitSource source) throws GitException, InterruptedException;
 
-  /** Creates the synchronizer of one source for one leader. */
+  /** Creates the synchronizer of one source for one term, to which the access is bound. */
   @FunctionalInterface
   interface Factory {
     SourceSynchronizer create(ClusterAccess cluster);

@@ -23,7 +23,7 @@ import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.leader.autoscale.AutoscaleTask;
 import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.certificate.CertificateWorker;
-import dev.skep.server.leader.git.GitSyncWorker;
+import dev.skep.server.leader.git.GitSyncTask;
 import dev.skep.server.leader.git.PushWebhook;
 import dev.skep.server.leader.image.ImageDistributor;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
@@ -180,7 +180,6 @@ public final class ManagerRole implements AutoCloseable {
                 clock,
                 environment.random()));
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
-    GitSyncWorker git = register(new GitSyncWorker(access, environment.gitSync(), clock));
     CertificateWorker certificates =
         register(new CertificateWorker(access, clock, environment.random()));
     AutoscaleTask autoscaler = new AutoscaleTask(environment.load(), clock);
@@ -194,6 +193,7 @@ public final class ManagerRole implements AutoCloseable {
         new LeaderTaskRunner(
             access,
             List.of(
+                new GitSyncTask(environment.gitSync(), clock),
                 autoscaler,
                 new BackupTask(environment.volumes(), self),
                 new VolumeMoveTask(environment.volumes())),
@@ -208,19 +208,16 @@ public final class ManagerRole implements AutoCloseable {
               peers.committed(committed);
               reconciler.committed(committed);
               images.committed(committed);
-              git.committed(committed);
               certificates.committed(committed);
               keyFiles.committed(committed);
             },
             () -> {
               peers.savePeers();
               images.reconcile();
-              git.reconcile();
               certificates.reconcile();
               keyFiles.request();
             }));
     register(store.leadership().listen(_ -> images.reconcile()));
-    register(store.leadership().listen(_ -> git.reconcile()));
     register(store.leadership().listen(_ -> certificates.reconcile()));
     Notifier notifier =
         register(

@@ -28,10 +28,10 @@ import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * Syncs a Git source on one manager during one term. A worker finishes a poll and applies its
- * result even if the manager has been deposed in the meantime.
+ * Syncs a Git source on one manager during one term. It finishes a poll and applies its result even
+ * if the manager has been deposed in the meantime.
  */
-final class SimSyncWorker {
+final class SimGitSyncTask {
   static final String SOURCE = "prod";
 
   private static final long TICK = 250;
@@ -48,7 +48,7 @@ final class SimSyncWorker {
   private Revision seenRevision = Revision.ZERO;
   private int polledPosition;
 
-  SimSyncWorker(SimWorld world, SimManager manager, SimRepository repository) {
+  SimGitSyncTask(SimWorld world, SimManager manager, SimRepository repository) {
     this.world = world;
     this.manager = manager;
     this.repository = repository;
@@ -156,7 +156,7 @@ final class SimSyncWorker {
     return Operation.of("update the source's status", admission, _ -> {});
   }
 
-  /** Submits an operation. The worker sometimes continues without learning its outcome. */
+  /** Submits an operation. The task sometimes continues without learning its outcome. */
   private void submit(GitSource source, Operation operation, UnaryOperator<SyncPlanner> onSuccess) {
     Runnable failure = () -> resume(planner.afterFailure(source, now()));
     String actor = source.actor(repository.head().id());
