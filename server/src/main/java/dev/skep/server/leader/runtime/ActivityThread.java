@@ -133,6 +133,8 @@ final class ActivityThread<K> {
         if (!context.isCanceled()) {
           failures++;
           report("failed; will retry", e);
+        } else if (!(e instanceof InterruptedException)) {
+          LOG.debug("background task {} ({}) failed after it was canceled", task.name(), key, e);
         }
       }
     }

@@ -25,7 +25,8 @@ import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.certificate.CertificateWorker;
 import dev.skep.server.leader.git.GitSyncTask;
 import dev.skep.server.leader.git.PushWebhook;
-import dev.skep.server.leader.image.ImageDistributor;
+import dev.skep.server.leader.image.ImageReplicationTask;
+import dev.skep.server.leader.image.ImageTransferTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.leader.webhook.Notifier;
@@ -167,7 +168,7 @@ public final class ManagerRole implements AutoCloseable {
         new ClusterAccess(instrumentedStore, cipher, clock, environment.random());
     ControllerMetrics controllers = register(new ControllerMetrics(environment.metrics()));
     DriverLoop driver = register(new DriverLoop(instrumentedStore, clock, controllers));
-    ImageDistributor images = register(new ImageDistributor(store, environment.images()));
+    ImageTransferTask images = new ImageTransferTask(environment.images());
     Dispatcher dispatcher =
         register(
             new Dispatcher(
@@ -176,7 +177,7 @@ public final class ManagerRole implements AutoCloseable {
                 access,
                 driver::observe,
                 Ping::isReachable,
-                images::provide,
+                images,
                 clock,
                 environment.random()));
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
@@ -193,6 +194,8 @@ public final class ManagerRole implements AutoCloseable {
         new LeaderTaskRunner(
             access,
             List.of(
+                images,
+                new ImageReplicationTask(environment.images()),
                 new GitSyncTask(environment.gitSync(), clock),
                 autoscaler,
                 new BackupTask(environment.volumes(), self),
@@ -207,17 +210,14 @@ public final class ManagerRole implements AutoCloseable {
             committed -> {
               peers.committed(committed);
               reconciler.committed(committed);
-              images.committed(committed);
               certificates.committed(committed);
               keyFiles.committed(committed);
             },
             () -> {
               peers.savePeers();
-              images.reconcile();
               certificates.reconcile();
               keyFiles.request();
             }));
-    register(store.leadership().listen(_ -> images.reconcile()));
     register(store.leadership().listen(_ -> certificates.reconcile()));
     Notifier notifier =
         register(
