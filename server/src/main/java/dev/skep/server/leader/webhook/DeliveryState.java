@@ -103,16 +103,6 @@ record DeliveryState(
   }
 
   /**
-   * Returns whether a skipped event has not been recorded in the store yet. Delivery pauses until
-   * it is, because the next success would clear the error.
-   */
-  boolean hasUnrecordedSkip(Notification stored) {
-    return failures == 0
-        && !notification.problem().isEmpty()
-        && !notification.problem().equals(stored.problem());
-  }
-
-  /**
    * Advances the delivery cursor to the end of the event history. Used when no more events match
    * the notification.
    */

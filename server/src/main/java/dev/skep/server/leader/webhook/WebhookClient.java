@@ -27,7 +27,7 @@ import javax.net.ssl.SSLException;
  * Sends webhook messages with HTTP POST. Redirects are not followed, and only the response's status
  * code is used.
  */
-public final class WebhookClient implements AutoCloseable {
+final class WebhookClient implements AutoCloseable {
   /**
    * Timeout for connecting and for the response. Receivers are expected to accept a message quickly
    * and process it later.
@@ -62,7 +62,7 @@ public final class WebhookClient implements AutoCloseable {
   private final Duration timeout;
 
   /** Creates a client. Connections are opened on demand. */
-  public WebhookClient(Vertx vertx) {
+  WebhookClient(Vertx vertx) {
     this(vertx, TrustedCertificateAuthorities.forLocalHost(), REQUEST_TIMEOUT);
   }
 

@@ -124,9 +124,8 @@ class DeliveryStateTest {
     delivery = delivery.afterAttempt(FIRST, new DeliveryResult.Rejected("status 400"), NOW);
     assertThat(delivery.next(history(1, 2)).orElseThrow().number()).isEqualTo(2);
     assertThat(delivery.notification().problem()).isEqualTo("status 400; skipped event 1");
-    assertThat(delivery.hasUnrecordedSkip(stored)).isTrue();
     assertThat(delivery.needsWrite(stored, false)).isTrue();
-    assertThat(delivery.hasUnrecordedSkip(delivery.notification())).isFalse();
+    assertThat(delivery.needsWrite(delivery.notification(), false)).isFalse();
   }
 
   @Test

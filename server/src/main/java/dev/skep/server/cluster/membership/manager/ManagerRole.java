@@ -29,8 +29,7 @@ import dev.skep.server.leader.image.ImageReplicationTask;
 import dev.skep.server.leader.image.ImageTransferTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.VolumeMoveTask;
-import dev.skep.server.leader.webhook.Notifier;
-import dev.skep.server.leader.webhook.WebhookClient;
+import dev.skep.server.leader.webhook.NotificationTask;
 import dev.skep.server.metrics.ControllerMetrics;
 import dev.skep.server.metrics.StoreMetrics;
 import dev.skep.store.atomix.AtomixStore;
@@ -190,10 +189,12 @@ public final class ManagerRole implements AutoCloseable {
             identity.node(),
             clock,
             state -> new Backup(clock.instant(), version, key.text(), state));
+    NotificationTask notifications = register(new NotificationTask(environment.vertx(), clock));
     register(
         new LeaderTaskRunner(
             access,
             List.of(
+                notifications,
                 images,
                 new ImageReplicationTask(environment.images()),
                 new GitSyncTask(environment.gitSync(), clock),
@@ -219,13 +220,6 @@ public final class ManagerRole implements AutoCloseable {
               keyFiles.request();
             }));
     register(store.leadership().listen(_ -> certificates.reconcile()));
-    Notifier notifier =
-        register(
-            new Notifier(
-                access,
-                () -> store.leadership().view().isSelf(),
-                register(new WebhookClient(environment.vertx())),
-                clock));
     EnrollmentService enrollment =
         new EnrollmentService(access, key, cipher, store::addMember, clock, environment.random());
     ClusterServer server =
@@ -251,7 +245,6 @@ public final class ManagerRole implements AutoCloseable {
         .addKeyValue("raft", record.get().raftAddress())
         .log("manager started");
     reconciler.start();
-    notifier.start();
     startup.loaded().thenRun(keyFiles::request);
     startup.start(record.get().peers()).whenComplete(this::onStartupCompleted);
   }

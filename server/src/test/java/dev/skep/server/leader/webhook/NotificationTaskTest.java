@@ -6,31 +6,24 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.skep.api.Bytes;
-import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Secret;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
-import dev.skep.api.state.Transaction;
-import dev.skep.api.store.InMemoryStore;
-import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
-import dev.skep.server.cluster.pki.ClusterKey;
-import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.leader.runtime.TestLeader;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -42,23 +35,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests webhook delivery with two managers of one cluster, one of which is the leader. */
-class NotifierTest {
+/** Tests webhook delivery from the store to a receiver on the loopback address. */
+class NotificationTaskTest {
   private static final String KEY = "0123456789abcdef";
 
   private record Received(String event, String signature, String timestamp, String body) {}
 
-  private final SecureRandom random = new SecureRandom();
-  private final Store store =
-      new InMemoryStore(Samples.id("n"), InstantSource.system(), Runnable::run);
-  private final ClusterAccess access =
-      new ClusterAccess(
-          store,
-          new EnvelopeCipher(ClusterKey.generate(random), random),
-          InstantSource.system(),
-          random);
+  private final TestLeader leader = new TestLeader();
+  private final ClusterAccess access = leader.access();
   private final Vertx vertx = Vertx.vertx();
-  private final WebhookClient client = new WebhookClient(vertx);
   private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
 
   /** The number of upcoming requests that the webhook receiver responds to with an error. */
@@ -69,18 +54,14 @@ class NotifierTest {
    */
   private final AtomicLong hours = new AtomicLong();
 
-  private volatile int leader = 1;
-  private final List<Notifier> managers = List.of(manager(1), manager(2));
+  private final NotificationTask task =
+      new NotificationTask(
+          vertx, () -> Instant.EPOCH.plus(Duration.ofHours(hours.incrementAndGet())));
   private final HttpServer receiver;
 
-  NotifierTest() throws IOException {
+  NotificationTaskTest() throws IOException {
     receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     receiver.createContext("/hook", this::receive);
-  }
-
-  private Notifier manager(int number) {
-    InstantSource clock = () -> Instant.EPOCH.plus(Duration.ofHours(hours.incrementAndGet()));
-    return new Notifier(access, () -> leader == number, client, clock);
   }
 
   private void receive(HttpExchange request) throws IOException {
@@ -104,27 +85,19 @@ class NotifierTest {
   @BeforeEach
   void start() {
     receiver.start();
-    managers.forEach(Notifier::start);
+    leader.run(task);
   }
 
   @AfterEach
   void stop() {
-    managers.forEach(Notifier::close);
-    client.close();
+    leader.close();
+    task.close();
     vertx.close().toCompletionStage().toCompletableFuture().join();
     receiver.stop(0);
-    store.close();
-  }
-
-  private void commit(Mutation... mutations) {
-    store
-        .commit(Transaction.of(Id.random(random), List.of(mutations)))
-        .toCompletableFuture()
-        .join();
   }
 
   private void emitEvent(String message) {
-    commit(
+    leader.commit(
         new Mutation.EmitEvent(
             Event.of("test", Kind.SERVICE, Samples.id("web"), "web", "Tested", message)));
   }
@@ -132,7 +105,7 @@ class NotifierTest {
   private void createNotification(String name, String url, String key) {
     Notification.Spec spec = DeliveryStateTest.spec(url).withSigningKey(key);
     Metadata meta = Metadata.of(Samples.id(name), name, Map.of());
-    commit(new Mutation.Put(new Notification(meta, spec, 0, "")));
+    leader.commit(new Mutation.Put(new Notification(meta, spec, 0, "")));
   }
 
   private String hookUrl() {
@@ -152,7 +125,7 @@ class NotifierTest {
             .stage("test", Bytes.utf8(KEY + "\n"))
             .toCompletableFuture()
             .get(60, TimeUnit.SECONDS);
-    commit(
+    leader.commit(
         new Mutation.Put(
             new Secret(Metadata.of(Samples.id("key"), "key", Map.of()), List.of(key), "")));
     failuresRemaining.set(1);
@@ -169,7 +142,7 @@ class NotifierTest {
           .isEqualTo(
               WebhookMessage.of(
                       same,
-                      store.state().events().findFirst().orElseThrow(),
+                      leader.state().events().findFirst().orElseThrow(),
                       _ -> Bytes.utf8(KEY),
                       Instant.ofEpochSecond(Long.parseLong(next.timestamp())))
                   .headers()
@@ -191,10 +164,10 @@ class NotifierTest {
     createNotification("chat", hookUrl(), "");
     emitEvent("one");
     assertThat(next().event()).isEqualTo("1");
-    leader = 0;
+    leader.depose();
     emitEvent("two");
     emitEvent("three");
-    leader = 2;
+    leader.elect();
     Received next = next();
     while (next.event().equals("1")) {
       next = next();
@@ -204,10 +177,10 @@ class NotifierTest {
   }
 
   private String problem(String name) {
-    return store
+    return leader
         .state()
         .idByName(Kind.NOTIFICATION, name)
-        .flatMap(id -> store.state().resource(Kind.NOTIFICATION, id))
+        .flatMap(id -> leader.state().resource(Kind.NOTIFICATION, id))
         .map(found -> ((Notification) found).problem())
         .orElseThrow();
   }
@@ -226,7 +199,7 @@ class NotifierTest {
     }
     Notification.Spec spec =
         DeliveryStateTest.spec("https://127.0.0.1:" + port + "/hook").withCa(TlsReceiver.ca());
-    commit(
+    leader.commit(
         new Mutation.Put(
             new Notification(Metadata.of(Samples.id("chat"), "chat", Map.of()), spec, 0, "")));
     emitEvent("one");
