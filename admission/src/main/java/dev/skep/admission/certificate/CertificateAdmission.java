@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Admits renewal requests, and records the results of the leader's certificate worker. */
+/** Admits renewal requests, and records the results of the leader's certificate task. */
 public final class CertificateAdmission {
   private CertificateAdmission() {}
 

@@ -10,8 +10,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -42,16 +40,16 @@ public final class CertificatePlanner {
     }
   }
 
-  /** An action for a host, and the time from which it is due. */
-  public record Step(String host, Action action, Instant dueAt) {}
-
   /**
-   * The result of planning.
+   * The result of planning for one host.
    *
-   * @param steps the steps that are due, at most one for each host, the longest overdue first
-   * @param wakeAt when the next step becomes due, or empty if only a change can cause one
+   * @param due the action to perform now, if any
+   * @param wakeAt when the next action becomes due, or empty if only a change can cause one
    */
-  public record Agenda(List<Step> steps, Optional<Instant> wakeAt) {}
+  public record Agenda(Optional<Action> due, Optional<Instant> wakeAt) {}
+
+  /** An action and the time from which it is due. */
+  private record Step(Action action, Instant dueAt) {}
 
   /** The due time of a step that has no reason to wait. */
   private static final Instant IMMEDIATELY = Instant.EPOCH;
@@ -67,20 +65,12 @@ public final class CertificatePlanner {
             .anyMatch(task -> task.shouldRun() && task.state() == TaskState.RUNNING);
   }
 
-  /** Returns the steps that are due, and the time of the next one. */
-  public static Agenda plan(ClusterState state, Instant now) {
-    CertificatePlanner planner = new CertificatePlanner(state);
-    List<Step> due = new ArrayList<>();
-    List<Instant> later = new ArrayList<>();
-    state
-        .routedHosts()
-        .forEach(host -> {
-          List<Step> steps = planner.stepsOf(host);
-          steps.stream().filter(step -> !step.dueAt().isAfter(now)).findFirst().ifPresent(due::add);
-          steps.stream().map(Step::dueAt).filter(now::isBefore).forEach(later::add);
-        });
-    due.sort(Comparator.comparing(Step::dueAt).thenComparing(Step::host));
-    return new Agenda(List.copyOf(due), later.stream().min(Instant::compareTo));
+  /** Returns the action that is due for a host, and the time of the next one. */
+  public static Agenda plan(ClusterState state, String host, Instant now) {
+    List<Step> steps = new CertificatePlanner(state).stepsOf(host);
+    return new Agenda(
+        steps.stream().filter(step -> !step.dueAt().isAfter(now)).map(Step::action).findFirst(),
+        steps.stream().map(Step::dueAt).filter(now::isBefore).min(Instant::compareTo));
   }
 
   /** Returns the current and future steps of a host, in order of precedence. */
@@ -91,11 +81,11 @@ public final class CertificatePlanner {
     }
     Route.Issuer issuer = CertificateSource.route(state, host).orElseThrow().issuer();
     if (issuer == Route.Issuer.ACME && state.acmeAccount().isEmpty()) {
-      return List.of(new Step(host, Action.CREATE_ACCOUNT, IMMEDIATELY));
+      return List.of(new Step(Action.CREATE_ACCOUNT, IMMEDIATELY));
     }
     Optional<RouteCertificate> record = state.certificate(host);
     if (record.filter(it -> hasOutdatedProgress(it, source)).isPresent()) {
-      return List.of(new Step(host, Action.DISCARD_OUTDATED, IMMEDIATELY));
+      return List.of(new Step(Action.DISCARD_OUTDATED, IMMEDIATELY));
     }
     Optional<Issued> issued = record.map(RouteCertificate::issued);
     Optional<Instant> obtainAt =
@@ -109,9 +99,9 @@ public final class CertificatePlanner {
             .filter(it -> it.source().equals(source))
             .map(Issued::checkAt);
     return Stream.of(
-            obtainAt.flatMap(at -> obtainAction(issuer).map(action -> new Step(host, action, at))),
-            issued.map(Issued::warnAt).map(at -> new Step(host, Action.WARN, at)),
-            checkAt.filter(_ -> proxyRunning).map(at -> new Step(host, Action.CHECK_RENEWAL, at)))
+            obtainAt.flatMap(at -> obtainAction(issuer).map(action -> new Step(action, at))),
+            issued.map(Issued::warnAt).map(at -> new Step(Action.WARN, at)),
+            checkAt.filter(_ -> proxyRunning).map(at -> new Step(Action.CHECK_RENEWAL, at)))
         .flatMap(Optional::stream)
         .toList();
   }

@@ -16,7 +16,6 @@ import dev.skep.api.state.Samples;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.certificate.CertificateGcController.Scope;
 import dev.skep.controllers.certificate.CertificatePlanner.Action;
-import dev.skep.controllers.certificate.CertificatePlanner.Step;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -160,13 +159,16 @@ class CertificatePlannerTest {
   }
 
   private List<Action> actions() {
-    return CertificatePlanner.plan(cluster.state(), cluster.now()).steps().stream()
-        .map(Step::action)
+    return cluster
+        .state()
+        .routedHosts()
+        .sorted()
+        .flatMap(host -> CertificatePlanner.plan(cluster.state(), host, cluster.now()).due().stream())
         .toList();
   }
 
   private Optional<Instant> wakeAt() {
-    return CertificatePlanner.plan(cluster.state(), cluster.now()).wakeAt();
+    return CertificatePlanner.plan(cluster.state(), HOST, cluster.now()).wakeAt();
   }
 
   private void route(Route route) {

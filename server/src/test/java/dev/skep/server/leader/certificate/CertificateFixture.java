@@ -7,7 +7,6 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.skep.admission.certificate.CertificateAdmission;
 import dev.skep.api.Bytes;
-import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
@@ -24,19 +23,14 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
-import dev.skep.api.state.Transaction;
-import dev.skep.api.store.InMemoryStore;
-import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.TaskState;
 import dev.skep.server.cluster.pki.ClusterCa;
-import dev.skep.server.cluster.pki.ClusterKey;
-import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.AdmissionFunction;
-import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.leader.runtime.TestLeader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -69,13 +63,10 @@ final class CertificateFixture implements AutoCloseable {
 
   private final SecureRandom random = new SecureRandom();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-  private final ExecutorService watches = Executors.newSingleThreadExecutor();
   private volatile Duration offset = Duration.ZERO;
   final InstantSource clock = () -> Instant.now().plus(offset);
-  private final Store store = new InMemoryStore(Samples.id("n"), clock, watches);
-  final ClusterAccess access =
-      new ClusterAccess(
-          store, new EnvelopeCipher(ClusterKey.generate(random), random), clock, random);
+  private final TestLeader leader = new TestLeader(clock);
+  final ClusterAccess access = leader.access();
   final HttpServer proxy;
 
   /** The names that the leader cannot resolve. */
@@ -83,10 +74,6 @@ final class CertificateFixture implements AutoCloseable {
 
   /** Decides whether the proxy responds correctly to a request. It may block. */
   volatile Predicate<HttpExchange> responds = _ -> true;
-
-  private volatile CertificateWorker worker = newWorker();
-  private final ChangeFeed feed =
-      new ChangeFeed(store, commit -> worker.committed(commit), () -> worker.reconcile());
 
   CertificateFixture() {
     try {
@@ -114,6 +101,8 @@ final class CertificateFixture implements AutoCloseable {
             new Mutation.AssignTask(task.id(), Samples.id("n"), "assigned"),
             new Mutation.ReportTask(
                 task.id(), Samples.id("n"), Task.Status.of(TaskState.RUNNING, "started"))));
+    HostSelfCheck check = new HostSelfCheck(this::resolve, Duration.ofMillis(300));
+    leader.run(new CertificateTask(new CertificateAction.Dependencies(clock, random, check)));
   }
 
   private void respond(HttpExchange exchange) throws IOException {
@@ -126,11 +115,6 @@ final class CertificateFixture implements AutoCloseable {
     }
   }
 
-  private CertificateWorker newWorker() {
-    HostSelfCheck check = new HostSelfCheck(this::resolve, Duration.ofMillis(300));
-    return new CertificateWorker(new CertificateJob.Context(access, clock, random, check));
-  }
-
   private InetAddress[] resolve(String host) throws UnknownHostException {
     if (unknownHosts.contains(host)) {
       throw new UnknownHostException(host);
@@ -138,23 +122,21 @@ final class CertificateFixture implements AutoCloseable {
     return new InetAddress[] {LOOPBACK};
   }
 
-  void stopWorker() {
-    worker.close();
+  void depose() {
+    leader.depose();
   }
 
-  /** Starts another worker, as a new leader does. */
-  void startWorker() {
-    worker = newWorker();
-    worker.reconcile();
+  void elect() {
+    leader.elect();
   }
 
   void advanceTo(Instant time) {
     offset = Duration.between(Instant.now(), time);
-    worker.reconcile();
+    leader.wakeUp();
   }
 
   ClusterState state() {
-    return store.state();
+    return leader.state();
   }
 
   Ingress.Acme configure(String directory, String ca) {
@@ -196,7 +178,7 @@ final class CertificateFixture implements AutoCloseable {
   }
 
   private void commit(List<Mutation> mutations) {
-    store.commit(Transaction.of(Id.random(random), mutations)).toCompletableFuture().join();
+    leader.commit(mutations);
   }
 
   RouteCertificate record() {
@@ -236,11 +218,8 @@ final class CertificateFixture implements AutoCloseable {
 
   @Override
   public void close() {
-    worker.close();
-    feed.close();
+    leader.close();
     threads.shutdownNow();
     proxy.stop(0);
-    store.close();
-    watches.shutdownNow();
   }
 }

@@ -1,4 +1,4 @@
-/** Tests the certificate worker. */
+/** Tests the certificate task. */
 @NullMarked
 package dev.skep.server.leader.certificate;
 

@@ -125,6 +125,11 @@ public final class TestLeader implements AutoCloseable {
     setView(startTerm(Samples.id("other")), false);
   }
 
+  /** Wakes up all activities, for example after the test has advanced the clock. */
+  public void wakeUp() {
+    setView(view.term(), view.isSelf());
+  }
+
   /** Starts the next term in the state without a change of this manager's view, and returns it. */
   long startTerm(Id leader) {
     long term = state().term() + 1;

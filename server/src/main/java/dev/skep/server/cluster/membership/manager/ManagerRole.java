@@ -22,7 +22,7 @@ import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.leader.autoscale.AutoscaleTask;
 import dev.skep.server.leader.backup.BackupTask;
-import dev.skep.server.leader.certificate.CertificateWorker;
+import dev.skep.server.leader.certificate.CertificateTask;
 import dev.skep.server.leader.git.GitSyncTask;
 import dev.skep.server.leader.git.PushWebhook;
 import dev.skep.server.leader.image.ImageReplicationTask;
@@ -180,8 +180,6 @@ public final class ManagerRole implements AutoCloseable {
                 clock,
                 environment.random()));
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
-    CertificateWorker certificates =
-        register(new CertificateWorker(access, clock, environment.random()));
     AutoscaleTask autoscaler = new AutoscaleTask(environment.load(), clock);
     String version = environment.host().description().skepVersion();
     BackupTask.Manager self =
@@ -194,6 +192,7 @@ public final class ManagerRole implements AutoCloseable {
         new LeaderTaskRunner(
             access,
             List.of(
+                new CertificateTask(clock, environment.random()),
                 notifications,
                 images,
                 new ImageReplicationTask(environment.images()),
@@ -211,15 +210,12 @@ public final class ManagerRole implements AutoCloseable {
             committed -> {
               peers.committed(committed);
               reconciler.committed(committed);
-              certificates.committed(committed);
               keyFiles.committed(committed);
             },
             () -> {
               peers.savePeers();
-              certificates.reconcile();
               keyFiles.request();
             }));
-    register(store.leadership().listen(_ -> certificates.reconcile()));
     EnrollmentService enrollment =
         new EnrollmentService(access, key, cipher, store::addMember, clock, environment.random());
     ClusterServer server =

@@ -41,8 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the worker against Pebble, an ACME server, on the loopback address. */
-class CertificateWorkerIT {
+/** Tests the task against Pebble, an ACME server, on the loopback address. */
+class CertificateTaskIT {
   private static final Route ROUTE = Route.of(HOST, 80);
 
   private final CertificateFixture leader = new CertificateFixture();
@@ -53,7 +53,7 @@ class CertificateWorkerIT {
   private final int dnsPort;
   private final int dnsManagementPort;
 
-  CertificateWorkerIT(@TempDir Path directory) throws IOException {
+  CertificateTaskIT(@TempDir Path directory) throws IOException {
     this.directory = directory;
     try (ServerSocket first = new ServerSocket(0, 1, LOOPBACK);
         ServerSocket second = new ServerSocket(0, 1, LOOPBACK);
@@ -127,13 +127,13 @@ class CertificateWorkerIT {
         };
     leader.route(ROUTE);
     assertThat(validating.get(30, TimeUnit.SECONDS)).as("the order is committed").isTrue();
-    leader.stopWorker();
+    leader.depose();
 
     if (validated) {
       proceed.complete(true);
       await().until(() -> log().contains("set VALID by completed challenge"));
     }
-    leader.startWorker();
+    leader.elect();
     proceed.complete(true);
     leader.awaitIssued(_ -> true);
     assertThat(orders()).isEqualTo(1);
@@ -145,7 +145,7 @@ class CertificateWorkerIT {
   @ValueSource(booleans = {false, true})
   void newLeaderContinuesANewOrAFinalizedOrder(boolean finalized) throws Exception {
     commitOrder(finalized);
-    leader.startWorker();
+    leader.elect();
 
     leader.awaitIssued(_ -> true);
     assertThat(orders()).isEqualTo(1);
@@ -156,7 +156,7 @@ class CertificateWorkerIT {
   void orderSurvivesAnOutageAndStartsOverIfTheServerHasLostIt() throws Exception {
     commitOrder(false);
     processes.removeLast().destroyForcibly().waitFor();
-    leader.startWorker();
+    leader.elect();
     Failure outage = leader.awaitFailure("AcmeUnavailable");
     assertThat(leader.record().order()).isNotNull();
 
@@ -218,7 +218,7 @@ class CertificateWorkerIT {
     leader.unknownHosts.add(HOST);
     leader.route(ROUTE);
     leader.awaitFailure("DnsNotFound");
-    leader.stopWorker();
+    leader.depose();
     leader.unknownHosts.clear();
     leader.renew();
     AcmeAccount account = leader.state().acmeAccount().orElseThrow();

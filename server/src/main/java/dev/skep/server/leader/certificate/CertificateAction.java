@@ -13,6 +13,7 @@ import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.StoreException;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.SealedValue;
 import dev.skep.controllers.certificate.CertificateLifetime;
@@ -24,6 +25,7 @@ import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.leader.runtime.TermContext;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.security.PrivateKey;
@@ -35,7 +37,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -43,26 +44,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Performs one planned action for one host and records its result. It blocks. */
-final class CertificateJob {
-  private static final Logger LOG = LoggerFactory.getLogger(CertificateJob.class);
+final class CertificateAction {
+  private static final Logger LOG = LoggerFactory.getLogger(CertificateAction.class);
 
   private static final Duration CLUSTER_CA_VALIDITY = Duration.ofDays(90);
 
   /** How long the proxies get to load a new route if no self-check confirms that they have. */
   private static final Duration PROPAGATION_DELAY = Duration.ofSeconds(3);
 
-  /** The dependencies that all jobs share. */
-  record Context(
-      ClusterAccess cluster, InstantSource clock, RandomGenerator random, HostSelfCheck check) {}
+  /** The objects that all actions share. */
+  record Dependencies(InstantSource clock, RandomGenerator random, HostSelfCheck check) {}
 
-  private final Context context;
+  private final Dependencies dependencies;
+  private final TermContext context;
   private final ClusterAccess cluster;
   private final ClusterState planned;
   private final String host;
   private CertificateAttempt attempt;
 
-  /** Creates a job for a host that needs a certificate in the state on which the plan was based. */
-  CertificateJob(Context context, ClusterState planned, String host) {
+  /**
+   * @param planned the state on which the plan was based, in which the host needs a certificate
+   */
+  CertificateAction(
+      Dependencies dependencies, TermContext context, ClusterState planned, String host) {
+    this.dependencies = dependencies;
     this.context = context;
     this.cluster = context.cluster();
     this.planned = planned;
@@ -73,9 +78,9 @@ final class CertificateJob {
   /**
    * Performs an action.
    *
-   * @throws ExecutionException if its result cannot be stored
+   * @throws StoreException if its result cannot be stored
    */
-  void run(Action action) throws InterruptedException, ExecutionException {
+  void run(Action action) throws InterruptedException {
     try {
       switch (action) {
         case CREATE_ACCOUNT -> createAccount();
@@ -92,7 +97,8 @@ final class CertificateJob {
     } catch (IssuanceException e) {
       fail(e.problem());
     } catch (RuntimeException e) {
-      if (action != Action.ORDER && action != Action.SIGN && action != Action.IMPORT) {
+      if (e instanceof StoreException
+          || (action != Action.ORDER && action != Action.SIGN && action != Action.IMPORT)) {
         throw e;
       }
       LOG.error("failed to obtain a certificate for {}", host, e);
@@ -104,15 +110,15 @@ final class CertificateJob {
     }
   }
 
-  private void fail(CertificateProblem problem) throws InterruptedException, ExecutionException {
+  private void fail(CertificateProblem problem) throws InterruptedException {
     Failure failure =
         problem.toFailure(attempt.source(), attempt.failure(), attempt.issued(), now());
     submit((state, request) ->
         CertificateAdmission.failed(state, request, attempt, failure, problem.keepsOrder()));
   }
 
-  private void createAccount() throws InterruptedException, ExecutionException {
-    if (cluster.store().state().acmeAccount().isEmpty()) {
+  private void createAccount() throws InterruptedException {
+    if (context.state().acmeAccount().isEmpty()) {
       KeyPair key = EcKeys.generate();
       Bytes publicKey = Bytes.of(key.getPublic().getEncoded());
       SealedValue encrypted = encrypt(key.getPrivate());
@@ -122,7 +128,7 @@ final class CertificateJob {
     }
   }
 
-  private void order() throws IssuanceException, InterruptedException, ExecutionException {
+  private void order() throws IssuanceException, InterruptedException {
     try (AcmeClient acme = connect()) {
       RouteCertificate.Order order = attempt.order().orElse(null);
       if (order == null || acme.isPending(order.url())) {
@@ -151,23 +157,23 @@ final class CertificateJob {
     Ingress.Spec ingress = planned.ingress();
     if (ingress.acme().selfCheck()) {
       String thumbprint = planned.acmeAccount().orElseThrow().thumbprint();
-      context.check().verify(host, ingress.httpPort(), thumbprint);
+      dependencies.check().verify(host, ingress.httpPort(), thumbprint);
     } else {
-      Thread.sleep(PROPAGATION_DELAY);
+      context.sleep(PROPAGATION_DELAY);
     }
   }
 
   /** Creates and commits an order, or returns null if the attempt has become outdated. */
   private RouteCertificate.@Nullable Order createOrder(AcmeClient acme)
-      throws IssuanceException, InterruptedException, ExecutionException {
-    if (!attempt.isCurrent(cluster.store().state())) {
+      throws IssuanceException, InterruptedException {
+    if (!attempt.isCurrent(context.state())) {
       return null;
     }
     Optional<X509Certificate> replaced =
         attempt
             .issued()
             .filter(issued -> issued.source().equals(attempt.source()))
-            .map(CertificateJob::leaf);
+            .map(CertificateAction::leaf);
     KeyPair key = EcKeys.generate();
     RouteCertificate.Order order =
         new RouteCertificate.Order(
@@ -177,13 +183,13 @@ final class CertificateJob {
             encrypt(key.getPrivate()));
     submit((state, request) -> CertificateAdmission.ordered(state, request, attempt, order));
     Optional<CertificateAttempt> next =
-        CertificateAttempt.of(cluster.store().latest().toCompletableFuture().get(), host)
+        CertificateAttempt.of(context.confirmedState(), host)
             .filter(current -> current.order().filter(order::equals).isPresent());
     attempt = next.orElse(attempt);
     return next.isPresent() ? order : null;
   }
 
-  private void checkRenewal() throws InterruptedException, ExecutionException {
+  private void checkRenewal() throws InterruptedException {
     Issued issued = attempt.issued().orElseThrow();
     X509Certificate leaf = leaf(issued);
     try (AcmeClient acme = connect()) {
@@ -195,7 +201,7 @@ final class CertificateJob {
       reschedule(
           new CertificateLifetime(leaf.getNotBefore().toInstant(), issued.notAfter())
               .renewAt(
-                  issued.renewAt(), window.start(), window.end(), context.random().nextDouble()),
+                  issued.renewAt(), window.start(), window.end(), dependencies.random().nextDouble()),
           CertificateLifetime.nextCheckAt(window.retryAfter(), now()));
     } catch (IssuanceException e) {
       // The planned renewal does not depend on this request.
@@ -206,12 +212,12 @@ final class CertificateJob {
   }
 
   private void reschedule(Instant renewAt, @Nullable Instant checkAt)
-      throws InterruptedException, ExecutionException {
+      throws InterruptedException {
     submit((state, request) ->
         CertificateAdmission.rescheduled(state, request, attempt, renewAt, checkAt));
   }
 
-  private void sign() throws InterruptedException, ExecutionException {
+  private void sign() throws InterruptedException {
     Cluster.Trust trust = planned.cluster().orElseThrow().trust();
     ClusterCa ca =
         new ClusterCa(
@@ -221,13 +227,13 @@ final class CertificateJob {
     List<X509Certificate> chain = new ArrayList<>(ClusterCa.issuerChain(trust));
     chain.addFirst(
         ca.issueRouteCertificate(
-            key.getPublic(), host, now(), CLUSTER_CA_VALIDITY, context.random()));
+            key.getPublic(), host, now(), CLUSTER_CA_VALIDITY, dependencies.random()));
     ServerCertificate certificate = new ServerCertificate(chain, key.getPrivate());
     CertificateLifetime lifetime = certificate.lifetime();
     store(certificate, "cluster CA", lifetime.renewAt(now()), null, lifetime.warnAt());
   }
 
-  private void importSecrets() throws IssuanceException, InterruptedException, ExecutionException {
+  private void importSecrets() throws IssuanceException, InterruptedException {
     Route route = CertificateSource.route(planned, host).orElseThrow();
     FileReference chainSecret = Objects.requireNonNull(route.tlsCertificate());
     FileReference keySecret = Objects.requireNonNullElse(route.tlsKey(), chainSecret);
@@ -277,7 +283,7 @@ final class CertificateJob {
       Instant renewAt,
       @Nullable Instant checkAt,
       Instant warnAt)
-      throws InterruptedException, ExecutionException {
+      throws InterruptedException {
     Issued issued =
         new Issued(
             attempt.source(),
@@ -311,14 +317,10 @@ final class CertificateJob {
   }
 
   private Instant now() {
-    return context.clock().instant();
+    return dependencies.clock().instant();
   }
 
-  private void submit(AdmissionFunction admission) throws InterruptedException, ExecutionException {
-    // The failure of a canceled request must not be recorded.
-    if (Thread.interrupted()) {
-      throw new InterruptedException();
-    }
-    cluster.submit(RouteCertificate.EVENT_SOURCE, admission).toCompletableFuture().get();
+  private void submit(AdmissionFunction admission) throws InterruptedException {
+    context.commit(RouteCertificate.EVENT_SOURCE, admission);
   }
 }

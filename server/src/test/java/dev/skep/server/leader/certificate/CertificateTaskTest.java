@@ -36,8 +36,8 @@ import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Tests the worker without an ACME server. */
-class CertificateWorkerTest {
+/** Tests the task without an ACME server. */
+class CertificateTaskTest {
   private static final Route ACME = Route.of(HOST, 80);
   private static final Route INTERNAL = ACME.withTls(Route.Tls.INTERNAL);
   private static final String NO_SERVER = "https://127.0.0.1:1/dir";
@@ -138,7 +138,7 @@ class CertificateWorkerTest {
     leader.configure(NO_SERVER, TestCertificate.of("ca").pem());
     leader.route(ACME);
     leader.awaitFailure("AcmeUnavailable");
-    leader.stopWorker();
+    leader.depose();
     AtomicInteger requests = new AtomicInteger();
     leader.responds = _ -> requests.incrementAndGet() > 1;
 
@@ -159,7 +159,7 @@ class CertificateWorkerTest {
           "https://127.0.0.1:%d/dir".formatted(stalled.getLocalPort()),
           TestCertificate.of("ca").pem());
       List<Route> routes = new ArrayList<>();
-      for (int i = 0; i < 2 * CertificateWorker.MAX_REMOTE_JOBS; i++) {
+      for (int i = 0; i < 2 * CertificateTask.MAX_ACME_HOSTS; i++) {
         routes.add(Route.of(i + "." + HOST, 80));
       }
       Set<String> started = ConcurrentHashMap.newKeySet();
@@ -170,14 +170,14 @@ class CertificateWorkerTest {
           };
       leader.route(routes.toArray(Route[]::new));
       stalled.setSoTimeout(30_000);
-      while (connections.size() < CertificateWorker.MAX_REMOTE_JOBS) {
+      while (connections.size() < CertificateTask.MAX_ACME_HOSTS) {
         connections.add(stalled.accept());
       }
       routes.add(INTERNAL);
       leader.route(routes.toArray(Route[]::new));
 
       leader.awaitIssued(_ -> true);
-      assertThat(started).hasSize(CertificateWorker.MAX_REMOTE_JOBS);
+      assertThat(started).hasSize(CertificateTask.MAX_ACME_HOSTS);
     } finally {
       for (Socket connection : connections) {
         connection.close();
