@@ -18,6 +18,7 @@ import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.pki.NewRoot;
 import dev.skep.server.cluster.policy.PolicySchemas;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
@@ -163,6 +164,15 @@ public final class ClusterAccess implements Decryptor {
   /** Encrypts a string with the cluster key, so that it can be stored in the cluster state. */
   public SealedValue encrypt(String text) {
     return cipher.encrypt(text);
+  }
+
+  /** Returns the content of a secret's latest version, or empty if no secret has that name. */
+  public Optional<Bytes> readSecret(String name) {
+    ClusterState state = store.state();
+    return state
+        .idByName(Kind.SECRET, name)
+        .flatMap(id -> state.payload(Kind.SECRET, id))
+        .map(secret -> decrypt(secret.versions().getLast()));
   }
 
   /** Decrypts a string from the cluster state. */

@@ -1,6 +1,5 @@
 package dev.skep.server.leader.backup;
 
-import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.agent.runtime.JobRunner;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Bytes;
@@ -15,6 +14,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.store.SecretText;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.leader.volume.VolumeException;
 import java.io.ByteArrayOutputStream;
@@ -199,7 +199,6 @@ public record ResticClient(
     return exit.stdout();
   }
 
-  /** Removes surrounding whitespace, as restic does for a password file. */
   private Map<String, String> secrets(ClusterState state) {
     BackupTargets.findMissingSecret(state, backup.spec())
         .ifPresent(message -> {
@@ -211,12 +210,13 @@ public record ResticClient(
         .repository()
         .secrets()
         .forEach((key, name) -> {
-          Bytes content = cluster.decrypt(ObjectLookup.secret(state, name).versions().getLast());
-          String text = new String(content.toArray(), StandardCharsets.UTF_8);
-          if (text.isBlank() || text.indexOf(0) >= 0 || !Bytes.utf8(text).equals(content)) {
-            throw new VolumeException("secret " + name + " must contain text in UTF-8", false);
-          }
-          variables.put(Objects.requireNonNull(SECRET_VARIABLES.get(key)), text.strip());
+          String text =
+              cluster
+                  .readSecret(name)
+                  .flatMap(SecretText::of)
+                  .filter(it -> !it.isEmpty())
+                  .orElseThrow(() -> new VolumeException(SecretText.describeInvalid(name), false));
+          variables.put(Objects.requireNonNull(SECRET_VARIABLES.get(key)), text);
         });
     return variables;
   }

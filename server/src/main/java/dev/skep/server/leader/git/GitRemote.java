@@ -1,11 +1,9 @@
 package dev.skep.server.leader.git;
 
-import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.api.Bytes;
 import dev.skep.api.model.GitSourceSpec;
-import dev.skep.api.model.Payload;
-import dev.skep.api.value.Kind;
 import dev.skep.server.cluster.store.ClusterAccess;
-import java.nio.charset.StandardCharsets;
+import dev.skep.server.cluster.store.SecretText;
 
 /**
  * A repository together with its decrypted credentials.
@@ -17,7 +15,7 @@ public record GitRemote(GitSourceSpec spec, String token, String sshKey) {
   /**
    * Reads the secrets that a spec refers to.
    *
-   * @throws GitException if one of them does not exist
+   * @throws GitException if one of them does not exist or is not text
    */
   public static GitRemote of(ClusterAccess cluster, GitSourceSpec spec) throws GitException {
     return new GitRemote(
@@ -26,21 +24,22 @@ public record GitRemote(GitSourceSpec spec, String token, String sshKey) {
         secret(cluster, spec.credentials().sshKey()));
   }
 
-  /** Returns a secret without the line break that most editors add, or "" if the name is empty. */
-  static String secret(ClusterAccess cluster, String name) throws GitException {
+  /** Returns the text of a secret, or an empty string if the name is empty. */
+  private static String secret(ClusterAccess cluster, String name) throws GitException {
     if (name.isEmpty()) {
       return "";
     }
-    if (ObjectLookup.findByName(cluster.store().state(), Kind.SECRET, name).orElse(null)
-        instanceof Payload secret) {
-      return new String(
-              cluster.decrypt(secret.versions().getLast()).toArray(), StandardCharsets.UTF_8)
-          .strip();
-    }
-    throw new GitException(
-        GitException.Reason.INVALID_CREDENTIALS,
-        "secret %1$s does not exist; create it with 'skep secret create %1$s FILE'"
-            .formatted(name));
+    GitException.Reason invalid = GitException.Reason.INVALID_CREDENTIALS;
+    Bytes content =
+        cluster
+            .readSecret(name)
+            .orElseThrow(() ->
+                new GitException(
+                    invalid,
+                    "secret %1$s does not exist; create it with 'skep secret create %1$s FILE'"
+                        .formatted(name)));
+    return SecretText.of(content)
+        .orElseThrow(() -> new GitException(invalid, SecretText.describeInvalid(name)));
   }
 
   /** Returns a string representation that omits the credentials. */

@@ -118,7 +118,7 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
         checkpointAt = now.plus(CHECKPOINT_INTERVAL);
         return NextStep.NOW;
       } else if (event.isPresent() && !now.isBefore(delivery.nextAttemptAt())) {
-        DeliveryResult result = send(state, stored, event.get());
+        DeliveryResult result = send(stored, event.get());
         delivery = delivery.afterAttempt(event.get(), result, clock.instant());
         return NextStep.NOW;
       }
@@ -135,12 +135,11 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
           .orElse(NextStep.ON_CHANGE);
     }
 
-    private DeliveryResult send(ClusterState state, Notification notification, Event event)
+    private DeliveryResult send(Notification notification, Event event)
         throws InterruptedException {
       try {
         WebhookMessage message =
-            WebhookMessage.of(
-                notification.spec(), event, name -> secret(state, name), clock.instant());
+            WebhookMessage.of(notification.spec(), event, this::secret, clock.instant());
         return Futures.await(client().send(message));
       } catch (RuntimeException e) {
         // Messages of other exceptions may contain secret values, so only their type is reported.
@@ -151,11 +150,10 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
       }
     }
 
-    private Bytes secret(ClusterState state, String name) {
-      return state
-          .idByName(Kind.SECRET, name)
-          .flatMap(secret -> state.payload(Kind.SECRET, secret))
-          .map(secret -> context.cluster().decrypt(secret.versions().getLast()))
+    private Bytes secret(String name) {
+      return context
+          .cluster()
+          .readSecret(name)
           .orElseThrow(() -> new IllegalStateException("secret not found: " + name));
     }
   }

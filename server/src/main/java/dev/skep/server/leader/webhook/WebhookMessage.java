@@ -7,15 +7,13 @@ import dev.skep.api.value.WebhookTemplate;
 import dev.skep.api.value.WebhookUrl;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.server.cluster.store.SecretText;
 import java.net.URI;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -39,10 +37,6 @@ record WebhookMessage(
    * Matches a URL's scheme, host and port if they contain no secret placeholder and no credentials.
    */
   private static final Pattern PUBLIC_ORIGIN = Pattern.compile("https?://[^/?#{@]+(?=[/?#]|$)");
-
-  /** Matches the line breaks at the start and at the end of a string, in linear time. */
-  private static final Pattern OUTER_LINE_BREAKS =
-      Pattern.compile("\\A[\r\n]+|(?<![\r\n])[\r\n]++\\z");
 
   /**
    * Builds the message by expanding the notification's placeholders, and signs it.
@@ -89,23 +83,8 @@ record WebhookMessage(
 
   private static String secret(String placeholder, Function<String, Bytes> secrets) {
     String name = placeholder.substring(WebhookTemplate.SECRET_PREFIX.length());
-    return text(secrets.apply(name))
-        .orElseThrow(
-            () -> new IllegalStateException("secret " + name + " is not valid UTF-8 text"));
-  }
-
-  /**
-   * Decodes a secret as UTF-8 and strips leading and trailing line breaks, which files often
-   * contain unintentionally. Returns empty for binary content.
-   */
-  private static Optional<String> text(Bytes content) {
-    try {
-      ByteBuffer bytes = ByteBuffer.wrap(content.toArray());
-      String text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
-      return Optional.of(OUTER_LINE_BREAKS.matcher(text).replaceAll(""));
-    } catch (CharacterCodingException e) {
-      return Optional.empty();
-    }
+    return SecretText.of(secrets.apply(name))
+        .orElseThrow(() -> new IllegalStateException(SecretText.describeInvalid(name)));
   }
 
   private static String header(String name, String value, Function<String, Bytes> secrets) {
@@ -133,9 +112,9 @@ record WebhookMessage(
   }
 
   private static String signature(Bytes secret, String text) {
-    // Line breaks are stripped only from text keys. A binary key may end in such bytes by chance,
+    // Whitespace is stripped only from text keys. A binary key may end in such bytes by chance,
     // and they are part of the key.
-    byte[] key = text(secret).map(Bytes::utf8).orElse(secret).toArray();
+    byte[] key = SecretText.of(secret).map(Bytes::utf8).orElse(secret).toArray();
     if (key.length == 0) {
       throw new IllegalStateException("the secret that holds the signing key is empty");
     }

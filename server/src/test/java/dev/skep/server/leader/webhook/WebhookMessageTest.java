@@ -63,13 +63,13 @@ class WebhookMessageTest {
             "Skep-Signature",
             "sha256=716f0013232fd26f6ae851cfa400a934948bb0dee5f7537ec16d5f3fb636e658");
     assertThatThrownBy(() -> message(SPEC.withBody("{\"a\":\"{{secret:key}}\"}"), binary))
-        .hasMessage("secret key is not valid UTF-8 text");
+        .hasMessage("secret key must contain text in UTF-8");
   }
 
   @Test
-  void stripsLineBreaksAroundSecret() {
+  void stripsWhitespaceAroundSecret() {
     Notification.Spec spec = SPEC.withHeaders(Map.of("X-Key", "{{secret:key}}"));
-    assertThat(message(spec, "\r\n top\r\n\n").headers()).containsEntry("X-Key", " top");
+    assertThat(message(spec, "\r\n top\r\n\n").headers()).containsEntry("X-Key", "top");
     Notification.Spec signed = SPEC.withSigningKey("key");
     assertThat(message(signed, "top\n").headers()).isEqualTo(message(signed, "top").headers());
   }

@@ -34,7 +34,6 @@ import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.TcpKeepAlive;
-import dev.skep.server.leader.git.PushWebhook;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;

@@ -24,7 +24,6 @@ import dev.skep.server.leader.autoscale.AutoscaleTask;
 import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.certificate.CertificateTask;
 import dev.skep.server.leader.git.GitSyncTask;
-import dev.skep.server.leader.git.PushWebhook;
 import dev.skep.server.leader.image.ImageReplicationTask;
 import dev.skep.server.leader.image.ImageTransferTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;

@@ -1,4 +1,4 @@
-package dev.skep.server.leader.git;
+package dev.skep.server.cluster.membership.manager;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.gitsync.GitSourceAdmission;
@@ -6,6 +6,7 @@ import dev.skep.api.model.GitSource;
 import dev.skep.api.util.TokenBucket;
 import dev.skep.api.value.Kind;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.store.SecretText;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import java.nio.charset.StandardCharsets;
@@ -62,13 +63,13 @@ public final class PushWebhook {
     Mac mac;
     try {
       secret =
-          GitRemote.secret(cluster, source.spec().webhookSecret()).getBytes(StandardCharsets.UTF_8);
+          cluster.readSecret(source.spec().webhookSecret()).flatMap(SecretText::of).orElse("").getBytes(StandardCharsets.UTF_8);
       if (secret.length == 0) {
         return CompletableFuture.completedStage(denied);
       }
       mac = Mac.getInstance(HMAC);
       mac.init(new SecretKeySpec(secret, HMAC));
-    } catch (GitException | GeneralSecurityException e) {
+    } catch (GeneralSecurityException e) {
       return CompletableFuture.completedStage(denied);
     }
     request.handler(chunk -> {
