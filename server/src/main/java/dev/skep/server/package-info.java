@@ -8,8 +8,8 @@
  *   <li>{@code http}: the local listener, authentication and event streams.
  *   <li>{@code ops}: the use cases, and all authorization.
  *   <li>{@code engineproxy}: byte-level access to the Docker Engine of any node.
- *   <li>{@code cluster} and {@code leader}: membership, node-to-node communication, store access,
- *       and jobs that run only on the leader.
+ *   <li>{@code leader}: the background tasks that run only on the leader.
+ *   <li>{@code cluster}: membership, node-to-node communication and store access.
  *   <li>{@code metrics} and {@code httpclient}: instrumentation and HTTP client utilities.
  * </ol>
  */

@@ -41,7 +41,8 @@ class ServerLayersTest {
           List.of("http"),
           List.of("ops"),
           List.of("engineproxy"),
-          List.of("cluster", "leader"),
+          List.of("leader"),
+          List.of("cluster"),
           List.of("metrics", "httpclient", "audit"));
 
   private static String[] packages(List<String> names) {

@@ -18,6 +18,7 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.NodeSockets;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.ops.ManifestSynchronizer;
 import dev.skep.server.ops.NodeEndpoints;
@@ -116,6 +117,16 @@ final class Daemon implements AutoCloseable {
           new EngineMonitor(runtime.probe(), networks, HostRuntime.unknownHost());
       resources.push(engineMonitor);
       GitClient git = new GitClient();
+      SecureRandom random = new SecureRandom();
+      StandardLeaderTasks tasks =
+          new StandardLeaderTasks(
+              vertx,
+              this::volumesOf,
+              this::imagesOf,
+              cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),
+              new NodeLoadSource(() -> daemonClient(vertx)),
+              metrics,
+              random);
       NodeDaemon node =
           new NodeDaemon(
               new NodeEnvironment(
@@ -126,16 +137,13 @@ final class Daemon implements AutoCloseable {
                   engineMonitor,
                   runtime.agents(),
                   new HostTunnelTarget(runtime.engineAddress(), daemonAddress),
-                  this::volumesOf,
-                  this::imagesOf,
-                  cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),
-                  new NodeLoadSource(() -> daemonClient(vertx)),
+                  tasks,
                   this::serve,
                   rejections,
                   auditLog,
                   metrics,
                   InstantSource.system(),
-                  new SecureRandom()));
+                  random));
       resources.push(node);
       EventLoopGroup loops = ((VertxInternal) vertx).nettyEventLoopGroup();
       NodeSockets engines =

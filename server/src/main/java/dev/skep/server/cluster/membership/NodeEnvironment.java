@@ -3,10 +3,6 @@ package dev.skep.server.cluster.membership;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.tunnel.TunnelTarget;
-import dev.skep.server.leader.autoscale.LoadSource;
-import dev.skep.server.leader.git.SourceSynchronizer;
-import dev.skep.server.leader.image.ClusterImages;
-import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Handler;
@@ -26,10 +22,7 @@ import java.time.InstantSource;
  * @param host information about the local host
  * @param agents the factory for the agent
  * @param tunnelTarget the local endpoints that managers can reach through tunnels
- * @param volumes connects a manager to the volumes of any node
- * @param images connects a manager to the images of any node
- * @param gitSync applies the commits of Git sources while this node is the leader
- * @param load measures the load of autoscaled services while this node is the leader
+ * @param tasks the factory for a manager's background tasks
  * @param api the handler that serves the API to other managers, and authenticates users
  * @param rejections logs rejected connections on all ports
  * @param auditLog records changes and rejected requests
@@ -45,10 +38,7 @@ public record NodeEnvironment(
     LocalHost host,
     NodeAgent.Factory agents,
     TunnelTarget tunnelTarget,
-    NodeVolumes.Connector volumes,
-    ClusterImages.Connector images,
-    SourceSynchronizer.Factory gitSync,
-    LoadSource load,
+    BackgroundTasks.Factory tasks,
     Handler<HttpServerRequest> api,
     RejectionLogger rejections,
     AuditLog auditLog,

@@ -450,7 +450,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
 
   @Override
   public Optional<AutoscaleView> autoscaleStatus(Id service) {
-    return manager().autoscaler().status(service);
+    return manager().tasks().autoscaleStatus(service);
   }
 
   @Override

@@ -7,6 +7,7 @@ import dev.skep.api.util.Futures;
 import dev.skep.net.Ping;
 import dev.skep.server.cluster.dispatcher.Dispatcher;
 import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.cluster.membership.BackgroundTasks;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.MemberRecordFile;
@@ -20,15 +21,6 @@ import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
-import dev.skep.server.leader.autoscale.AutoscaleTask;
-import dev.skep.server.leader.backup.BackupTask;
-import dev.skep.server.leader.certificate.CertificateTask;
-import dev.skep.server.leader.git.GitSyncTask;
-import dev.skep.server.leader.image.ImageReplicationTask;
-import dev.skep.server.leader.image.ImageTransferTask;
-import dev.skep.server.leader.runtime.LeaderTaskRunner;
-import dev.skep.server.leader.volume.VolumeMoveTask;
-import dev.skep.server.leader.webhook.NotificationTask;
 import dev.skep.server.metrics.ControllerMetrics;
 import dev.skep.server.metrics.StoreMetrics;
 import dev.skep.store.atomix.AtomixStore;
@@ -40,7 +32,6 @@ import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,8 +42,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Starts and stops the manager components as the node is promoted and demoted: the store, the
- * controllers that run on the leader, the agent sessions and the cluster server. If they fail to
- * start, it reports the reason.
+ * controllers and tasks that run on the leader, the agent sessions and the cluster server. If they
+ * fail to start, it reports the reason.
  */
 public final class ManagerRole implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ManagerRole.class);
@@ -166,7 +157,16 @@ public final class ManagerRole implements AutoCloseable {
         new ClusterAccess(instrumentedStore, cipher, clock, environment.random());
     ControllerMetrics controllers = register(new ControllerMetrics(environment.metrics()));
     DriverLoop driver = register(new DriverLoop(instrumentedStore, clock, controllers));
-    ImageTransferTask images = new ImageTransferTask(environment.images());
+    String version = environment.host().description().skepVersion();
+    BackgroundTasks tasks =
+        register(
+            environment
+                .tasks()
+                .start(
+                    identity.node(),
+                    access,
+                    clock,
+                    state -> new Backup(clock.instant(), version, key.text(), state)));
     Dispatcher dispatcher =
         register(
             new Dispatcher(
@@ -175,31 +175,10 @@ public final class ManagerRole implements AutoCloseable {
                 access,
                 driver::observe,
                 Ping::isReachable,
-                images,
+                tasks.images(),
                 clock,
                 environment.random()));
     MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
-    AutoscaleTask autoscaler = new AutoscaleTask(environment.load(), clock);
-    String version = environment.host().description().skepVersion();
-    BackupTask.Manager self =
-        new BackupTask.Manager(
-            identity.node(),
-            clock,
-            state -> new Backup(clock.instant(), version, key.text(), state));
-    NotificationTask notifications = register(new NotificationTask(environment.vertx(), clock));
-    register(
-        new LeaderTaskRunner(
-            access,
-            List.of(
-                new CertificateTask(clock, environment.random()),
-                notifications,
-                images,
-                new ImageReplicationTask(environment.images()),
-                new GitSyncTask(environment.gitSync(), clock),
-                autoscaler,
-                new BackupTask(environment.volumes(), self),
-                new VolumeMoveTask(environment.volumes())),
-            environment.metrics()));
     ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
     KeyFileUpdater keyFiles =
         register(new KeyFileUpdater(store::state, startup::isReady, files, key, executor));
@@ -233,7 +212,7 @@ public final class ManagerRole implements AutoCloseable {
                 environment.auditLog()));
     server.listen(HostPort.parse(record.get().listenAddress(), 0));
     driver.start();
-    manager = Optional.of(new RunningManager(store, access, cipher, startup, keyFiles, autoscaler));
+    manager = Optional.of(new RunningManager(store, access, cipher, startup, keyFiles, tasks));
     error = "";
     LOG.atInfo()
         .addKeyValue("listen", record.get().listenAddress())

@@ -1,9 +1,9 @@
 package dev.skep.server.cluster.membership.manager;
 
 import dev.skep.api.store.Store;
+import dev.skep.server.cluster.membership.BackgroundTasks;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ClusterAccess;
-import dev.skep.server.leader.autoscale.AutoscaleTask;
 import dev.skep.store.atomix.AtomixStore;
 import dev.skep.store.atomix.ManagerAlarms;
 
@@ -15,7 +15,7 @@ import dev.skep.store.atomix.ManagerAlarms;
  * @param cipher encrypts and decrypts the secrets in the cluster state
  * @param startup the manager's startup progress
  * @param keyFiles applies the autolock setting to this manager's key files
- * @param autoscaler scales services while this manager is the leader
+ * @param tasks the background tasks, which run while this manager is the leader
  */
 public record RunningManager(
     AtomixStore atomix,
@@ -23,7 +23,7 @@ public record RunningManager(
     EnvelopeCipher cipher,
     ManagerStartup startup,
     KeyFileUpdater keyFiles,
-    AutoscaleTask autoscaler) {
+    BackgroundTasks tasks) {
   /** Returns the store, which provides the cluster state and the current leader. */
   public Store store() {
     return atomix;

@@ -19,6 +19,7 @@ import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.ops.usage.NodeLoadSource;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -70,18 +71,22 @@ final class TestNode implements AutoCloseable {
                 (port, loop) ->
                     CompletableFuture.failedStage(
                         new UnreachableException("nothing runs on " + data.getFileName())),
-                _ -> {
-                  throw new UnreachableException("test nodes have no volumes");
-                },
-                _ -> {
-                  throw new UnreachableException("test nodes have no images");
-                },
-                _ -> {
-                  throw new IllegalStateException("test nodes have no Git sources");
-                },
-                new NodeLoadSource(() -> {
-                  throw new IllegalStateException("test nodes have no autoscaled services");
-                }),
+                new StandardLeaderTasks(
+                    vertx,
+                    _ -> {
+                      throw new UnreachableException("test nodes have no volumes");
+                    },
+                    _ -> {
+                      throw new UnreachableException("test nodes have no images");
+                    },
+                    _ -> {
+                      throw new IllegalStateException("test nodes have no Git sources");
+                    },
+                    new NodeLoadSource(() -> {
+                      throw new IllegalStateException("test nodes have no autoscaled services");
+                    }),
+                    new PrometheusRegistry(),
+                    new SecureRandom()),
                 request -> request.response().end("api"),
                 rejections,
                 new InMemoryAuditLog(),

@@ -1,0 +1,38 @@
+package dev.skep.server.cluster.membership;
+
+import dev.skep.api.Id;
+import dev.skep.api.state.Backup;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.server.cluster.dispatcher.ImageProvider;
+import dev.skep.server.cluster.store.ClusterAccess;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The tasks that a manager runs while it is the leader, apart from the controllers. */
+public interface BackgroundTasks extends AutoCloseable {
+  /** Returns the receiver of the nodes' requests for pushed images. */
+  ImageProvider images();
+
+  /** Returns the autoscaler's status of a service, or empty if it has made no decision for it. */
+  Optional<AutoscaleView> autoscaleStatus(Id service);
+
+  /** Stops all tasks. */
+  @Override
+  void close();
+
+  /** Creates the tasks when a node becomes a manager. */
+  @FunctionalInterface
+  interface Factory {
+    /**
+     * Creates the tasks, which follow the manager's leadership until they are closed.
+     *
+     * @param node the manager's node ID
+     * @param clock the cluster's clock
+     * @param export creates a backup of a state, which contains the cluster key
+     */
+    BackgroundTasks start(
+        Id node, ClusterAccess cluster, InstantSource clock, Function<ClusterState, Backup> export);
+  }
+}

@@ -1,0 +1,89 @@
+package dev.skep.server.leader;
+
+import dev.skep.api.Id;
+import dev.skep.api.state.Backup;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.server.cluster.dispatcher.ImageProvider;
+import dev.skep.server.cluster.membership.BackgroundTasks;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.leader.autoscale.AutoscaleTask;
+import dev.skep.server.leader.autoscale.LoadSource;
+import dev.skep.server.leader.backup.BackupTask;
+import dev.skep.server.leader.certificate.CertificateTask;
+import dev.skep.server.leader.git.GitSyncTask;
+import dev.skep.server.leader.git.SourceSynchronizer;
+import dev.skep.server.leader.image.ClusterImages;
+import dev.skep.server.leader.image.ImageReplicationTask;
+import dev.skep.server.leader.image.ImageTransferTask;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.leader.volume.VolumeMoveTask;
+import dev.skep.server.leader.webhook.NotificationTask;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.vertx.core.Vertx;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+
+/**
+ * The list of all background tasks, and what they need from the daemon.
+ *
+ * @param vertx the Vert.x instance for webhook requests
+ * @param volumes connects a manager to the volumes of any node
+ * @param images connects a manager to the images of any node
+ * @param gitSync applies the commits of Git sources
+ * @param load measures the load of autoscaled services
+ * @param metrics the registry for the metrics of the tasks
+ * @param random a thread-safe, cryptographically strong generator
+ */
+public record StandardLeaderTasks(
+    Vertx vertx,
+    NodeVolumes.Connector volumes,
+    ClusterImages.Connector images,
+    SourceSynchronizer.Factory gitSync,
+    LoadSource load,
+    PrometheusRegistry metrics,
+    RandomGenerator random)
+    implements BackgroundTasks.Factory {
+
+  @Override
+  public BackgroundTasks start(
+      Id node, ClusterAccess cluster, InstantSource clock, Function<ClusterState, Backup> export) {
+    AutoscaleTask autoscaler = new AutoscaleTask(load, clock);
+    ImageTransferTask transfers = new ImageTransferTask(images);
+    NotificationTask notifications = new NotificationTask(vertx, clock);
+    LeaderTaskRunner runner =
+        new LeaderTaskRunner(
+            cluster,
+            List.of(
+                autoscaler,
+                new BackupTask(volumes, new BackupTask.Manager(node, clock, export)),
+                new CertificateTask(clock, random),
+                new GitSyncTask(gitSync, clock),
+                new ImageReplicationTask(images),
+                transfers,
+                notifications,
+                new VolumeMoveTask(volumes)),
+            metrics);
+    return new BackgroundTasks() {
+      @Override
+      public ImageProvider images() {
+        return transfers;
+      }
+
+      @Override
+      public Optional<AutoscaleView> autoscaleStatus(Id service) {
+        return autoscaler.status(service);
+      }
+
+      @Override
+      public void close() {
+        runner.close();
+        notifications.close();
+      }
+    };
+  }
+}
