@@ -14,6 +14,7 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import javax.crypto.Mac;
@@ -49,29 +50,25 @@ public final class PushWebhook {
 
   /** Reads a request whose path starts with {@link #PATH}. Call this on its event loop. */
   public CompletionStage<Response> receive(HttpServerRequest request) {
-    // The response does not reveal whether a source exists.
     Response denied =
         new Response(
             401, "invalid webhook; check the source's name and the webhook secret, and use POST");
+    if (!request.method().equals(HttpMethod.POST)) {
+      return CompletableFuture.completedStage(denied);
+    }
     String name = request.path().substring(PATH.length());
-    if (!request.method().equals(HttpMethod.POST)
-        || !(ObjectLookup.findByName(cluster.store().state(), Kind.GITSOURCE, name).orElse(null)
-            instanceof GitSource source)) {
-      return CompletableFuture.completedStage(denied);
-    }
-    byte[] secret;
-    Mac mac;
-    try {
-      secret =
-          cluster.readSecret(source.spec().webhookSecret()).flatMap(SecretText::of).orElse("").getBytes(StandardCharsets.UTF_8);
-      if (secret.length == 0) {
-        return CompletableFuture.completedStage(denied);
-      }
-      mac = Mac.getInstance(HMAC);
-      mac.init(new SecretKeySpec(secret, HMAC));
-    } catch (GeneralSecurityException e) {
-      return CompletableFuture.completedStage(denied);
-    }
+    Optional<GitSource> source =
+        ObjectLookup.findByName(cluster.store().state(), Kind.GITSOURCE, name)
+            .map(GitSource.class::cast);
+    Optional<byte[]> secret =
+        source
+            .flatMap(it -> cluster.readSecret(it.spec().webhookSecret()))
+            .flatMap(SecretText::of)
+            .filter(text -> !text.isEmpty())
+            .map(text -> text.getBytes(StandardCharsets.UTF_8));
+    // Every body is read and hashed, so that a client cannot find out whether a source exists by
+    // delaying the body.
+    Mac mac = newMac(secret.orElse(new byte[1]));
     request.handler(chunk -> {
       mac.update(chunk.getBytes());
       if (request.bytesRead() > MAX_BODY_BYTES) {
@@ -81,10 +78,22 @@ public final class PushWebhook {
     return request
         .end()
         .toCompletionStage()
-        .thenCompose(_ ->
-            isAuthentic(request, secret, HexFormat.of().formatHex(mac.doFinal()))
-                ? requestPoll(source)
-                : CompletableFuture.completedStage(denied));
+        .thenCompose(_ -> {
+          String signature = HexFormat.of().formatHex(mac.doFinal());
+          return secret.filter(key -> isAuthentic(request, key, signature)).isPresent()
+              ? requestPoll(source.orElseThrow())
+              : CompletableFuture.completedStage(denied);
+        });
+  }
+
+  private static Mac newMac(byte[] key) {
+    try {
+      Mac mac = Mac.getInstance(HMAC);
+      mac.init(new SecretKeySpec(key, HMAC));
+      return mac;
+    } catch (GeneralSecurityException e) {
+      throw new AssertionError("algorithm not available in this Java runtime: " + HMAC, e);
+    }
   }
 
   private static boolean isAuthentic(HttpServerRequest request, byte[] secret, String signature) {
