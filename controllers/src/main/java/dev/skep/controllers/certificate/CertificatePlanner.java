@@ -9,6 +9,7 @@ import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.certificate.CertificateProblem.Reason;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +49,24 @@ public final class CertificatePlanner {
    */
   public record Agenda(Optional<Action> due, Optional<Instant> wakeAt) {}
 
+  /**
+   * A certificate that an action has obtained, and whose chain, key and names are valid.
+   *
+   * @param subject the start of an error message, such as {@code secret shop-crt}
+   * @param hasRenewalInfo whether its issuer suggests a time for the renewal (RFC 9773)
+   */
+  public record Candidate(
+      Route.Issuer issuer, String subject, CertificateLifetime lifetime, boolean hasRenewalInfo) {}
+
+  /** The decision about a candidate. */
+  public sealed interface Verdict {
+    /** Replaces the served certificate. The times are those of {@link Issued}. */
+    record Serve(Instant renewAt, @Nullable Instant checkAt, Instant warnAt) implements Verdict {}
+
+    /** Keeps the served certificate, and records a failure. */
+    record Reject(CertificateProblem problem) implements Verdict {}
+  }
+
   /** An action and the time from which it is due. */
   private record Step(Action action, Instant dueAt) {}
 
@@ -71,6 +90,40 @@ public final class CertificatePlanner {
     return new Agenda(
         steps.stream().filter(step -> !step.dueAt().isAfter(now)).map(Step::action).findFirst(),
         steps.stream().map(Step::dueAt).filter(now::isBefore).min(Instant::compareTo));
+  }
+
+  /**
+   * Decides whether a candidate replaces a host's certificate. A certificate that clients accept is
+   * never replaced by one that they would reject.
+   *
+   * @param served the certificate that the proxies serve, which can be from another source
+   */
+  public static Verdict review(Candidate candidate, Optional<Issued> served, Instant now) {
+    CertificateLifetime lifetime = candidate.lifetime();
+    boolean fromUser = candidate.issuer() == Route.Issuer.USER;
+    if (!lifetime.notAfter().isAfter(now)) {
+      return new Verdict.Reject(
+          new CertificateProblem(
+              fromUser ? Reason.INVALID_CERTIFICATE : Reason.ORDER_FAILED,
+              candidate.subject() + ": the certificate expired at " + lifetime.notAfter(),
+              null));
+    }
+    // Without a valid certificate, there is nothing to lose if only the leader's clock is behind.
+    boolean servesValid = served.map(Issued::notAfter).filter(now::isBefore).isPresent();
+    if (lifetime.notBefore().isAfter(now) && (fromUser || servesValid)) {
+      return new Verdict.Reject(
+          new CertificateProblem(
+              fromUser ? Reason.INVALID_CERTIFICATE : Reason.ACME_UNAVAILABLE,
+              "%s: the certificate is not valid until %s; skep starts to use it then"
+                  .formatted(candidate.subject(), lifetime.notBefore()),
+              lifetime.notBefore()));
+    }
+    return fromUser
+        ? new Verdict.Serve(lifetime.replaceAt(), null, lifetime.replaceAt())
+        : new Verdict.Serve(
+            lifetime.renewAt(now),
+            candidate.hasRenewalInfo() ? lifetime.firstCheckAt(now) : null,
+            lifetime.warnAt());
   }
 
   /** Returns the current and future steps of a host, in order of precedence. */

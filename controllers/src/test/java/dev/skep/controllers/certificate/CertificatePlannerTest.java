@@ -16,6 +16,9 @@ import dev.skep.api.state.Samples;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.certificate.CertificateGcController.Scope;
 import dev.skep.controllers.certificate.CertificatePlanner.Action;
+import dev.skep.controllers.certificate.CertificatePlanner.Candidate;
+import dev.skep.controllers.certificate.CertificatePlanner.Verdict;
+import dev.skep.controllers.certificate.CertificateProblem.Reason;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -154,6 +157,37 @@ class CertificatePlannerTest {
     assertThat(survivesGc()).isFalse();
   }
 
+  @Test
+  void certificateThatIsNotValidYetWaitsWhileAValidOneIsServed() {
+    acmeRoute();
+    CertificateProblem problem = rejection(review(Route.Issuer.ACME, 1, 91, issued()));
+    assertThat(problem.notBefore()).isEqualTo(day(1));
+    assertThat(problem.keepsOrder()).isTrue();
+
+    assertThat(review(Route.Issuer.ACME, 1, 91, null))
+        .isEqualTo(new Verdict.Serve(day(61), null, day(82)));
+    assertThat(rejection(review(Route.Issuer.USER, 1, 91, null)).notBefore()).isEqualTo(day(1));
+  }
+
+  @Test
+  void expiredCertificateIsNeverServed() {
+    assertThat(rejection(review(Route.Issuer.ACME, -90, 0, null)).keepsOrder()).isFalse();
+    CertificateProblem problem = rejection(review(Route.Issuer.USER, -90, 0, null));
+    assertThat(problem.reason()).isEqualTo(Reason.INVALID_CERTIFICATE);
+    assertThat(problem.message()).isEqualTo("subject: the certificate expired at " + day(0));
+  }
+
+  private Verdict review(Route.Issuer issuer, int from, int until, @Nullable Issued served) {
+    CertificateLifetime lifetime = new CertificateLifetime(day(from), day(until));
+    return CertificatePlanner.review(
+        new Candidate(issuer, "subject", lifetime, false), Optional.ofNullable(served), day(0));
+  }
+
+  private static CertificateProblem rejection(Verdict verdict) {
+    assertThat(verdict).isInstanceOf(Verdict.Reject.class);
+    return ((Verdict.Reject) verdict).problem();
+  }
+
   private boolean survivesGc() {
     return cluster.reconcile(gc, Scope.CERTIFICATES).state().certificate(HOST).isPresent();
   }
@@ -163,7 +197,8 @@ class CertificatePlannerTest {
         .state()
         .routedHosts()
         .sorted()
-        .flatMap(host -> CertificatePlanner.plan(cluster.state(), host, cluster.now()).due().stream())
+        .flatMap(
+            host -> CertificatePlanner.plan(cluster.state(), host, cluster.now()).due().stream())
         .toList();
   }
 

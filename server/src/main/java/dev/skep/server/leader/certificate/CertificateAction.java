@@ -17,7 +17,10 @@ import dev.skep.api.store.StoreException;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.SealedValue;
 import dev.skep.controllers.certificate.CertificateLifetime;
+import dev.skep.controllers.certificate.CertificatePlanner;
 import dev.skep.controllers.certificate.CertificatePlanner.Action;
+import dev.skep.controllers.certificate.CertificatePlanner.Candidate;
+import dev.skep.controllers.certificate.CertificatePlanner.Verdict;
 import dev.skep.controllers.certificate.CertificateProblem;
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
 import dev.skep.server.cluster.pki.ClusterCa;
@@ -47,6 +50,7 @@ import org.slf4j.LoggerFactory;
 final class CertificateAction {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateAction.class);
 
+  private static final String CLUSTER_CA = "cluster CA";
   private static final Duration CLUSTER_CA_VALIDITY = Duration.ofDays(90);
 
   /** How long the proxies get to load a new route if no self-check confirms that they have. */
@@ -142,14 +146,13 @@ final class CertificateAction {
       }
       KeyPair key = decrypt(order.publicKey(), order.key());
       List<X509Certificate> chain = acme.complete(order.url(), key);
+      String subject = "the ACME server returned an unusable certificate";
       ServerCertificate certificate =
           checked(
               Reason.ORDER_FAILED,
-              "the ACME server returned an unusable certificate",
-              () -> ServerCertificate.validate(chain, key.getPrivate(), host, now()));
-      CertificateLifetime lifetime = certificate.lifetime();
-      Instant checkAt = acme.hasRenewalInfo(chain.getFirst()) ? lifetime.firstCheckAt(now()) : null;
-      store(certificate, certificate.issuer(), lifetime.renewAt(now()), checkAt, lifetime.warnAt());
+              subject,
+              () -> ServerCertificate.validate(chain, key.getPrivate(), host));
+      offer(certificate, certificate.issuer(), subject, acme.hasRenewalInfo(chain.getFirst()));
     }
   }
 
@@ -201,7 +204,10 @@ final class CertificateAction {
       reschedule(
           new CertificateLifetime(leaf.getNotBefore().toInstant(), issued.notAfter())
               .renewAt(
-                  issued.renewAt(), window.start(), window.end(), dependencies.random().nextDouble()),
+                  issued.renewAt(),
+                  window.start(),
+                  window.end(),
+                  dependencies.random().nextDouble()),
           CertificateLifetime.nextCheckAt(window.retryAfter(), now()));
     } catch (IssuanceException e) {
       // The planned renewal does not depend on this request.
@@ -211,8 +217,7 @@ final class CertificateAction {
     }
   }
 
-  private void reschedule(Instant renewAt, @Nullable Instant checkAt)
-      throws InterruptedException {
+  private void reschedule(Instant renewAt, @Nullable Instant checkAt) throws InterruptedException {
     submit((state, request) ->
         CertificateAdmission.rescheduled(state, request, attempt, renewAt, checkAt));
   }
@@ -228,9 +233,7 @@ final class CertificateAction {
     chain.addFirst(
         ca.issueRouteCertificate(
             key.getPublic(), host, now(), CLUSTER_CA_VALIDITY, dependencies.random()));
-    ServerCertificate certificate = new ServerCertificate(chain, key.getPrivate());
-    CertificateLifetime lifetime = certificate.lifetime();
-    store(certificate, "cluster CA", lifetime.renewAt(now()), null, lifetime.warnAt());
+    offer(new ServerCertificate(chain, key.getPrivate()), CLUSTER_CA, CLUSTER_CA, false);
   }
 
   private void importSecrets() throws IssuanceException, InterruptedException {
@@ -247,16 +250,8 @@ final class CertificateAction {
             "secret " + keySecret.name(),
             () -> ServerCertificate.parseKey(read(keySecret)));
     ServerCertificate certificate =
-        checked(invalid, subject, () -> ServerCertificate.validate(chain, key, host, now()));
-    CertificateLifetime lifetime = certificate.lifetime();
-    if (lifetime.notBefore().isAfter(now())) {
-      throw new IssuanceException(
-          invalid,
-          "%s: the certificate is not valid until %s; skep starts to use it then"
-              .formatted(subject, lifetime.notBefore()),
-          lifetime.notBefore());
-    }
-    store(certificate, certificate.issuer(), lifetime.replaceAt(), null, lifetime.replaceAt());
+        checked(invalid, subject, () -> ServerCertificate.validate(chain, key, host));
+    offer(certificate, certificate.issuer(), subject, false);
   }
 
   private String read(FileReference secret) {
@@ -277,24 +272,28 @@ final class CertificateAction {
     }
   }
 
-  private void store(
-      ServerCertificate certificate,
-      String issuer,
-      Instant renewAt,
-      @Nullable Instant checkAt,
-      Instant warnAt)
+  /** Stores a certificate, or the reason why the planner does not let it replace the served one. */
+  private void offer(
+      ServerCertificate certificate, String issuerName, String subject, boolean hasRenewalInfo)
       throws InterruptedException {
-    Issued issued =
-        new Issued(
-            attempt.source(),
-            certificate.chainPem(),
-            encrypt(certificate.key()),
-            issuer,
-            certificate.lifetime().notAfter(),
-            renewAt,
-            checkAt,
-            warnAt);
-    submit((state, request) -> CertificateAdmission.issued(state, request, attempt, issued));
+    Route.Issuer issuer = CertificateSource.route(planned, host).orElseThrow().issuer();
+    Candidate candidate = new Candidate(issuer, subject, certificate.lifetime(), hasRenewalInfo);
+    switch (CertificatePlanner.review(candidate, attempt.issued(), now())) {
+      case Verdict.Reject reject -> fail(reject.problem());
+      case Verdict.Serve serve -> {
+        Issued issued =
+            new Issued(
+                attempt.source(),
+                certificate.chainPem(),
+                encrypt(certificate.key()),
+                issuerName,
+                certificate.lifetime().notAfter(),
+                serve.renewAt(),
+                serve.checkAt(),
+                serve.warnAt());
+        submit((state, request) -> CertificateAdmission.issued(state, request, attempt, issued));
+      }
+    }
   }
 
   private AcmeClient connect() throws IssuanceException {

@@ -23,7 +23,6 @@ import java.security.spec.ECPrivateKeySpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.PSSParameterSpec;
 import java.security.spec.RSAPrivateCrtKeySpec;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -116,11 +115,10 @@ record ServerCertificate(List<X509Certificate> chain, PrivateKey key) {
 
   /**
    * Returns a certificate that HAProxy can load and that is valid for a host. Roots are omitted,
-   * because clients do not need them and old ones have weak signatures. The caller checks the start
-   * of the validity period.
+   * because clients do not need them and old ones have weak signatures. The caller checks the
+   * validity period.
    */
-  static ServerCertificate validate(
-      List<X509Certificate> all, PrivateKey key, String host, Instant now) {
+  static ServerCertificate validate(List<X509Certificate> all, PrivateKey key, String host) {
     X509Certificate leaf = all.getFirst();
     List<X509Certificate> chain = new ArrayList<>(List.of(leaf));
     all.stream()
@@ -149,8 +147,6 @@ record ServerCertificate(List<X509Certificate> chain, PrivateKey key) {
           CertificateChains.isSignedBy(chain.get(i - 1), chain.get(i)),
           "the chain is out of order or incomplete; each certificate must be followed by its issuer");
     }
-    Instant notAfter = result.lifetime().notAfter();
-    require(notAfter.isAfter(now), "the certificate expired at " + notAfter);
     return result;
   }
 

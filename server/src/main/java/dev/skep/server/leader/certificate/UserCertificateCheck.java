@@ -4,7 +4,6 @@ import dev.skep.api.intent.DesiredPayload;
 import java.nio.charset.StandardCharsets;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -26,7 +25,7 @@ public final class UserCertificateCheck {
         checked("'tls_key' is invalid", () -> ServerCertificate.parseKey(text(keySecret)));
     checked(
         "'tls_certificate' and 'tls_key' cannot be used",
-        () -> ServerCertificate.validate(chain, key, host, Instant.MIN));
+        () -> ServerCertificate.validate(chain, key, host));
   }
 
   private static String text(DesiredPayload secret) {

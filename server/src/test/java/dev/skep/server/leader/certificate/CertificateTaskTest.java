@@ -111,6 +111,19 @@ class CertificateTaskTest {
   }
 
   @Test
+  void expiredUserCertificateIsNotServed() {
+    Instant from = Instant.now().minus(Duration.ofDays(4_000));
+    leader.route(
+        userRoute(
+            "both",
+            TestCertificate.of(HOST, EcKeys.generate(), null, TestCertificate.SHA256, from)));
+
+    assertThat(leader.awaitFailure("InvalidCertificate").message())
+        .startsWith("secret both: the certificate expired at ");
+    assertThat(leader.record().issued()).isNull();
+  }
+
+  @Test
   void eachObstacleToAnOrderHasItsOwnReason() {
     leader.configure(NO_SERVER, TestCertificate.of("ca").pem());
     leader.unknownHosts.add(HOST);
@@ -199,6 +212,6 @@ class CertificateTaskTest {
     X509TrustManager client = TrustedCertificateAuthorities.of(root);
     client.checkServerTrusted(chain.toArray(X509Certificate[]::new), "ECDHE_ECDSA");
     ServerCertificate.validate(
-        chain, Pem.privateKey(leader.access.decryptString(issued.key())), HOST, Instant.now());
+        chain, Pem.privateKey(leader.access.decryptString(issued.key())), HOST);
   }
 }

@@ -9,8 +9,6 @@ import dev.skep.server.cluster.pki.Pem;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.security.KeyPair;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
@@ -87,8 +85,6 @@ class ServerCertificateTest {
 
   @Test
   void rejectsAnUnusableChain() {
-    Instant longAgo = Instant.now().minus(Duration.ofDays(91));
-    assertRejected(TestCertificate.of(HOST, leaf.key(), root, SHA256, longAgo), "", "expired at");
     assertRejected(leaf, root.sign("other", root.key(), SHA256).pem() + leaf.pem(), "out of order");
     assertRejected(leaf, intermediate.pem().repeat(40), "exceed 16384 bytes");
     assertRejected(leaf.keyPem(), leaf.keyPem(), "no PEM certificate");
@@ -117,7 +113,7 @@ class ServerCertificateTest {
 
   private static ServerCertificate validate(String chain, String key) {
     return ServerCertificate.validate(
-        ServerCertificate.parseChain(chain), ServerCertificate.parseKey(key), HOST, Instant.now());
+        ServerCertificate.parseChain(chain), ServerCertificate.parseKey(key), HOST);
   }
 
   private static String block(String type, byte[] content) throws IOException {

@@ -1,0 +1,215 @@
+package dev.skep.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.admission.certificate.CertificateAdmission;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.api.model.Ingress;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.RouteCertificate.Failure;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.CertificateSource;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Samples;
+import dev.skep.api.store.Leadership;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Obtains, renews and deletes certificates while users change routes and the ACME settings, and
+ * while faults are injected.
+ */
+class CertificateSimulationTest implements FeatureSimulation {
+  private static final long FAULT_PHASE_DURATION = 420_000;
+
+  /** Time in milliseconds for the proxy to start and for a short backoff to end. */
+  private static final long SETTLE_TIME = 180_000;
+
+  private static final List<String> HOSTS =
+      List.of("shop.example.com", "blog.example.com", "wiki.example.com");
+
+  @Test
+  void routedHostsGetAndKeepValidCertificatesDespiteFaults() {
+    checkSeeds(
+        0,
+        6,
+        "renewed",
+        "new source",
+        "continued",
+        "withheld",
+        "deleted",
+        "OrderFailed",
+        Failure.RATE_LIMITED);
+  }
+
+  @Override
+  public Set<String> run(SimWorld world) {
+    Scenario scenario = new Scenario(world);
+    scenario.run();
+    return scenario.invariant.observed();
+  }
+
+  private static final class Scenario {
+    private static final String WEB = "web";
+
+    private final SimWorld world;
+    private final SimCertificateAuthority authority;
+    private final CertificateInvariant invariant;
+    private long lastStartedTerm;
+
+    Scenario(SimWorld world) {
+      this.world = world;
+      authority = new SimCertificateAuthority(world);
+      invariant = new CertificateInvariant(authority);
+      world.invariants().add(invariant);
+    }
+
+    void run() {
+      world.startWithoutOperators();
+      ServiceSpec spec =
+          Samples.spec(WEB, 0).withRoutes(HOSTS.stream().map(host -> Route.of(host, 80)).toList());
+      submit(
+          Operation.of(
+              "create the service",
+              (state, request) -> ServiceAdmission.create(state, request, spec),
+              expected ->
+                  expected.put(OperationInvariant.service(WEB), OperationInvariant.of(spec))));
+      startTasks();
+      scheduleAction();
+      runFor(FAULT_PHASE_DURATION);
+      world.stopFaults();
+      runFor(SETTLE_TIME);
+      // The backoff after repeated failures is longer than a seed.
+      HOSTS.stream().filter(this::hasFailure).forEach(this::renew);
+      runFor(SETTLE_TIME / 3);
+      checkCertificates();
+      runFor(SimCertificateAuthority.LIFETIME.toMillis());
+      checkCertificates();
+    }
+
+    private boolean hasFailure(String host) {
+      return state().certificate(host).map(RouteCertificate::failure).isPresent();
+    }
+
+    private void checkCertificates() {
+      ClusterState state = state();
+      for (String host : HOSTS) {
+        CertificateSource.of(state, host)
+            .ifPresent(source ->
+                assertThat(state.certificate(host).map(RouteCertificate::issued))
+                    .as("the certificate in %s", state.certificate(host))
+                    .hasValueSatisfying(issued -> {
+                      assertThat(issued.source()).isEqualTo(source);
+                      assertThat(issued.notAfter()).isAfter(leaderTime());
+                    }));
+      }
+    }
+
+    private Instant leaderTime() {
+      return world.managers().stream()
+          .filter(manager -> manager.store().leadership().view().isSelf())
+          .findFirst()
+          .orElseThrow()
+          .clock()
+          .instant();
+    }
+
+    private void startTasks() {
+      for (SimManager manager : world.managers()) {
+        Leadership.View view = manager.store().leadership().view();
+        if (manager.store().isResponsive() && view.isSelf() && view.term() > lastStartedTerm) {
+          lastStartedTerm = view.term();
+          for (String host : HOSTS) {
+            new SimCertificateTask(world, manager, authority, invariant, host).step();
+          }
+        }
+      }
+      world.eventQueue().schedule(500, this::startTasks);
+    }
+
+    private void scheduleAction() {
+      world.eventQueue().schedule(world.random().between(1_000, 30_000), this::act);
+    }
+
+    private void act() {
+      if (world.isFaultFree()) {
+        return;
+      }
+      SimRandom random = world.random();
+      String host = random.pick(HOSTS);
+      switch (random.below(8)) {
+        case 0 -> configure("https://ca" + random.below(2) + ".test/directory");
+        case 1, 2, 3 -> renew(host);
+        case 4 -> route(host, List.of());
+        default -> {
+          Route.Tls tls = random.pick(List.of(Route.Tls.values()));
+          route(host, List.of(Route.of(host, 80).withTls(tls)));
+        }
+      }
+      scheduleAction();
+    }
+
+    private void route(String host, List<Route> routes) {
+      submit(
+          "set the routes of " + host + " to " + routes.stream().map(Route::tls).toList(),
+          (state, request) ->
+              ServiceAdmission.update(
+                  state,
+                  request,
+                  WEB,
+                  spec ->
+                      spec.withRoutes(
+                          Stream.concat(
+                                  spec.routes().stream().filter(it -> !it.host().equals(host)),
+                                  routes.stream())
+                              .toList())));
+    }
+
+    private void renew(String host) {
+      submit(
+          "renew " + host,
+          (state, request) -> CertificateAdmission.requestRenewal(state, request, host));
+    }
+
+    private void configure(String directory) {
+      Ingress ingress =
+          new Ingress(
+              Metadata.of(Samples.id("ingress"), Ingress.NAME, Map.of()),
+              Ingress.Spec.DEFAULTS.withAcme(Ingress.Acme.DEFAULTS.withDirectory(directory)));
+      submit(
+          "use the ACME server " + directory,
+          (_, request) -> {
+            TransactionBuilder tx = new TransactionBuilder(request, "apply");
+            tx.create(ingress);
+            return tx.build();
+          });
+    }
+
+    private void submit(
+        String description, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
+      submit(Operation.of(description, admission, _ -> {}));
+    }
+
+    private void submit(Operation operation) {
+      new Submission(world, "anna", operation, _ -> {}).admit();
+    }
+
+    private void runFor(long millis) {
+      world.runUntil(world.eventQueue().millis() + millis);
+    }
+
+    private ClusterState state() {
+      return world.consensus().state();
+    }
+  }
+}
