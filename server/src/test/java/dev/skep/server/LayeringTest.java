@@ -226,6 +226,24 @@ class LayeringTest {
         "javax.security.auth.x500..");
   }
 
+  /** A command that waits for the cluster must use {@code Waiter}, and not poll on its own. */
+  @Test
+  void onlyWaiterSleepsInCliCommands() {
+    // These classes pace a stream, a screen or a connection, and wait for no operation.
+    String exempt =
+        "Reconnector|ClientCommand|TopSession|WindowsConsole|ExecCommand|PortForwardCommand";
+    noClasses()
+        .that()
+        .resideInAnyPackage("dev.skep.cli.command..", "dev.skep.cli.progress..")
+        .and()
+        .haveNameNotMatching(".*\\.(Waiter|" + exempt + ")")
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "sleeps", access -> access.getName().matches("sleep|park(Nanos|Until)?")))
+        .check(SKEP);
+  }
+
   @Test
   void onlyPortableTarUsesApacheCommonsInCli() {
     noClasses()

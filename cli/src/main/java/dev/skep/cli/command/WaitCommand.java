@@ -3,21 +3,21 @@ package dev.skep.cli.command;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.HealthView;
-import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.DurationConverter;
-import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.git.SyncWaiter;
+import dev.skep.cli.command.base.TimeoutOption;
+import dev.skep.cli.command.base.Waiter;
+import dev.skep.cli.command.git.SyncCheck;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.HealthFormatter;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -26,8 +26,6 @@ import picocli.CommandLine.Parameters;
     name = "wait",
     description = "Wait until stacks, services, nodes or Git sources have a health state")
 final class WaitCommand extends ClientCommand {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-
   /** Maximum number of objects that an error message lists. */
   private static final int MAX_LISTED = 10;
 
@@ -48,12 +46,7 @@ final class WaitCommand extends ClientCommand {
       description = "State to wait for: healthy, progressing or degraded (default: healthy)")
   private State wanted = State.HEALTHY;
 
-  @Option(
-      names = "--timeout",
-      paramLabel = "DURATION",
-      converter = DurationConverter.class,
-      description = "Maximum time to wait, such as 30s or 2m; 0s checks once (default: 5m)")
-  private Duration timeout = Duration.ofMinutes(5);
+  @Mixin private TimeoutOption timeout = new TimeoutOption("5m");
 
   @Option(
       names = "--commit",
@@ -81,7 +74,7 @@ final class WaitCommand extends ClientCommand {
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     Listing<?> listing =
         Listing.findByName(kind)
             .filter(
@@ -93,23 +86,14 @@ final class WaitCommand extends ClientCommand {
     if (commit != null) {
       return awaitCommit(listing, commit);
     }
-    Instant deadline = now().plus(timeout);
-    while (true) {
-      boolean expired = !now().isBefore(deadline);
-      try {
-        if (check(fetch(listing), expired)) {
-          return ok();
-        }
-      } catch (DaemonException e) {
-        if (!e.isTransient() || expired) {
-          throw e;
-        }
-      }
-      invocation().sleeper().sleep(POLL_INTERVAL);
-    }
+    timeout
+        .waiter(invocation())
+        .await(Waiter.continuation("Reconciliation", "skep status"), _ -> check(fetch(listing)))
+        .forEach(condition -> println(condition.line()));
+    return ok();
   }
 
-  private int awaitCommit(Listing<?> listing, String id) throws InterruptedException {
+  private int awaitCommit(Listing<?> listing, String id) {
     if (!listing.equals(Listing.GIT_SOURCES) || names.size() != 1 || wanted != State.HEALTHY) {
       throw CliException.usage(
           "--commit requires one Git source, as in 'skep wait gitsource NAME --commit ID'");
@@ -117,12 +101,11 @@ final class WaitCommand extends ClientCommand {
       throw CliException.usage(
           "invalid commit '" + id + "': use 4 to 40 lowercase hexadecimal digits of its ID");
     }
-    new SyncWaiter(invocation(), daemon(), names.getFirst(), timeout).awaitCommit(id);
+    SyncCheck.awaitCommit(this, timeout.waiter(invocation()), names.getFirst(), id);
     return ok();
   }
 
-  /** Returns whether all objects have the wanted state, and fails if waiting is pointless. */
-  private boolean check(List<Condition> conditions, boolean expired) {
+  private WaitStatus<List<Condition>> check(List<Condition> conditions) {
     List<Condition> pending =
         conditions.stream()
             .filter(condition -> !condition.health().state().equalsIgnoreCase(wanted.name()))
@@ -132,16 +115,15 @@ final class WaitCommand extends ClientCommand {
             .filter(condition -> FINAL_REASONS.contains(condition.health().reason()))
             .toList();
     if (pending.isEmpty()) {
-      conditions.forEach(condition -> println(condition.line()));
-    } else if (wanted == State.HEALTHY && !failed.isEmpty()) {
-      throw notReached("stopped waiting because a change is required", failed);
-    } else if (expired) {
-      throw notReached("timed out after " + timeout.toSeconds() + " s", pending);
+      return WaitStatus.done(conditions);
     }
-    return pending.isEmpty();
+    return wanted == State.HEALTHY && !failed.isEmpty()
+        ? WaitStatus.failed(describe("stopped waiting because a change is required", failed))
+        : WaitStatus.pending(
+            describe("not all objects are " + wanted.name().toLowerCase(Locale.ROOT), pending));
   }
 
-  private static CliException notReached(String problem, List<Condition> conditions) {
+  private static String describe(String problem, List<Condition> conditions) {
     StringBuilder message = new StringBuilder(problem);
     conditions.stream()
         .limit(MAX_LISTED)
@@ -149,16 +131,16 @@ final class WaitCommand extends ClientCommand {
     if (conditions.size() > MAX_LISTED) {
       message.append("\n  ... and ").append(conditions.size() - MAX_LISTED).append(" more");
     }
-    return new CliException(ExitCode.NOT_CONVERGED, message.toString());
+    return message.toString();
   }
 
   /** Reads the leader's state, so that a change that was just committed is never missed. */
   private List<Condition> fetch(Listing<?> listing) {
     List<Tree> objects =
         names.isEmpty()
-            ? daemon().get(listing.path() + "?fresh=true").items()
+            ? clusterClient().get(listing.path() + "?fresh=true").items()
             : names.stream()
-                .map(name -> daemon().get(listing.path(name) + "?fresh=true"))
+                .map(name -> clusterClient().get(listing.path(name) + "?fresh=true"))
                 .map(detail ->
                     listing.equals(Listing.GIT_SOURCES) ? detail : detail.at(listing.kind()))
                 .toList();

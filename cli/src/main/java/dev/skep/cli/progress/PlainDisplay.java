@@ -39,8 +39,7 @@ public final class PlainDisplay implements ProgressDisplay {
     shown = lines;
   }
 
-  @Override
-  public void showNotice(String text) {
+  private void showNotice(String text) {
     if (!text.equals(lastNote)) {
       out.println(text);
       out.flush();

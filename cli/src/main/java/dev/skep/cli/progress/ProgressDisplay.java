@@ -18,9 +18,8 @@ public interface ProgressDisplay {
    */
   void show(List<ServiceProgress> services, String statusLine);
 
-  /** Shows a notice once, for example that the daemon is temporarily unreachable. */
-  void showNotice(String text);
-
-  /** Finishes the output, whatever the result, and leaves the cursor at the start of a line. */
+  /**
+   * Finishes the current output, so that other text can follow. Later progress appears below it.
+   */
   void close();
 }

@@ -1,7 +1,6 @@
 package dev.skep.cli.progress;
 
 import dev.skep.api.wire.rest.TaskView;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
@@ -14,7 +13,7 @@ import java.util.stream.Stream;
  */
 final class ServiceGroup {
   private final Supplier<List<ServiceProgress>> poller;
-  private final StabilityTracker stability = new StabilityTracker();
+  private StabilityTracker stability = new StabilityTracker();
   private List<ServiceProgress> services = List.of();
   private StabilityTracker.Status step = new StabilityTracker.Status.InProgress();
 
@@ -35,6 +34,11 @@ final class ServiceGroup {
   /** Evaluates the latest progress. See {@link StabilityTracker#evaluate} for the parameters. */
   void evaluate(List<ServiceProgress> allServices, Instant now) {
     step = stability.evaluate(services, allServices, now);
+  }
+
+  /** Forgets for how long the services have been stable, stuck or failing. */
+  void resetTimers() {
+    stability = new StabilityTracker();
   }
 
   /** Returns the progress of the services as of the last poll. */
@@ -68,7 +72,7 @@ final class ServiceGroup {
   /**
    * Returns the reasons why services have not converged. The stream is empty if all of them have.
    */
-  Stream<String> reasons(Duration timeout) {
+  Stream<String> reasons() {
     return switch (step) {
       case StabilityTracker.Status.Converged _ -> Stream.of();
       case StabilityTracker.Status.Stuck stuck ->
@@ -78,7 +82,7 @@ final class ServiceGroup {
       case StabilityTracker.Status.NoProgress noProgress ->
           noProgress.cause().stream().map(service -> reason("is not making progress", service));
       case StabilityTracker.Status.InProgress _, StabilityTracker.Status.Verifying _ ->
-          Stream.of(timeoutReason(timeout));
+          Stream.of(pendingReason());
     };
   }
 
@@ -90,13 +94,13 @@ final class ServiceGroup {
         .map(FailedTask::task);
   }
 
-  private String timeoutReason(Duration timeout) {
-    String timedOut = "did not converge within " + timeout.toSeconds() + " s";
+  private String pendingReason() {
+    String problem = "has not converged";
     return services.stream()
         .filter(service -> !service.isDone())
         .findFirst()
-        .map(service -> reason(timedOut, service))
-        .orElseGet(() -> names() + " " + timedOut + ": the tasks are not stable");
+        .map(service -> reason(problem, service))
+        .orElseGet(() -> "the tasks of " + names() + " are not stable yet");
   }
 
   private String names() {

@@ -62,15 +62,9 @@ public final class TerminalDisplay implements ProgressDisplay {
   }
 
   @Override
-  public synchronized void showNotice(String text) {
-    out.print("\r" + CLEAR_LINE + text + "\n");
-    out.flush();
-    drawnLines = 0;
-  }
-
-  @Override
   public synchronized void close() {
     out.print(WRAP_ON);
     out.flush();
+    drawnLines = 0;
   }
 }

@@ -3,7 +3,7 @@
  *
  * <p>Invariants: a service's progress is derived only from the daemon's view of the service and its
  * tasks. The next step (continue, verify, done or stuck) is derived from that progress and the
- * time. Only the displays print, and only {@link dev.skep.cli.progress.ConvergenceWaiter} sleeps.
+ * time. Nothing in this package sleeps or retries: see {@link dev.skep.cli.progress.WaitCheck}.
  */
 @NullMarked
 package dev.skep.cli.progress;

@@ -277,7 +277,7 @@ class RootCommandTest {
     daemon.json("GET /services/nl16k0fb4o97gbg51vrdkesyb/tasks", 200, "[]");
     assertThat(skep("service", "scale", "web=1", "--timeout", "1m30s")).isEqualTo(3);
     assertThat(err())
-        .contains("service web did not converge within 90 s: 0 out of 1 tasks")
+        .contains("timed out after 90 s: service web has not converged: 0 out of 1 tasks")
         .contains("committed and continues in the background", "'skep service ps web'");
   }
 

@@ -9,7 +9,7 @@ import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.text.FailureFormatter;
+import dev.skep.cli.command.base.SimulatedWaits;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -267,15 +267,6 @@ class ServiceProgressTest {
         .containsExactly("overall progress: 0 out of 1 tasks", "node-1: starting");
   }
 
-  /** A fake clock that advances only when the waiter sleeps. */
-  private static final class FakeClock {
-    Instant now = START;
-
-    void advance(Duration duration) {
-      now = now.plus(duration);
-    }
-  }
-
   private static final ServiceProgress RUNNING = of(1, task("web.1", 1, "running", "running", ""));
   private static final ServiceProgress STARTING =
       of(1, task("web.1", 1, "running", "starting", ""));
@@ -283,14 +274,14 @@ class ServiceProgressTest {
       of(1, task("web.1", 1, "shutdown", "failed", "task: non-zero exit (1)"));
 
   private final ByteArrayOutputStream output = new ByteArrayOutputStream();
-  private final FakeClock clock = new FakeClock();
+  private final SimulatedWaits waits = new SimulatedWaits();
 
-  private ConvergenceWaiter.Result wait(Supplier<List<ServiceProgress>> poll, Duration timeout)
-      throws InterruptedException {
+  /** Waits, and returns the error message, or an empty string if the services converged. */
+  private String wait(Supplier<List<ServiceProgress>> poll, Duration timeout) {
     ProgressDisplay display =
         new PlainDisplay(new PrintStream(output, false, StandardCharsets.UTF_8));
-    return new ConvergenceWaiter(List.of(poll), display, () -> clock.now, clock::advance)
-        .run(timeout);
+    TaskFailureView details = new TaskFailureView("", "cold", List.of("up"), "");
+    return waits.await(timeout, new ConvergenceCheck(List.of(poll), display, _ -> details));
   }
 
   private String output() {
@@ -308,11 +299,9 @@ class ServiceProgressTest {
   }
 
   @Test
-  void convergesAfterMonitorPeriod() throws InterruptedException {
-    assertThat(wait(polls(() -> STARTING, () -> RUNNING), Duration.ofMinutes(1)))
-        .isEqualTo(new ConvergenceWaiter.Result.Converged());
-    assertThat(Duration.between(START, clock.now))
-        .isBetween(Duration.ofSeconds(5), Duration.ofMillis(5_300));
+  void convergesAfterMonitorPeriod() {
+    assertThat(wait(polls(() -> STARTING, () -> RUNNING), Duration.ofMinutes(1))).isEmpty();
+    assertThat(waits.elapsed()).isBetween(Duration.ofSeconds(5), Duration.ofMillis(5_300));
     assertThat(output())
         .isEqualTo(
             """
@@ -330,43 +319,35 @@ class ServiceProgressTest {
   }
 
   @Test
-  void taskFailureRestartsMonitorPeriod() throws InterruptedException {
+  void taskFailureRestartsMonitorPeriod() {
     wait(polls(() -> RUNNING, () -> STARTING, () -> RUNNING), Duration.ofMinutes(1));
     assertThat(output().split("Waiting 5 seconds", -1)).hasSize(3);
   }
 
   @Test
-  void reportsUnconvergedSlotOnTimeout() throws InterruptedException {
+  void reportsUnconvergedSlotOnTimeout() {
     assertThat(wait(polls(() -> STARTING), Duration.ofSeconds(3)))
-        .isEqualTo(
-            new ConvergenceWaiter.Result.NotConverged(
-                "service web did not converge within 3 s: 0 out of 1 tasks are in the desired"
-                    + " state; 1/1 is starting",
-                true));
+        .startsWith(
+            "timed out after 3 s: service web has not converged: 0 out of 1 tasks are in the desired"
+                + " state; 1/1 is starting")
+        .endsWith(SimulatedWaits.CONTINUES);
   }
 
   @Test
-  void timeoutNamesPendingHealthCheck() throws InterruptedException {
+  void timeoutNamesPendingHealthCheck() {
     String reason = "waiting for the health check: its command exited with code 1";
     ServiceProgress progress = of(1, task("web.1", 1, "running", "starting", "", reason));
     assertThat(progress.isIdle()).isFalse();
-    assertThat(wait(polls(() -> progress), Duration.ofSeconds(3)).toString())
+    assertThat(wait(polls(() -> progress), Duration.ofSeconds(3)))
         .contains("1/1 is starting: " + reason);
   }
 
   @Test
-  void timeoutShowsOutputOfPendingHealthCheck() throws InterruptedException {
+  void timeoutShowsOutputOfPendingHealthCheck() {
     TaskView task = task("web.1", 1, "running", "starting", "", "waiting for the health check");
-    ProgressDisplay display = ProgressDisplay.quiet();
-    ConvergenceWaiter waiter =
-        new ConvergenceWaiter(
-            List.of(polls(() -> of(1, task))), display, () -> clock.now, clock::advance);
-
-    assertThat(waiter.run(Duration.ofMinutes(1)).toString()).contains("within 60 s");
-
-    assertThat(waiter.failedTasks()).containsExactly(task);
-    assertThat(FailureFormatter.format(task, new TaskFailureView("", "cold", List.of("up"), "")))
-        .isEqualTo(
+    assertThat(wait(polls(() -> of(1, task)), Duration.ofMinutes(1)))
+        .startsWith("timed out after 60 s")
+        .contains(
             """
             Task web.1 (web.1-1) is starting on node-1:
               waiting for the health check
@@ -378,25 +359,36 @@ class ServiceProgressTest {
   }
 
   @Test
-  void stopsWaitingWhenServiceCannotConverge() throws InterruptedException {
+  void stopsWaitingWhenServiceCannotConverge() {
     assertThat(wait(polls(() -> STARTING, () -> FAILED), Duration.ofHours(1)))
-        .isEqualTo(
-            new ConvergenceWaiter.Result.NotConverged(
-                "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
-                    + " failed: task: non-zero exit (1)",
-                false));
-    assertThat(Duration.between(START, clock.now)).isLessThan(Duration.ofSeconds(3));
+        .startsWith(
+            "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
+                + " failed: task: non-zero exit (1)")
+        .doesNotContain(SimulatedWaits.CONTINUES);
+    assertThat(waits.elapsed()).isLessThan(Duration.ofSeconds(3));
   }
 
   @Test
-  void keepsWaitingThroughTransientDaemonError() throws InterruptedException {
+  void keepsWaitingThroughTransientDaemonError() {
     Supplier<ServiceProgress> noQuorum =
         () -> {
           throw new DaemonException(ErrorResponse.of(ErrorResponse.NO_QUORUM, "no leader"));
         };
-    assertThat(wait(polls(noQuorum, noQuorum, () -> RUNNING), Duration.ofMinutes(1)))
-        .isEqualTo(new ConvergenceWaiter.Result.Converged());
-    assertThat(output()).containsOnlyOnce("no leader (retrying)");
+    assertThat(wait(polls(noQuorum, noQuorum, () -> RUNNING), Duration.ofMinutes(1))).isEmpty();
+    assertThat(waits.err()).containsOnlyOnce("no leader (retrying)");
+  }
+
+  @Test
+  void outageDoesNotCountTowardMonitorPeriod() {
+    Supplier<ServiceProgress> unavailable =
+        () -> {
+          if (waits.elapsed().toSeconds() < 30) {
+            throw new DaemonException(ErrorResponse.of(ErrorResponse.NO_QUORUM, "no leader"));
+          }
+          return RUNNING;
+        };
+    assertThat(wait(polls(() -> RUNNING, unavailable), Duration.ofMinutes(1))).isEmpty();
+    assertThat(waits.elapsed()).isGreaterThanOrEqualTo(Duration.ofSeconds(35));
   }
 
   @Test
@@ -440,49 +432,46 @@ class ServiceProgressTest {
         + " revision 3"
   })
   void failedOrSupersededChangeDoesNotConvergeEvenIfTasksRun(
-      String state, String message, String reason) throws InterruptedException {
+      String state, String message, String reason) {
     TaskView running = task("web.1", 1, "running", "running", "");
     ServiceView.Outcome outcome = new ServiceView.Outcome(state, message, true);
     ServiceProgress progress = updated("completed", "rollback completed", outcome, running);
     assertThat(wait(polls(() -> progress), Duration.ofHours(1)))
-        .isEqualTo(new ConvergenceWaiter.Result.NotConverged(reason, false));
+        .startsWith(reason)
+        .doesNotContain(SimulatedWaits.CONTINUES);
   }
 
   @Test
-  void completedChangeConvergesDespiteLaterUpdate() throws InterruptedException {
+  void completedChangeConvergesDespiteLaterUpdate() {
     ServiceView.Outcome outcome = new ServiceView.Outcome("completed", "", true);
     ServiceProgress done = updated("updating", "update in progress", outcome, stale("web.1"));
-    assertThat(wait(polls(() -> done), Duration.ofHours(1)))
-        .isEqualTo(new ConvergenceWaiter.Result.Converged());
-    assertThat(clock.now).isEqualTo(START);
+    assertThat(wait(polls(() -> done), Duration.ofHours(1))).isEmpty();
+    assertThat(waits.elapsed()).isZero();
   }
 
   /** While an update is paused, some tasks may run the new spec and others the old one. */
   @Test
-  void countsOldAndNewTasksWhenScalingDuringPausedUpdate() throws InterruptedException {
+  void countsOldAndNewTasksWhenScalingDuringPausedUpdate() {
     ServiceView.Outcome scaled = new ServiceView.Outcome("current", "", false);
     ServiceProgress progress = updated("paused", "update paused due to x", scaled, stale("web.1"));
-    assertThat(wait(polls(() -> progress), Duration.ofHours(1)))
-        .isEqualTo(new ConvergenceWaiter.Result.Converged());
+    assertThat(wait(polls(() -> progress), Duration.ofHours(1))).isEmpty();
   }
 
   @Test
-  void stopsWaitingWhenServiceIsRemoved() throws InterruptedException {
+  void stopsWaitingWhenServiceIsRemoved() {
     assertThat(wait(polls(() -> ServiceProgress.removed("web")), Duration.ofHours(1)))
-        .isEqualTo(
-            new ConvergenceWaiter.Result.NotConverged(
-                "service web did not finish this change: the service was removed", false));
+        .startsWith("service web did not finish this change: the service was removed")
+        .doesNotContain(SimulatedWaits.CONTINUES);
   }
 
   @Test
-  void waitsForManualRollback() throws InterruptedException {
+  void waitsForManualRollback() {
     ServiceProgress rollingBack =
         updated(
             "rollback_started",
             "manually requested rollback",
             task("web.1", 1, "running", "running", ""));
-    assertThat(wait(polls(() -> rollingBack), Duration.ofMinutes(1)))
-        .isEqualTo(new ConvergenceWaiter.Result.Converged());
+    assertThat(wait(polls(() -> rollingBack), Duration.ofMinutes(1))).isEmpty();
   }
 
   /** Returns an unassigned task with the given pending reason. */
@@ -519,18 +508,17 @@ class ServiceProgressTest {
       "no suitable node (insufficient resources on 3 nodes)";
 
   @Test
-  void stopsWaitingForUnschedulableTaskAfterIdleTimeout() throws InterruptedException {
+  void stopsWaitingForUnschedulableTaskAfterIdleTimeout() {
     ServiceProgress stuck =
         of(2, task("web.1", 1, "running", "running", ""), unplaced("web.2", NO_SUITABLE_NODE));
     assertThat(wait(polls(() -> STARTING, () -> stuck), Duration.ofHours(1)))
-        .isEqualTo(
-            new ConvergenceWaiter.Result.NotConverged(
-                "service web is not making progress: 1 out of 2 tasks are in the desired state; 2/2"
-                    + " is pending: "
-                    + NO_SUITABLE_NODE,
-                true));
-    assertThat(Duration.between(START, clock.now))
-        .isBetween(StabilityTracker.IDLE_TIMEOUT, StabilityTracker.IDLE_TIMEOUT.plusMillis(300));
+        .startsWith(
+            "service web is not making progress: 1 out of 2 tasks are in the desired state; 2/2"
+                + " is pending: "
+                + NO_SUITABLE_NODE)
+        .endsWith(SimulatedWaits.CONTINUES);
+    assertThat(waits.elapsed())
+        .isBetween(StabilityTracker.IDLE_TIMEOUT, StabilityTracker.IDLE_TIMEOUT.plusMillis(400));
   }
 
   private static TaskView rejected(String name, int age) {
@@ -564,93 +552,76 @@ class ServiceProgressTest {
    * needs a separate timeout for rejections.
    */
   @Test
-  void stopsWaitingAfterRepeatedRejections() throws InterruptedException {
+  void stopsWaitingAfterRepeatedRejections() {
     ServiceProgress next =
         of(1, rejected("web.1", 9), task("web.1", 1, "running", "preparing", ""));
     ServiceProgress rejectedAgain =
         of(1, rejected("web.1", 9), rejected("web.1", 5), unplaced("web.1", ""));
     assertThat(wait(polls(() -> next, () -> rejectedAgain, () -> next), Duration.ofHours(1)))
-        .isEqualTo(
-            new ConvergenceWaiter.Result.NotConverged(
-                "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
-                    + " preparing: no such user: www",
-                true));
-    assertThat(Duration.between(START, clock.now))
+        .startsWith(
+            "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
+                + " preparing: no such user: www")
+        .endsWith(SimulatedWaits.CONTINUES);
+    assertThat(waits.elapsed())
         .isBetween(
-            StabilityTracker.REJECTION_TIMEOUT, StabilityTracker.REJECTION_TIMEOUT.plusMillis(300));
+            StabilityTracker.REJECTION_TIMEOUT, StabilityTracker.REJECTION_TIMEOUT.plusMillis(400));
   }
 
   @Test
-  void convergesWhenReplacementOfRejectedTaskRuns() throws InterruptedException {
+  void convergesWhenReplacementOfRejectedTaskRuns() {
     ServiceProgress rejected =
         of(1, rejected("web.1", 9), task("web.1", 1, "running", "preparing", ""));
     ServiceProgress running =
         of(1, rejected("web.1", 9), task("web.1", 1, "running", "running", ""));
-    assertThat(wait(polls(() -> rejected, () -> running), Duration.ofHours(1)))
-        .isEqualTo(new ConvergenceWaiter.Result.Converged());
+    assertThat(wait(polls(() -> rejected, () -> running), Duration.ofHours(1))).isEmpty();
   }
 
   /** An update that tolerates failures has finished, and the slot still runs its previous task. */
   @Test
-  void doesNotWaitForSlotAbandonedByUpdate() throws InterruptedException {
+  void doesNotWaitForSlotAbandonedByUpdate() {
     ServiceProgress abandoned =
         of(1, stale("web.1"), task("web.1", 1, "shutdown", "failed", "task: non-zero exit (3)"));
     assertThat(wait(polls(() -> abandoned), Duration.ofHours(1)))
-        .isEqualTo(
-            new ConvergenceWaiter.Result.NotConverged(
-                "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
-                    + " failed: task: non-zero exit (3)",
-                false));
+        .startsWith(
+            "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
+                + " failed: task: non-zero exit (3)")
+        .doesNotContain(SimulatedWaits.CONTINUES);
   }
 
   @Test
-  void doesNotWaitForSlotsQueuedBehindUnschedulableTask() throws InterruptedException {
+  void doesNotWaitForSlotsQueuedBehindUnschedulableTask() {
     ServiceProgress stuck =
         of(3, unplaced("web.1", NO_SUITABLE_NODE), stale("web.2"), stale("web.3"));
-    assertThat(wait(polls(() -> stuck), Duration.ofHours(1)))
-        .isInstanceOf(ConvergenceWaiter.Result.NotConverged.class);
-    assertThat(Duration.between(START, clock.now)).isLessThan(Duration.ofSeconds(20));
+    assertThat(wait(polls(() -> stuck), Duration.ofHours(1))).contains("is not making progress");
+    assertThat(waits.elapsed()).isLessThan(Duration.ofSeconds(20));
   }
 
   @Test
-  void waitsLongerWhileStoppingTaskMayFreeCapacity() throws InterruptedException {
+  void waitsLongerWhileStoppingTaskMayFreeCapacity() {
     ServiceProgress stopping =
         of(1, task("web.1", 9, "shutdown", "running", ""), unplaced("web.1", NO_SUITABLE_NODE));
     wait(polls(() -> stopping), Duration.ofHours(1));
-    assertThat(Duration.between(START, clock.now))
+    assertThat(waits.elapsed())
         .isBetween(
-            StabilityTracker.STOPPING_TIMEOUT, StabilityTracker.STOPPING_TIMEOUT.plusSeconds(1));
+            StabilityTracker.STOPPING_TIMEOUT, StabilityTracker.STOPPING_TIMEOUT.plusSeconds(2));
   }
 
   @Test
-  void keepsWaitingWhileTasksStartOrAwaitDependencies() throws InterruptedException {
+  void keepsWaitingWhileTasksStartOrAwaitDependencies() {
     ServiceProgress inProgress =
         of(2, task("web.1", 1, "running", "preparing", ""), unplaced("web.2", NO_SUITABLE_NODE));
-    assertThat(wait(polls(() -> inProgress), Duration.ofMinutes(2)))
-        .isInstanceOfSatisfying(
-            ConvergenceWaiter.Result.NotConverged.class,
-            result ->
-                assertThat(result.reason()).startsWith("service web did not converge within"));
+    assertThat(wait(polls(() -> inProgress), Duration.ofMinutes(2))).startsWith("timed out after");
     ServiceProgress gated = of(1, waiting("web.1", "node-1", "waiting for service db"));
-    assertThat(wait(polls(() -> gated), Duration.ofMinutes(2)))
-        .isInstanceOfSatisfying(
-            ConvergenceWaiter.Result.NotConverged.class,
-            result ->
-                assertThat(result.reason()).startsWith("service web did not converge within"));
+    assertThat(wait(polls(() -> gated), Duration.ofMinutes(2))).startsWith("timed out after");
   }
 
   @Test
-  void resetsIdleTimeoutWhenPendingReasonChanges() throws InterruptedException {
+  void resetsIdleTimeoutWhenPendingReasonChanges() {
     ServiceProgress one = of(1, unplaced("web.1", NO_SUITABLE_NODE));
     ServiceProgress other = of(1, unplaced("web.1", "no suitable node"));
-    int[] polls = {0};
     Supplier<List<ServiceProgress>> changing =
-        () -> List.of(polls[0]++ / 100 % 2 == 0 ? one : other);
-    assertThat(wait(changing, Duration.ofMinutes(1)))
-        .isInstanceOfSatisfying(
-            ConvergenceWaiter.Result.NotConverged.class,
-            result ->
-                assertThat(result.reason()).startsWith("service web did not converge within"));
+        () -> List.of(waits.elapsed().toSeconds() / 10 % 2 == 0 ? one : other);
+    assertThat(wait(changing, Duration.ofMinutes(1))).startsWith("timed out after");
   }
 
   private static TaskView slotlessTask(String name, int age, String desired, String state) {

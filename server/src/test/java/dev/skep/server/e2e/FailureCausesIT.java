@@ -115,7 +115,7 @@ class FailureCausesIT {
   private static String errorOf(String stack) {
     ExecResult result = Objects.requireNonNull(RESULTS.get(stack)).join();
     assertThat(result.exitCode()).as(result.stdout() + result.stderr()).isEqualTo(3);
-    assertThat(result.stderr()).doesNotContain("did not converge within");
+    assertThat(result.stderr()).doesNotContain("timed out after");
     return result.stderr().substring(result.stderr().indexOf("Error: "));
   }
 

@@ -7,7 +7,6 @@ import com.google.common.jimfs.Jimfs;
 import dev.skep.api.state.ClusterState;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
-import dev.skep.cli.progress.ConvergenceWaiter;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.http.UnixListener;
 import io.vertx.core.Vertx;
@@ -58,7 +57,7 @@ class CliEndToEndTest {
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
   private InputStream in = InputStream.nullInputStream();
   private InstantSource clock = InstantSource.system();
-  private ConvergenceWaiter.Sleeper sleeper = Thread::sleep;
+  private Invocation.Sleeper sleeper = Thread::sleep;
 
   @BeforeEach
   void start() throws IOException {

@@ -144,7 +144,7 @@ class CliJobTest {
 
     CliResult run = cli.skep("job", "run", "shop_report", "--wait");
 
-    assertThat(run.code()).isOne();
+    assertThat(run.code()).isEqualTo(3);
     assertThat(run.err()).contains("not finished within 100ms");
     await().untilAsserted(() -> assertThat(cli.runOk("stack", "ls")).contains("Degraded"));
     apply(stuck.replace("pdf", "csv"));

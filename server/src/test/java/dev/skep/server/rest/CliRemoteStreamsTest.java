@@ -17,7 +17,6 @@ import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
-import dev.skep.cli.progress.ConvergenceWaiter;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.RawHttp;
 import dev.skep.server.cluster.pki.ClusterTls;
@@ -164,7 +163,7 @@ class CliRemoteStreamsTest {
       this(line, delay -> Thread.sleep(delay.dividedBy(20)));
     }
 
-    RunningCommand(String line, ConvergenceWaiter.Sleeper sleeper) {
+    RunningCommand(String line, Invocation.Sleeper sleeper) {
       PrintStream stream = new PrintStream(output, true, UTF_8);
       Invocation invocation =
           new Invocation(

@@ -192,7 +192,7 @@ class CliScheduledBackupTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"SUCCEEDED, 0", "FAILED, 1"})
+  @CsvSource({"SUCCEEDED, 0", "FAILED, 3"})
   void restoreReportsItsSnapshotAndOutcome(VolumeRestore.Phase outcome, int exitCode) {
     BackupSnapshotView snapshot =
         new BackupSnapshotView("4f2a9c1e", Instant.EPOCH, "db_data", "nightly", true);

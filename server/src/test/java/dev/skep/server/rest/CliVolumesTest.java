@@ -76,9 +76,19 @@ class CliVolumesTest {
     Polling.until(() -> running().stream().map(Task::node).toList().equals(List.of(node)));
   }
 
+  /** Runs a command that is rejected, and returns its error message. */
   private String error(String... arguments) {
+    return exitsWith(1, arguments);
+  }
+
+  /** Runs a command whose operation starts and then fails, and returns its error message. */
+  private String failure(String... arguments) {
+    return exitsWith(3, arguments);
+  }
+
+  private String exitsWith(int code, String... arguments) {
     CliResult result = cli.skep(arguments);
-    assertThat(result.code()).as(result.out()).isEqualTo(1);
+    assertThat(result.code()).as(result.out() + result.err()).isEqualTo(code);
     return result.err();
   }
 
@@ -145,7 +155,7 @@ class CliVolumesTest {
           throw new RuntimeFailure.Rejected("no space left on device");
         });
 
-    assertThat(error("volume", "move", "data", "node-2"))
+    assertThat(failure("volume", "move", "data", "node-2"))
         .contains(
             "node node-2: no space left on device", "did not change volume data on node node-1");
 
@@ -156,7 +166,7 @@ class CliVolumesTest {
   void serviceResumesIfTheCopyIsCorrupt() {
     manager.volumes(OTHER).setDisk(_ -> FakeVolumeStore.archive("cows", _ -> {}));
 
-    assertThat(error("volume", "move", "data", "node-2"))
+    assertThat(failure("volume", "move", "data", "node-2"))
         .contains("verification failed: the content of /file differs");
 
     awaitResumedWithoutLeftovers();
@@ -198,7 +208,7 @@ class CliVolumesTest {
     manager.volumes(OTHER).put("data", ROWS);
     manager.volumes(OTHER).setDisk(_ -> FakeVolumeStore.archive("cows", _ -> {}));
 
-    assertThat(error("volume", "move", "--replace", "data", "node-2"))
+    assertThat(failure("volume", "move", "--replace", "data", "node-2"))
         .contains("earlier copy was already deleted");
   }
 
@@ -254,7 +264,7 @@ class CliVolumesTest {
         "--image=" + InMemoryManager.BROKEN_IMAGE,
         "db");
 
-    assertThat(error("volume", "move", "data", "node-2"))
+    assertThat(failure("volume", "move", "data", "node-2"))
         .contains("service db failed to start: task: non-zero exit", "move --replace data node-1");
   }
 
@@ -267,7 +277,7 @@ class CliVolumesTest {
           return archive;
         });
 
-    error("volume", "move", "data", "node-2");
+    failure("volume", "move", "data", "node-2");
 
     Polling.until(() -> !manager.volumes(OTHER).hasHelpers());
     assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);

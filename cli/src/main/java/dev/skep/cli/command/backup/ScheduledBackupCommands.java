@@ -4,15 +4,17 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.JobView.RunView;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.StatusPoller;
+import dev.skep.cli.command.base.TimeoutOption;
+import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.BackupFormatter;
 import java.util.HashSet;
 import java.util.Set;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -76,52 +78,55 @@ final class ScheduledBackupCommands {
     @Parameters(paramLabel = "BACKUP", description = "Name of the backup")
     private String name = "";
 
-    @Option(names = "--wait", description = "Wait for the run, and exit with an error if it fails")
+    @Option(names = "--wait", description = "Wait for the run, and exit with code 3 if it fails")
     private boolean waits;
 
+    @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
+
+    private final Set<String> printed = new HashSet<>();
+
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
       BackupView backup =
           RecordMapper.read(daemon().post(Listing.BACKUPS.path(name) + "/run"), BackupView.class);
       int number = backup.runs().getFirst().number();
       String label = "run " + number + " of backup " + name;
       println("Requested " + label + ".");
       if (waits) {
-        RunView run = await(number, label);
-        if (!run.state().equals("succeeded")) {
-          throw CliException.failed(label + " failed: " + run.message());
-        }
+        timeout
+            .waiter(invocation())
+            .await(
+                Waiter.continuation("The run", "skep backup history " + name),
+                _ -> check(number, label));
         println("Run " + number + " succeeded.");
       }
       return ok();
     }
 
-    private RunView await(int number, String label) throws InterruptedException {
-      StatusPoller poller =
-          new StatusPoller(
-              this, "The run continues. To follow it, run: skep backup history " + name);
-      Set<String> printed = new HashSet<>();
-      while (true) {
-        BackupView backup = poller.next(Listing.BACKUPS.path(name), BackupView.class);
-        RunView run =
-            backup.runs().stream()
-                .filter(it -> it.number() == number)
-                .findFirst()
-                .orElseThrow(() -> CliException.failed(label + " is no longer in the history"));
-        // The results belong to the latest run that has started, which can be another one.
-        if (backup.runs().stream()
-            .filter(it -> it.startedAt() != null)
-            .limit(1)
-            .anyMatch(run::equals)) {
-          backup.results().stream()
-              .map(BackupFormatter::line)
-              .filter(printed::add)
-              .forEach(this::println);
-        }
-        if (run.finishedAt() != null) {
-          return run;
-        }
+    private WaitStatus<RunView> check(int number, String label) {
+      BackupView backup =
+          clusterClient().get(Listing.BACKUPS.path(name) + "?fresh=true", BackupView.class);
+      RunView run =
+          backup.runs().stream().filter(it -> it.number() == number).findFirst().orElse(null);
+      if (run == null) {
+        return WaitStatus.failed(label + " is no longer in the history");
       }
+      // The results belong to the latest run that has started, which can be another one.
+      if (backup.runs().stream()
+          .filter(it -> it.startedAt() != null)
+          .limit(1)
+          .anyMatch(run::equals)) {
+        backup.results().stream()
+            .map(BackupFormatter::line)
+            .filter(printed::add)
+            .forEach(this::println);
+      }
+      if (run.finishedAt() == null) {
+        return WaitStatus.pending(label + " is " + run.state());
+      }
+      return run.state().equals("succeeded")
+          ? WaitStatus.done(run)
+          : WaitStatus.failed(label + " failed: " + run.message());
     }
   }
 }

@@ -41,6 +41,7 @@ public abstract class ClientCommand extends Subcommand implements Callable<Integ
   private @Nullable String socket;
 
   private @Nullable DaemonClient daemon;
+  private @Nullable DaemonClient cluster;
 
   /** Returns the client for the selected daemon. Consecutive requests share one connection. */
   public synchronized DaemonClient daemon() {
@@ -126,8 +127,11 @@ public abstract class ClientCommand extends Subcommand implements Callable<Integ
    * Returns a client for long-running commands that do not depend on the local node. If the local
    * manager fails, the client fails over to another manager, provided that the user has permission.
    */
-  protected DaemonClient clusterClient() {
-    return daemon().withFailover(invocation().clock());
+  public synchronized DaemonClient clusterClient() {
+    if (cluster == null) {
+      cluster = daemon().withFailover(invocation().clock());
+    }
+    return cluster;
   }
 
   /**

@@ -11,7 +11,7 @@ public enum ExitCode {
   FAILED(1),
   /** The command line was invalid. */
   USAGE(2),
-  /** The change was committed, but it did not converge in time or cannot converge. */
+  /** The cluster accepted the request, but the awaited operation failed or timed out. */
   NOT_CONVERGED(3),
   /** The daemon is unreachable or still loading, or the cluster has no quorum. */
   UNREACHABLE(4),

@@ -1,13 +1,13 @@
 package dev.skep.cli.command.base;
 
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.progress.ConvergenceWaiter;
 import dev.skep.cli.progress.PlainDisplay;
 import dev.skep.cli.progress.ProgressDisplay;
 import dev.skep.cli.progress.TerminalDisplay;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
 
@@ -32,13 +32,24 @@ public record Invocation(
     Map<String, String> environment,
     Path directory,
     InstantSource clock,
-    ConvergenceWaiter.Sleeper sleeper,
+    Sleeper sleeper,
     InterruptRegistry interrupts) {
   /** Environment variable that overrides the socket path. */
   public static final String SOCKET_VARIABLE = "SKEP_SOCKET";
 
   public Invocation {
     environment = Map.copyOf(environment);
+  }
+
+  /** Suspends the current thread. Tests replace it to control time. */
+  @FunctionalInterface
+  public interface Sleeper {
+    /**
+     * Sleeps for the given duration.
+     *
+     * @throws InterruptedException if the thread is interrupted
+     */
+    void sleep(Duration duration) throws InterruptedException;
   }
 
   /** Registers handlers for Ctrl-C. */

@@ -2,16 +2,17 @@ package dev.skep.cli.command.base;
 
 import dev.skep.api.wire.rest.RebalanceView;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.client.DaemonException;
-import java.time.Duration;
+import dev.skep.cli.progress.WaitCheck;
+import dev.skep.cli.progress.WaitStatus;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The base of the commands that start rebalances and report their progress. */
 public abstract class RebalanceCommand extends ClientCommand {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
-
   @Option(names = "--dry-run", description = "List the moves without starting them")
   private boolean dryRun;
 
@@ -19,6 +20,8 @@ public abstract class RebalanceCommand extends ClientCommand {
       names = {"-d", "--detach"},
       description = "Exit as soon as the rebalance has started")
   private boolean detach;
+
+  @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
 
   private final List<RebalanceView> running = new ArrayList<>();
 
@@ -52,7 +55,7 @@ public abstract class RebalanceCommand extends ClientCommand {
   }
 
   /** Waits until the started rebalances have ended, and returns the exit code. */
-  protected int awaitOutcomes() throws InterruptedException {
+  protected int awaitOutcomes() {
     int code = ok();
     for (RebalanceView started : running) {
       RebalanceView ended = awaitOutcome(started);
@@ -66,32 +69,23 @@ public abstract class RebalanceCommand extends ClientCommand {
     return code;
   }
 
-  private RebalanceView awaitOutcome(RebalanceView started) throws InterruptedException {
-    DaemonClient client = clusterClient();
-    Reconnector reconnector = new Reconnector(invocation(), client);
-    reconnector.onConnected();
-    int reported = started.moved();
-    while (true) {
-      invocation().out().flush();
-      try {
-        RebalanceView view =
-            client.get(
-                DaemonClient.servicePath(started.id()) + "/rebalance?fresh=true",
-                RebalanceView.class);
-        reconnector.onConnected();
-        if (!view.state().equals(RebalanceView.IN_PROGRESS)) {
-          return view;
-        }
-        if (view.moved() != reported) {
-          reported = view.moved();
-          println(view.service() + ": " + reported + " moved");
-        }
-        invocation().sleeper().sleep(POLL_INTERVAL);
-      } catch (DaemonException e) {
-        if (!reconnector.isRetryable(e) || !reconnector.awaitNextAttempt()) {
-          throw e;
-        }
-      }
-    }
+  private RebalanceView awaitOutcome(RebalanceView started) {
+    String path = DaemonClient.servicePath(started.id()) + "/rebalance?fresh=true";
+    Set<Integer> reported = new HashSet<>(Set.of(started.moved()));
+    WaitCheck<RebalanceView> check =
+        _ -> {
+          RebalanceView view = clusterClient().get(path, RebalanceView.class);
+          if (!view.state().equals(RebalanceView.IN_PROGRESS)) {
+            return WaitStatus.done(view);
+          }
+          String progress = view.service() + ": " + view.moved() + " moved";
+          if (reported.add(view.moved())) {
+            println(progress);
+          }
+          return WaitStatus.pending(progress);
+        };
+    return timeout
+        .waiter(invocation())
+        .await(Waiter.continuation("The rebalance", "skep service ps " + started.service()), check);
   }
 }

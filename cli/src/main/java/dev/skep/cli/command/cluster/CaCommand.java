@@ -2,12 +2,13 @@ package dev.skep.cli.command.cluster;
 
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.CaView;
-import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.DurationConverter;
-import dev.skep.cli.command.base.Reconnector;
+import dev.skep.cli.command.base.TimeoutOption;
+import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.progress.RotationProgress;
+import dev.skep.cli.progress.WaitStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -15,13 +16,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Implements {@code skep swarm ca}. Its options and messages follow the Docker CLI. */
 @Command(name = "ca", description = "Display and rotate the root CA")
 final class CaCommand extends ClientCommand {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-
   @Option(
       names = "--rotate",
       description = "Rotate the root CA. Without --ca-cert and --ca-key, a new one is generated")
@@ -71,8 +71,12 @@ final class CaCommand extends ClientCommand {
       description = "Suppress progress output")
   private boolean quiet;
 
+  @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
+
+  private List<String> shown = List.of();
+
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     checkOptions();
     if (recover) {
       CaView.Recovery recovery =
@@ -134,40 +138,31 @@ final class CaCommand extends ClientCommand {
   }
 
   /** Prints each change in the progress, and then the new root certificate. */
-  private void follow(CaView first) throws InterruptedException {
+  private void follow(CaView first) {
     if (detach) {
       return;
     }
-    Reconnector reconnector = new Reconnector(invocation(), daemon());
-    reconnector.onConnected();
-    List<String> shown = List.of();
-    CaView ca = first;
-    while (true) {
-      List<String> lines = quiet ? List.of() : RotationProgress.lines(ca);
-      List<String> before = shown;
-      lines.stream().filter(line -> !before.contains(line)).forEach(this::println);
-      invocation().out().flush();
-      shown = lines;
-      if (RotationProgress.isDone(ca)) {
-        println(ca.certificate().strip());
-        return;
-      }
-      invocation().sleeper().sleep(POLL_INTERVAL);
-      ca = poll(reconnector);
-    }
+    show(first);
+    CaView rotated =
+        timeout
+            .waiter(invocation())
+            .await(Waiter.continuation("The rotation", "skep swarm ca"), _ -> check());
+    println(rotated.certificate().strip());
   }
 
-  private CaView poll(Reconnector reconnector) throws InterruptedException {
-    while (true) {
-      try {
-        CaView ca = daemon().get("/swarm/ca?fresh=true", CaView.class);
-        reconnector.onConnected();
-        return ca;
-      } catch (DaemonException failure) {
-        if (!reconnector.isRetryable(failure) || !reconnector.awaitNextAttempt()) {
-          throw failure;
-        }
-      }
-    }
+  private WaitStatus<CaView> check() {
+    CaView ca = clusterClient().get("/swarm/ca?fresh=true", CaView.class);
+    show(ca);
+    return RotationProgress.isDone(ca)
+        ? WaitStatus.done(ca)
+        : WaitStatus.pending(
+            "the root CA rotation has not finished\n"
+                + String.join("\n", RotationProgress.lines(ca)));
+  }
+
+  private void show(CaView ca) {
+    List<String> lines = quiet ? List.of() : RotationProgress.lines(ca);
+    lines.stream().filter(line -> !shown.contains(line)).forEach(this::println);
+    shown = lines;
   }
 }

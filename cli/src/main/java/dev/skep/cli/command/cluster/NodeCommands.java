@@ -23,8 +23,7 @@ import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
 import dev.skep.cli.command.service.TaskListCommand;
-import dev.skep.cli.progress.DrainWaiter;
-import dev.skep.cli.progress.PlainDisplay;
+import dev.skep.cli.progress.DrainCheck;
 import dev.skep.cli.text.NodePrettyPrinter;
 import java.util.ArrayList;
 import java.util.List;
@@ -169,7 +168,7 @@ public final class NodeCommands extends CommandGroup {
     private String node = "";
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
       if (!wait) {
         return update();
       }
@@ -179,10 +178,10 @@ public final class NodeCommands extends CommandGroup {
       if (dryRun) {
         throw CliException.usage("--wait and --dry-run cannot be used together");
       }
-      DrainWaiter waiter =
-          DrainWaiter.beforeDrain(daemon(), node, new PlainDisplay(invocation().out()));
+      DrainCheck check = DrainCheck.beforeDrain(clusterClient(), node, this::println);
       update();
-      return waitOptions.awaitDrain(invocation(), waiter, node);
+      waitOptions.awaitDrain(this, check, node);
+      return ok();
     }
 
     private int update() {
@@ -259,7 +258,7 @@ public final class NodeCommands extends CommandGroup {
       description = "Spread the tasks of all replicated services evenly across the nodes")
   static final class Rebalance extends RebalanceCommand {
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
       start("/rebalance");
       return awaitOutcomes();
     }

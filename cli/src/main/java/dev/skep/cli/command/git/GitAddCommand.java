@@ -142,7 +142,7 @@ final class GitAddCommand extends ClientCommand {
   @Mixin private GitCommands.SyncOptions options = new GitCommands.SyncOptions();
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     GitSourceView.CreateRequest request =
         new GitSourceView.CreateRequest(
             DocumentWriter.write("GitSource", Tree.of(name), Scalar.NULL_VALUE, spec()),

@@ -3,11 +3,10 @@ package dev.skep.cli.command.git;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
-import dev.skep.cli.command.base.DurationConverter;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -34,18 +33,12 @@ public final class GitCommands extends CommandGroup {
         description = "Exit without waiting for the sync")
     private boolean detach;
 
-    @Option(
-        names = "--timeout",
-        paramLabel = "DURATION",
-        converter = DurationConverter.class,
-        description = "Maximum time to wait, such as 30s or 2m (default: 10m)")
-    private Duration timeout = Duration.ofMinutes(10);
+    @Mixin private TimeoutOption timeout = new TimeoutOption("10m");
 
-    int await(ClientCommand command, String name, long generation, boolean awaitsDeployKey)
-        throws InterruptedException {
+    int await(ClientCommand command, String name, long generation, boolean awaitsDeployKey) {
       if (!detach) {
-        new SyncWaiter(command.invocation(), command.daemon(), name, timeout)
-            .awaitGeneration(generation, awaitsDeployKey);
+        SyncCheck.awaitGeneration(
+            command, timeout.waiter(command.invocation()), name, generation, awaitsDeployKey);
       }
       return ok();
     }
@@ -75,7 +68,7 @@ public final class GitCommands extends CommandGroup {
     private String name = "";
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
       Tree source =
           daemon().post(ForceOption.addTo(Listing.GIT_SOURCES.path(name) + "/sync", force));
       return options.await(this, name, source.at("generation").number(), false);

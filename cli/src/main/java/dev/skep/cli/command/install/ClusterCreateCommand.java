@@ -89,6 +89,7 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
       HostProvisioner provisioner =
           new HostProvisioner(
               invocation(),
+              options.steps(invocation()),
               hosts,
               files,
               preflight,

@@ -9,7 +9,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.DurationConverter;
+import dev.skep.cli.command.base.TimeoutOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -43,12 +43,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
   @Option(names = "--dry-run", description = "Only check the hosts and show the plan")
   private boolean dryRun;
 
-  @Option(
-      names = "--timeout",
-      paramLabel = "DURATION",
-      converter = DurationConverter.class,
-      description = "Maximum time for each node to become healthy (default: 3m)")
-  private Duration timeout = ConditionWaiter.DEFAULT_TIMEOUT;
+  @Mixin private TimeoutOption timeout = new TimeoutOption(ProvisioningSteps.DEFAULT_TIMEOUT);
 
   @Parameters(
       paramLabel = "NODE",
@@ -193,25 +188,25 @@ final class ClusterUpgradeCommand extends ClientCommand {
 
   private void upgrade(
       NodeView node, RemoteHost host, ReleaseFiles.Archive archive, String unlockKey) {
-    ConditionWaiter waiter = new ConditionWaiter(invocation(), timeout);
-    waiter.await(Duration.ZERO, () -> UpgradeRules.quorumProblem(node.id(), inventory.nodes()));
+    ProvisioningSteps steps = new ProvisioningSteps(invocation(), timeout.waiter(invocation()));
+    steps.await(Duration.ZERO, () -> UpgradeRules.quorumProblem(node.id(), inventory.nodes()));
     Set<String> healthy =
         services(HealthView.HEALTHY).map(ServiceView::id).collect(Collectors.toSet());
     // Without the announcement, a slow restart would make the cluster replace the node's tasks.
     String plannedRestart = "/nodes/" + DaemonClient.encode(node.id()) + "/planned-restart";
-    waiter.retry(() -> daemon().post(plannedRestart));
+    steps.retry(() -> daemon().post(plannedRestart));
     host.report("installing skep " + archive.version());
     // The host also unlocks the manager, so that a lost connection does not leave it locked.
     host.run("install_staged", archive.name(), UpgradeRules.isManager(node) ? unlockKey : "");
     // The cluster may still show the node's previous session, so ask the new process first.
-    waiter.await(
+    steps.await(
         Duration.ZERO,
         () ->
             host.daemonInfo()
                 .map(ClusterUpgradeCommand::startupProblem)
                 .orElse(
                     Optional.of("skepd does not respond; see 'journalctl -u skepd' on the host")));
-    waiter.await(
+    steps.await(
         STABLE_PERIOD,
         () ->
             inventory.nodes().stream()
@@ -225,7 +220,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
                         .map(service ->
                             "service %s became degraded: %s"
                                 .formatted(service.name(), service.health().message()))));
-    waiter.retry(() -> daemon().delete(plannedRestart));
+    steps.retry(() -> daemon().delete(plannedRestart));
     host.report("healthy");
   }
 

@@ -2,6 +2,7 @@ package dev.skep.cli.command.install;
 
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.text.NaturalOrder;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,7 +18,17 @@ final class HostProblems {
 
   private final Map<String, Set<String>> byHost = new TreeMap<>(NaturalOrder.ORDER);
 
-  synchronized void add(String host, String problem) {
+  private ExitCode exitCode = ExitCode.FAILED;
+
+  void add(String host, String problem) {
+    add(host, problem, ExitCode.FAILED);
+  }
+
+  /** Records a problem. A timeout or an outage determines the exit code, as in any other wait. */
+  synchronized void add(String host, String problem, ExitCode code) {
+    if (code == ExitCode.NOT_CONVERGED || code == ExitCode.UNREACHABLE) {
+      exitCode = code;
+    }
     byHost.computeIfAbsent(host, _ -> new LinkedHashSet<>()).add(problem);
   }
 
@@ -25,7 +36,9 @@ final class HostProblems {
   void attempt(String host, Runnable action) {
     try {
       action.run();
-    } catch (CliException | DaemonException e) {
+    } catch (CliException e) {
+      add(host, String.valueOf(e.getMessage()), e.code());
+    } catch (DaemonException e) {
       add(host, String.valueOf(e.getMessage()));
     }
   }
@@ -49,6 +62,6 @@ final class HostProblems {
     hostsByProblem.forEach((problem, hosts) ->
         message.append(
             "  " + String.join(", ", hosts) + ": " + problem.replace("\n", "\n    ") + "\n"));
-    throw CliException.failed(message + "Fix the cause, and then run the command again.");
+    throw new CliException(exitCode, message + "Fix the cause, and then run the command again.");
   }
 }

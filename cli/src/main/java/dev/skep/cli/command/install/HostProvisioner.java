@@ -8,8 +8,8 @@ import dev.skep.api.wire.rest.NetworkCheckView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ContextStore;
-import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.base.Waiter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,6 +31,7 @@ import java.util.stream.Stream;
  */
 record HostProvisioner(
     Invocation invocation,
+    ProvisioningSteps steps,
     RemoteHosts hosts,
     ReleaseFiles release,
     JoinPreflight preflight,
@@ -165,12 +166,11 @@ record HostProvisioner(
     host.report(step);
     List<String> arguments =
         Stream.concat(Stream.of("--advertise-addr", address(host)), options.stream()).toList();
-    ConditionWaiter waiter = new ConditionWaiter(invocation, ConditionWaiter.DEFAULT_TIMEOUT);
     try {
-      awaitJoin(() -> host.run(command, arguments), host::daemonInfo, waiter);
+      awaitJoin(() -> host.run(command, arguments), host::daemonInfo, steps);
     } catch (CliException e) {
       String login = host.facts().login();
-      hosts.problems().add(login, withSshCommands(String.valueOf(e.getMessage()), login));
+      hosts.problems().add(login, withSshCommands(String.valueOf(e.getMessage()), login), e.code());
     }
     hosts.problems().requireNone("skep is installed, but not all hosts have joined");
   }
@@ -192,19 +192,14 @@ record HostProvisioner(
    * one. The daemon continues to join in both cases, so this method then waits for the daemon.
    */
   static void awaitJoin(
-      Runnable command, Supplier<Optional<DaemonInfo>> daemon, ConditionWaiter waiter) {
+      Runnable command, Supplier<Optional<DaemonInfo>> daemon, ProvisioningSteps steps) {
     try {
       command.run();
     } catch (CliException failure) {
-      try {
-        waiter.await(Duration.ZERO, () -> joinProgress(daemon, failure));
-      } catch (CliException e) {
-        throw e.code() == ExitCode.NOT_CONVERGED
-            ? CliException.failed(
-                e.getMessage()
-                    + ". The join continues in the background; to cancel it, run 'skep swarm leave'")
-            : e;
-      }
+      steps.await(
+          Waiter.continuation("The join", "skep info") + " To cancel it, run 'skep swarm leave'.",
+          Duration.ZERO,
+          () -> joinProgress(daemon, failure));
     }
   }
 
@@ -230,33 +225,31 @@ record HostProvisioner(
   /** Waits until the hosts are healthy nodes and can exchange container traffic. */
   void verify(Supplier<List<NodeView>> nodes, Supplier<NetworkCheckView> networkCheck) {
     List<String> names = hosts.all().stream().map(host -> host.facts().hostname()).toList();
-    new ConditionWaiter(invocation, ConditionWaiter.DEFAULT_TIMEOUT)
-        .await(Duration.ZERO, () -> unavailability(names, nodes.get()));
+    steps.await(Duration.ZERO, () -> unavailability(names, nodes.get()));
     invocation.out().println("Testing the network between the nodes");
     invocation.out().flush();
     AtomicInteger tests = new AtomicInteger();
-    new ConditionWaiter(invocation, ConditionWaiter.DEFAULT_TIMEOUT)
-        .await(
-            Duration.ZERO,
-            () -> {
-              NetworkCheckView check = networkCheck.get();
-              // A node is skipped until it has tunnels, so its problems are not known yet.
-              for (NetworkCheckView.Finding skipped : check.skipped()) {
-                if (check.nodes() > 1 && names.containsAll(skipped.nodes())) {
-                  return Optional.of(skipped.nodes().getFirst() + ": " + skipped.message());
-                }
-              }
-              List<NetworkCheckView.Finding> findings =
-                  check.problems().stream()
-                      .filter(finding -> !Collections.disjoint(finding.nodes(), names))
-                      .toList();
-              if (tests.incrementAndGet() == MAX_NETWORK_TESTS) {
-                findings.forEach(
-                    finding -> hosts.problems().add(finding.nodes().getFirst(), finding.message()));
-                hosts.problems().requireNone("all hosts have joined, but the network test failed");
-              }
-              return findings.stream().map(NetworkCheckView.Finding::message).findFirst();
-            });
+    steps.await(
+        Duration.ZERO,
+        () -> {
+          NetworkCheckView check = networkCheck.get();
+          // A node is skipped until it has tunnels, so its problems are not known yet.
+          for (NetworkCheckView.Finding skipped : check.skipped()) {
+            if (check.nodes() > 1 && names.containsAll(skipped.nodes())) {
+              return Optional.of(skipped.nodes().getFirst() + ": " + skipped.message());
+            }
+          }
+          List<NetworkCheckView.Finding> findings =
+              check.problems().stream()
+                  .filter(finding -> !Collections.disjoint(finding.nodes(), names))
+                  .toList();
+          if (tests.incrementAndGet() == MAX_NETWORK_TESTS) {
+            findings.forEach(
+                finding -> hosts.problems().add(finding.nodes().getFirst(), finding.message()));
+            hosts.problems().requireNone("all hosts have joined, but the network test failed");
+          }
+          return findings.stream().map(NetworkCheckView.Finding::message).findFirst();
+        });
   }
 
   /** Returns why one of the hosts is not a healthy node, or empty if all of them are. */

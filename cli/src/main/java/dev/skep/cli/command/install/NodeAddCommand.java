@@ -53,7 +53,13 @@ public final class NodeAddCommand extends ClientCommand {
         }
       }
       HostProvisioner provisioner =
-          new HostProvisioner(invocation(), hosts, files, preflight, _ -> role.equals("manager"));
+          new HostProvisioner(
+              invocation(),
+              options.steps(invocation()),
+              hosts,
+              files,
+              preflight,
+              _ -> role.equals("manager"));
       provisioner.check(cluster.encryptNetworks());
       List<ServiceView> services = daemon().list("/services", ServiceView.class);
       preflight.hosts().stream()

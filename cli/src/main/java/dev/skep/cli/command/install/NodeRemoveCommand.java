@@ -13,8 +13,7 @@ import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
-import dev.skep.cli.progress.DrainWaiter;
-import dev.skep.cli.progress.PlainDisplay;
+import dev.skep.cli.progress.DrainCheck;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +62,7 @@ public final class NodeRemoveCommand extends ClientCommand {
   private final NodeInventory inventory = new NodeInventory(this);
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     if (uninstall && !drain) {
       throw CliException.usage("--uninstall requires --drain");
     }
@@ -90,7 +89,7 @@ public final class NodeRemoveCommand extends ClientCommand {
     return ok();
   }
 
-  private void retire(NodeView node) throws InterruptedException {
+  private void retire(NodeView node) {
     List<DaemonHost.Ssh> address =
         uninstall
             ? List.of(ssh == null ? inventory.sshAddress(node) : RemoteHost.parse(ssh))
@@ -98,11 +97,11 @@ public final class NodeRemoveCommand extends ClientCommand {
     try (RemoteHosts hosts = new RemoteHosts(address, invocation())) {
       check(node, hosts);
       drain(node);
-      ConditionWaiter waiter = new ConditionWaiter(invocation(), ConditionWaiter.DEFAULT_TIMEOUT);
+      ProvisioningSteps steps = new ProvisioningSteps(invocation(), waitOptions.waiter(this));
       if (node.manager() != null) {
         println(node.hostname() + ": demoting to a worker");
-        waiter.retry(() -> patch(node, "worker", ""));
-        waiter.await(
+        steps.retry(() -> patch(node, "worker", ""));
+        steps.await(
             Duration.ZERO,
             () ->
                 Optional.ofNullable(get(node.id()).manager())
@@ -113,7 +112,7 @@ public final class NodeRemoveCommand extends ClientCommand {
         host.run("purge");
       });
       hosts.problems().requireNone("the node is drained, but skep was not uninstalled");
-      waiter.retry(() -> {
+      steps.retry(() -> {
         if (inventory.nodes().stream().anyMatch(other -> other.id().equals(node.id()))) {
           delete(node.id(), true);
         }
@@ -155,13 +154,13 @@ public final class NodeRemoveCommand extends ClientCommand {
     problems.requireChecksPassed();
   }
 
-  private void drain(NodeView node) throws InterruptedException {
+  private void drain(NodeView node) {
     println(node.hostname() + ": draining");
-    DrainWaiter waiter =
-        DrainWaiter.beforeDrain(daemon(), node.id(), new PlainDisplay(invocation().out()));
+    DrainCheck check = DrainCheck.beforeDrain(clusterClient(), node.id(), this::println);
     printWarnings(patch(node, node.role(), ""));
-    waitOptions.awaitDrain(invocation(), waiter, node.hostname());
-    if (!force && waiter.hasStrandedTasks()) {
+    waitOptions.waiter(this).restartTimeout();
+    waitOptions.awaitDrain(this, check, node.hostname());
+    if (!force && !check.warnings().isEmpty()) {
       throw new CliException(
           ExitCode.NOT_CONVERGED,
           ("node %1$s was not removed, because some of its tasks cannot run elsewhere; add --force, or"

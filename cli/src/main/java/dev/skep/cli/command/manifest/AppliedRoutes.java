@@ -5,8 +5,10 @@ import dev.skep.api.wire.rest.RouteView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.base.Waiter;
+import dev.skep.cli.progress.WaitStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -16,23 +18,42 @@ public final class AppliedRoutes {
   /** Maximum time to wait for the routes after the services have converged. */
   private static final Duration PENDING_TIMEOUT = Duration.ofSeconds(20);
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-
   private AppliedRoutes() {}
 
   /**
    * Returns the routes. Sends no request if the files have no routes. A failed request is only a
    * warning, because the change was committed.
-   *
-   * @param wait whether to wait a short time for the routes that may still become ready
    */
   public static List<RouteView> fetch(
-      Invocation invocation,
-      DaemonClient daemon,
-      ManifestUpload upload,
-      ChangeReport changes,
-      boolean wait)
-      throws InterruptedException {
+      ClientCommand command, ManifestUpload upload, ChangeReport changes) {
+    try {
+      return list(command.daemon(), upload, changes);
+    } catch (DaemonException e) {
+      command.invocation().err().println("warning: cannot list the routes: " + e.getMessage());
+      return List.of();
+    }
+  }
+
+  /**
+   * Returns the routes after a short wait for those that may still become ready. See {@link
+   * Waiter#await} for failures.
+   */
+  public static List<RouteView> await(
+      ClientCommand command, Waiter waiter, ManifestUpload upload, ChangeReport changes) {
+    Instant deadline = command.now().plus(PENDING_TIMEOUT);
+    return waiter.await(
+        Waiter.continuation("The change was committed and", "skep route ls"),
+        now -> {
+          List<RouteView> routes = list(command.clusterClient(), upload, changes);
+          boolean mayWait = now.isBefore(deadline) && !waiter.isExpired(now);
+          return mayWait && routes.stream().anyMatch(AppliedRoutes::isStarting)
+              ? WaitStatus.pending("a route is not ready")
+              : WaitStatus.done(routes);
+        });
+  }
+
+  private static List<RouteView> list(
+      DaemonClient daemon, ManifestUpload upload, ChangeReport changes) {
     List<String> stacks = upload.stacksWithRoutes();
     if (stacks.isEmpty() || changes.dryRun()) {
       return List.of();
@@ -41,24 +62,9 @@ public final class AppliedRoutes {
         "/routes?change="
             + changes.revision()
             + (stacks.size() == 1 ? "&stack=" + DaemonClient.encode(stacks.getFirst()) : "");
-    Instant deadline = invocation.clock().instant().plus(PENDING_TIMEOUT);
-    try {
-      while (true) {
-        List<RouteView> routes =
-            daemon.list(path, RouteView.class).stream()
-                .filter(route -> stacks.contains(route.stack()))
-                .toList();
-        if (!wait
-            || routes.stream().noneMatch(AppliedRoutes::isStarting)
-            || !invocation.clock().instant().isBefore(deadline)) {
-          return routes;
-        }
-        invocation.sleeper().sleep(POLL_INTERVAL);
-      }
-    } catch (DaemonException e) {
-      invocation.err().println("warning: cannot list the routes: " + e.getMessage());
-      return List.of();
-    }
+    return daemon.list(path, RouteView.class).stream()
+        .filter(route -> stacks.contains(route.stack()))
+        .toList();
   }
 
   /** An application without a health check can be running before it opens its port. */

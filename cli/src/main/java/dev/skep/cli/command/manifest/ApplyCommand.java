@@ -10,6 +10,7 @@ import dev.skep.api.wire.rest.RouteView;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.text.RouteFormatter;
 import java.util.LinkedHashMap;
@@ -77,7 +78,7 @@ public final class ApplyCommand extends ClientCommand {
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     if (prune && noPrune) {
       throw CliException.usage("--prune and --no-prune cannot be used together");
     }
@@ -98,25 +99,26 @@ public final class ApplyCommand extends ClientCommand {
             upload.send(daemon(), dryRun, isApplySet ? prune : !noPrune, force),
             ChangeReport.class);
     print(ChangeFormatter.format(changes, dryRun));
-    int exitCode =
-        wait && !dryRun
-            ? waitOptions.awaitStacks(invocation(), daemon(), upload.stacks(), changes)
-            : ok();
+    if (wait && !dryRun) {
+      waitOptions.awaitStacks(this, upload.stacks(), changes);
+    }
     List<RouteView> routes = routes(upload, changes, wait);
     print(RouteFormatter.summary(routes));
     if (wait) {
       AppliedRoutes.requireNoneFailed(routes);
     }
-    return exitCode;
+    return ok();
   }
 
-  private List<RouteView> routes(ManifestUpload upload, ChangeReport changes, boolean awaitPending)
-      throws InterruptedException {
-    return AppliedRoutes.fetch(invocation(), daemon(), upload, changes, awaitPending);
+  private List<RouteView> routes(
+      ManifestUpload upload, ChangeReport changes, boolean awaitPending) {
+    return awaitPending
+        ? AppliedRoutes.await(this, waitOptions.waiter(this), upload, changes)
+        : AppliedRoutes.fetch(this, upload, changes);
   }
 
   /** Prints one JSON object, unless the daemon's response was lost and the outcome is unknown. */
-  private int applyWithJson(boolean pruned) throws InterruptedException {
+  private int applyWithJson(boolean pruned) {
     ManifestUpload upload;
     Tree report;
     try {
@@ -141,12 +143,14 @@ public final class ApplyCommand extends ClientCommand {
       return ok();
     }
     try {
-      waitOptions.withQuiet(true).awaitStacks(invocation(), daemon(), upload.stacks(), changes);
+      waitOptions.withQuiet(true).awaitStacks(this, upload.stacks(), changes);
     } catch (CliException e) {
-      printOutcome(
-          report,
-          waitOptions.failureOutcome(daemon(), upload.stacks(), changes),
-          String.valueOf(e.getMessage()));
+      if (e.code() == ExitCode.NOT_CONVERGED) {
+        printOutcome(
+            report,
+            waitOptions.failureOutcome(daemon(), upload.stacks(), changes),
+            String.valueOf(e.getMessage()));
+      }
       throw e;
     }
     List<RouteView> routes = routes(upload, changes, true);

@@ -6,37 +6,34 @@ import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.command.base.CliException;
-import dev.skep.cli.command.base.DurationConverter;
-import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.base.Invocation;
-import dev.skep.cli.progress.ConvergenceWaiter;
-import dev.skep.cli.progress.DrainWaiter;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.TimeoutOption;
+import dev.skep.cli.command.base.Waiter;
+import dev.skep.cli.progress.ConvergenceCheck;
+import dev.skep.cli.progress.DrainCheck;
 import dev.skep.cli.progress.ProgressDisplay;
 import dev.skep.cli.progress.ServiceProgress;
-import dev.skep.cli.text.FailureFormatter;
 import dev.skep.cli.text.NaturalOrder;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /** Options and logic for waiting until services have converged or a node is drained. */
 public final class WaitOptions {
   private static final String SERVICE = "service";
 
-  @Option(
-      names = "--timeout",
-      paramLabel = "DURATION",
-      converter = DurationConverter.class,
-      description = "Maximum time to wait, such as 30s or 2m (default: 5m)")
-  private Duration timeout = Duration.ofMinutes(5);
+  @Mixin private TimeoutOption timeout = new TimeoutOption("5m");
 
   private boolean quiet = false;
   private boolean timedOut;
+
+  /** Returns the command's waiter. */
+  public Waiter waiter(ClientCommand command) {
+    return timeout.waiter(command.invocation());
+  }
 
   /** Sets whether progress output is suppressed, and returns this object. */
   public WaitOptions withQuiet(boolean suppress) {
@@ -63,21 +60,17 @@ public final class WaitOptions {
     }
   }
 
-  /** Waits until the changed services have converged, and returns the exit code. */
-  public int awaitServices(
-      Invocation invocation, DaemonClient daemon, List<CommittedChange> changes)
-      throws InterruptedException {
-    return run(
-        invocation,
-        daemon,
+  /** Waits until the changed services have converged. See {@link Waiter#await} for failures. */
+  public void awaitServices(ClientCommand command, List<CommittedChange> changes) {
+    DaemonClient daemon = command.clusterClient();
+    String names = changes.stream().map(CommittedChange::name).collect(Collectors.joining(" "));
+    await(
+        command,
         changes.stream()
             .<Supplier<List<ServiceProgress>>>map(
                 change -> () -> List.of(fetchProgress(daemon, change)))
             .toList(),
-        "The change was committed and continues in the background; check its progress with 'skep"
-            + " service ps "
-            + String.join(" ", changes.stream().map(CommittedChange::name).toList())
-            + "'.");
+        continuation("The change", "skep service ps " + names));
   }
 
   private static ServiceProgress fetchProgress(DaemonClient daemon, CommittedChange change) {
@@ -104,33 +97,26 @@ public final class WaitOptions {
   }
 
   /**
-   * Waits until all services of the given stacks have converged, and returns the exit code.
+   * Waits until all services of the given stacks have converged. See {@link Waiter#await} for
+   * failures.
    *
    * @param report the changes that were applied to the stacks
    */
-  public int awaitStacks(
-      Invocation invocation, DaemonClient daemon, List<String> stacks, ChangeReport report)
-      throws InterruptedException {
+  public void awaitStacks(ClientCommand command, List<String> stacks, ChangeReport report) {
     if (stacks.isEmpty()) {
-      return ExitCode.OK.number();
+      return;
     }
-    String committed =
-        stacks.size() == 1
-            ? "The change to stack "
-                + stacks.getFirst()
-                + " was committed and continues in the background"
-            : "The changes to "
-                + stacks.size()
-                + " stacks were committed and continue in the background";
-    String stackArgument = stacks.size() == 1 ? stacks.getFirst() : "STACK";
-    return run(
-        invocation,
-        daemon,
+    DaemonClient daemon = command.clusterClient();
+    await(
+        command,
         stacks.stream()
             .<Supplier<List<ServiceProgress>>>map(
                 stack -> () -> fetchStackProgress(daemon, stack, report))
             .toList(),
-        committed + "; check the progress with 'skep stack ps " + stackArgument + "'.");
+        stacks.size() == 1
+            ? continuation(
+                "The change to stack " + stacks.getFirst(), "skep stack ps " + stacks.getFirst())
+            : continuation("The change to " + stacks.size() + " stacks", "skep stack ls"));
   }
 
   /** Returns why {@link #awaitStacks} failed: rolled-back, timed-out or failed. */
@@ -177,61 +163,39 @@ public final class WaitOptions {
     return List.copyOf(found.values());
   }
 
-  /** Waits until a node that is set to drain has no tasks left, and returns the exit code. */
-  public int awaitDrain(Invocation invocation, DrainWaiter waiter, String node)
-      throws InterruptedException {
-    String notice =
-        "The change was committed and continues in the background; check its progress with 'skep"
-            + " node ps "
-            + node
-            + "'.";
-    invocation.out().flush();
-    try (var _ = invocation.interrupts().register(() -> invocation.printNotice("\n" + notice))) {
-      DrainWaiter.Result result = waiter.run(timeout, invocation.clock(), invocation.sleeper());
-      result.warnings().forEach(warning -> invocation.err().println("warning: " + warning));
-      if (result.failure().isPresent()) {
-        throw new CliException(ExitCode.NOT_CONVERGED, result.failure().get());
-      }
-      invocation.out().println("Node " + node + " is drained.");
-      return ExitCode.OK.number();
+  /**
+   * Waits until a node that is set to drain has no tasks left. See {@link Waiter#await} for
+   * failures.
+   */
+  public void awaitDrain(ClientCommand command, DrainCheck check, String node) {
+    try {
+      waiter(command).await(continuation("The change", "skep node ps " + node), check);
+    } finally {
+      warn(command, check.warnings());
+    }
+    command.println("Node " + node + " is drained.");
+  }
+
+  private void await(
+      ClientCommand command, List<Supplier<List<ServiceProgress>>> pollers, String continuation) {
+    ProgressDisplay display =
+        quiet ? ProgressDisplay.quiet() : command.invocation().progressDisplay();
+    ConvergenceCheck check =
+        new ConvergenceCheck(pollers, display, command.clusterClient()::failureOf);
+    try {
+      waiter(command).await(continuation, check);
+    } finally {
+      display.close();
+      warn(command, check.warnings());
+      timedOut = check.isStillInProgress();
     }
   }
 
-  private int run(
-      Invocation invocation,
-      DaemonClient daemon,
-      List<Supplier<List<ServiceProgress>>> pollers,
-      String backgroundNotice)
-      throws InterruptedException {
-
-    invocation.out().flush();
-    try (var _ =
-        invocation.interrupts().register(() -> invocation.printNotice("\n" + backgroundNotice))) {
-      ProgressDisplay display = quiet ? ProgressDisplay.quiet() : invocation.progressDisplay();
-      ConvergenceWaiter waiter =
-          new ConvergenceWaiter(pollers, display, invocation.clock(), invocation.sleeper());
-      ConvergenceWaiter.Result result = waiter.run(timeout);
-      waiter.warnings().forEach(warning -> invocation.err().println("warning: " + warning));
-      timedOut =
-          result instanceof ConvergenceWaiter.Result.NotConverged(_, boolean inProgress)
-              && inProgress;
-      return switch (result) {
-        case ConvergenceWaiter.Result.Converged converged -> ExitCode.OK.number();
-        case ConvergenceWaiter.Result.NotConverged notConverged ->
-            throw new CliException(
-                ExitCode.NOT_CONVERGED,
-                notConverged.reason()
-                    + explain(daemon, waiter.failedTasks())
-                    + (notConverged.stillInProgress() ? "\n" + backgroundNotice : ""));
-      };
-    }
+  private static String continuation(String change, String command) {
+    return Waiter.continuation(change + " was committed and", command);
   }
 
-  /** Returns the cause of each task's failure, each preceded by a line break. */
-  private static String explain(DaemonClient daemon, List<TaskView> failed) {
-    return failed.stream()
-        .limit(FailureFormatter.MAX_FAILURES)
-        .map(task -> "\n" + FailureFormatter.format(task, daemon.failureOf(task)))
-        .collect(Collectors.joining());
+  private static void warn(ClientCommand command, List<String> warnings) {
+    warnings.forEach(warning -> command.invocation().printNotice("warning: " + warning));
   }
 }

@@ -5,12 +5,14 @@ import dev.skep.cli.client.EngineClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.manifests.swarmimport.ImportDirectory;
 import dev.skep.manifests.swarmimport.SwarmSnapshot;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Implements the {@code skep import} commands. */
@@ -58,6 +60,8 @@ public final class ImportCommands extends CommandGroup {
                 + " ${DEFAULT-VALUE})")
     private String helperImage = "busybox:latest";
 
+    @Mixin private TimeoutOption timeout = new TimeoutOption("2m");
+
     @Override
     public Integer call() {
       if (directory.equals(NO_OUTPUT) && !withSecrets) {
@@ -69,7 +73,7 @@ public final class ImportCommands extends CommandGroup {
       if (withSecrets) {
         snapshot =
             snapshot.withSecrets(
-                new SecretTransfer(swarm, daemon(), invocation().sleeper(), helperImage)
+                new SecretTransfer(swarm, daemon(), timeout.waiter(invocation()), helperImage)
                     .transfer(snapshot.secrets(), name -> println("secret " + name)));
       }
       if (!directory.equals(NO_OUTPUT)) {

@@ -7,8 +7,8 @@ import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.EngineClient;
 import dev.skep.cli.command.base.CliException;
-import dev.skep.cli.progress.ConvergenceWaiter;
-import java.time.Duration;
+import dev.skep.cli.command.base.Waiter;
+import dev.skep.cli.progress.WaitStatus;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -24,11 +24,7 @@ import java.util.stream.Collectors;
  *
  * @param helperImage the image of the temporary service
  */
-record SecretTransfer(
-    EngineClient swarm,
-    DaemonClient cluster,
-    ConvergenceWaiter.Sleeper sleeper,
-    String helperImage) {
+record SecretTransfer(EngineClient swarm, DaemonClient cluster, Waiter waiter, String helperImage) {
   private static final String SERVICE = "skep-import";
 
   /**
@@ -36,9 +32,6 @@ record SecretTransfer(
    * if this process dies before removing the service.
    */
   private static final String TASK_LIFETIME_SECONDS = "600";
-
-  private static final int MAX_POLLS = 1_200;
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   private static final Set<String> TERMINAL_STATES =
       Set.of("complete", "failed", "rejected", "shutdown", "orphaned", "remove");
@@ -135,35 +128,30 @@ record SecretTransfer(
   private String container(String service) {
     String filter =
         DaemonClient.encode(JsonWriter.compact(Tree.of(Map.of("service", stringArray(service)))));
-    String pendingReason = "";
-    for (int attempt = 0; attempt < MAX_POLLS; attempt++) {
-      for (Tree task : swarm.get("/tasks?filters=" + filter).items()) {
-        Tree status = task.at("Status");
-        if (status.at("State").text().equals("running")) {
-          return status.at("ContainerStatus").at("ContainerID").text();
-        } else if (TERMINAL_STATES.contains(status.at("State").text())) {
-          throw failed(status.at("Err").text());
-        }
-        pendingReason = status.at("Err").text();
-      }
-      try {
-        sleeper.sleep(POLL_INTERVAL);
-      } catch (InterruptedException e) {
-        throw failed("interrupted");
-      }
-    }
-    throw failed(
-        "timed out waiting for its task to start"
-            + (pendingReason.isEmpty() ? "" : ": " + pendingReason));
+    // Nothing continues after a timeout, because the caller removes the service.
+    return waiter.await("", _ -> check(swarm.get("/tasks?filters=" + filter).items()));
   }
 
-  private CliException failed(String reason) {
-    return CliException.failed(
-        "the helper service that reads the secrets failed: "
-            + reason
-            + "; check that the image "
-            + helperImage
-            + " exists and contains 'sleep' and 'cat', or specify another with --helper-image");
+  private WaitStatus<String> check(List<Tree> tasks) {
+    String error = "";
+    for (Tree task : tasks) {
+      Tree status = task.at("Status");
+      error = status.at("Err").text();
+      if (status.at("State").text().equals("running")) {
+        return WaitStatus.done(status.at("ContainerStatus").at("ContainerID").text());
+      } else if (TERMINAL_STATES.contains(status.at("State").text())) {
+        return WaitStatus.failed(explain("failed: " + error));
+      }
+    }
+    return WaitStatus.pending(explain("has not started" + (error.isEmpty() ? "" : ": " + error)));
+  }
+
+  private String explain(String problem) {
+    return "the helper service that reads the secrets "
+        + problem
+        + "; check that the image "
+        + helperImage
+        + " exists and contains 'sleep' and 'cat', or specify another with --helper-image";
   }
 
   private byte[] content(String container, String file) {
@@ -176,7 +164,7 @@ record SecretTransfer(
     byte[] content =
         swarm.readStdout("/exec/" + exec + "/start", Tree.of(Map.of("Detach", Tree.of(false))));
     if (swarm.get("/exec/" + exec + "/json").at("ExitCode").number() != 0) {
-      throw failed("cannot read a secret file");
+      throw CliException.failed(explain("failed: cannot read a secret file"));
     }
     return content;
   }

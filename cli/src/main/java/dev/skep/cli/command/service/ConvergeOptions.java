@@ -1,8 +1,7 @@
 package dev.skep.cli.command.service;
 
-import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.manifest.WaitOptions;
 import java.util.List;
 import picocli.CommandLine.Mixin;
@@ -34,11 +33,10 @@ final class ConvergeOptions {
   /**
    * Waits for the changes to converge unless {@code --detach} is set, and returns the exit code.
    */
-  int awaitConvergence(
-      Invocation invocation, DaemonClient daemon, List<WaitOptions.CommittedChange> changes)
-      throws InterruptedException {
-    return detach || changes.isEmpty()
-        ? ExitCode.OK.number()
-        : waitOptions.withQuiet(quiet).awaitServices(invocation, daemon, changes);
+  int awaitConvergence(ClientCommand command, List<WaitOptions.CommittedChange> changes) {
+    if (!detach && !changes.isEmpty()) {
+      waitOptions.withQuiet(quiet).awaitServices(command, changes);
+    }
+    return ExitCode.OK.number();
   }
 }

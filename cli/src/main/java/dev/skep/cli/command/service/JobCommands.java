@@ -4,16 +4,18 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.JobView.RunView;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
-import dev.skep.cli.command.base.StatusPoller;
+import dev.skep.cli.command.base.TimeoutOption;
+import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.logs.JobLogsCommand;
+import dev.skep.cli.progress.WaitStatus;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -60,48 +62,55 @@ public final class JobCommands extends CommandGroup {
     @Parameters(paramLabel = "JOB", description = "Name of the job")
     private String name = "";
 
-    @Option(names = "--wait", description = "Wait for the run, and exit with an error if it fails")
+    @Option(names = "--wait", description = "Wait for the run, and exit with code 3 if it fails")
     private boolean waits;
 
+    @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
+
+    private String reported = "";
+
     @Override
-    public Integer call() throws InterruptedException {
-      String path = Listing.JOBS.path(name);
+    public Integer call() {
       RunView run =
-          RecordMapper.read(daemon().post(path + "/run"), JobView.class).runs().getFirst();
-      String label = "run " + run.number() + " of job " + name;
-      println("Requested " + label + ".");
-      if (!waits) {
-        return ok();
+          RecordMapper.read(daemon().post(Listing.JOBS.path(name) + "/run"), JobView.class)
+              .runs()
+              .getFirst();
+      println("Requested " + label(run) + ".");
+      if (waits) {
+        timeout
+            .waiter(invocation())
+            .await(Waiter.continuation("The run", "skep job history " + name), _ -> check(run));
+        println("Run " + run.number() + " succeeded.");
       }
-      StatusPoller poller =
-          new StatusPoller(this, "The run continues. To follow it, run: skep job history " + name);
-      String reported = "";
-      while (run.finishedAt() == null) {
+      return ok();
+    }
+
+    private WaitStatus<RunView> check(RunView requested) {
+      JobView job = clusterClient().get(Listing.JOBS.path(name) + "?fresh=true", JobView.class);
+      RunView run =
+          job.runs().stream()
+              .filter(it -> it.number() == requested.number())
+              .findFirst()
+              .orElse(null);
+      if (run == null) {
+        return WaitStatus.failed(label(requested) + " is no longer in the history");
+      }
+      if (run.finishedAt() == null) {
         if (!run.message().isEmpty() && !run.message().equals(reported)) {
           reported = run.message();
           invocation().printNotice(reported);
         }
-        run = find(poller.next(path, JobView.class), run);
+        return WaitStatus.pending(label(run) + " is " + run.state());
       }
-      if (!run.state().equals("succeeded")) {
-        throw CliException.failed(
-            "%s failed: %s; see 'skep job logs %s --run %d'"
-                .formatted(label, run.message(), name, run.number()));
-      }
-      println("Run " + run.number() + " succeeded.");
-      return ok();
+      return run.state().equals("succeeded")
+          ? WaitStatus.done(run)
+          : WaitStatus.failed(
+              "%s failed: %s; see 'skep job logs %s --run %d'"
+                  .formatted(label(run), run.message(), name, run.number()));
     }
 
-    /** Returns the new status of a run. A manager that lags behind might not have the run yet. */
-    private RunView find(JobView job, RunView known) {
-      if (!job.runs().isEmpty() && job.runs().getLast().number() > known.number()) {
-        throw CliException.failed(
-            "run %d is no longer in the history of job %s".formatted(known.number(), name));
-      }
-      return job.runs().stream()
-          .filter(run -> run.number() == known.number())
-          .findFirst()
-          .orElse(known);
+    private String label(RunView run) {
+      return "run " + run.number() + " of job " + name;
     }
   }
 

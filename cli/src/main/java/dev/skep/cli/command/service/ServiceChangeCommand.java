@@ -53,11 +53,10 @@ abstract class ServiceChangeCommand extends ClientCommand {
   }
 
   /** Prints the warnings for a change and waits for the service to converge. */
-  protected int finish(DaemonClient daemon, String service, ChangeReport report)
-      throws InterruptedException {
+  protected int finish(DaemonClient daemon, String service, ChangeReport report) {
     ProblemFormatter.printWarnings(report, invocation().err());
     println(service);
     return convergeOptions.awaitConvergence(
-        invocation(), daemon, List.of(WaitOptions.CommittedChange.of(service, report)));
+        this, List.of(WaitOptions.CommittedChange.of(service, report)));
   }
 }

@@ -110,11 +110,11 @@ public final class ServiceCommands extends CommandGroup {
     private List<String> specifiers = new ArrayList<>();
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
       DaemonClient daemon = daemon();
       List<WaitOptions.CommittedChange> scaled = new ArrayList<>();
       int code = forEachArgument(specifiers, specifier -> scaled.add(scale(daemon, specifier)));
-      return Math.max(code, convergeOptions.awaitConvergence(invocation(), daemon, scaled));
+      return Math.max(code, convergeOptions.awaitConvergence(this, scaled));
     }
 
     private WaitOptions.CommittedChange scale(DaemonClient daemon, String specifier) {
@@ -159,7 +159,7 @@ public final class ServiceCommands extends CommandGroup {
     private String service = "";
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
       DaemonClient daemon = daemon();
       ChangeReport report =
           RecordMapper.read(
@@ -168,7 +168,7 @@ public final class ServiceCommands extends CommandGroup {
       ProblemFormatter.printWarnings(report, invocation().err());
       println(service);
       return convergeOptions.awaitConvergence(
-          invocation(), daemon, List.of(WaitOptions.CommittedChange.of(service, report)));
+          this, List.of(WaitOptions.CommittedChange.of(service, report)));
     }
   }
 
@@ -178,7 +178,7 @@ public final class ServiceCommands extends CommandGroup {
     private List<String> services = new ArrayList<>();
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
       int code =
           forEachArgument(services, name -> start(DaemonClient.servicePath(name) + "/rebalance"));
       return Math.max(code, awaitOutcomes());

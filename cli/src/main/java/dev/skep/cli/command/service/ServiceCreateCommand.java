@@ -43,7 +43,7 @@ final class ServiceCreateCommand extends ServiceChangeCommand {
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     Map<String, List<String>> flagValues = flags.specifiedFlags();
     List<String> variables =
         new EnvironmentResolver(invocation())

@@ -40,7 +40,7 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     Map<String, List<String>> flagValues = flags.specifiedFlags();
     flagValues.computeIfPresent(
         "env-add", (name, added) -> new EnvironmentResolver(invocation()).resolve(added));

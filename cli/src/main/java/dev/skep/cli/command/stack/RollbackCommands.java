@@ -50,7 +50,7 @@ public final class RollbackCommands extends CommandGroup {
     @Mixin private ForceOption force = new ForceOption();
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
       DaemonClient daemon = daemon();
       ChangeReport changes =
           daemon.post(
@@ -59,9 +59,10 @@ public final class RollbackCommands extends CommandGroup {
               ChangeReport.class);
       ProblemFormatter.printWarnings(changes, invocation().err());
       print(ChangeFormatter.format(changes, dryRun));
-      return wait && !dryRun
-          ? waitOptions.awaitStacks(invocation(), daemon, List.of(stack), changes)
-          : ok();
+      if (wait && !dryRun) {
+        waitOptions.awaitStacks(this, List.of(stack), changes);
+      }
+      return ok();
     }
   }
 }

@@ -79,7 +79,7 @@ final class StackDeployCommand extends ClientCommand {
   private String stack = "";
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     NameRules.validateObjectName(stack)
         .ifPresent(problem -> {
           throw CliException.usage("invalid stack: " + problem);
@@ -92,18 +92,18 @@ final class StackDeployCommand extends ClientCommand {
     ChangeReport changes =
         RecordMapper.read(upload.send(daemon, false, prune, force.isSet()), ChangeReport.class);
     changes.changes().forEach(change -> describe(change).ifPresent(this::println));
-    int exitCode =
+    if (!detach) {
+      waitOptions.withQuiet(quiet).awaitStacks(this, List.of(stack), changes);
+    }
+    List<RouteView> routes =
         detach
-            ? ok()
-            : waitOptions
-                .withQuiet(quiet)
-                .awaitStacks(invocation(), daemon, List.of(stack), changes);
-    List<RouteView> routes = AppliedRoutes.fetch(invocation(), daemon, upload, changes, !detach);
+            ? AppliedRoutes.fetch(this, upload, changes)
+            : AppliedRoutes.await(this, waitOptions.waiter(this), upload, changes);
     print(RouteFormatter.summary(routes));
     if (!detach) {
       AppliedRoutes.requireNoneFailed(routes);
     }
-    return exitCode;
+    return ok();
   }
 
   /**

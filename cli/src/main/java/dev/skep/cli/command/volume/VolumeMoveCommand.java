@@ -3,9 +3,12 @@ package dev.skep.cli.command.volume;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.StatusPoller;
+import dev.skep.cli.command.base.TimeoutOption;
+import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.progress.WaitStatus;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -28,6 +31,8 @@ final class VolumeMoveCommand extends ClientCommand {
   @Option(names = "--cancel", description = "Cancel the move in progress")
   private boolean cancel;
 
+  @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
+
   @Parameters(index = "0", paramLabel = "VOLUME", description = "Volume name")
   private String name = "";
 
@@ -38,8 +43,10 @@ final class VolumeMoveCommand extends ClientCommand {
       description = "Node that receives the volume")
   private String node = "";
 
+  private String phase = "";
+
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     if (cancel != node.isEmpty()) {
       throw CliException.usage("specify either the node that receives the volume or --cancel");
     }
@@ -60,9 +67,11 @@ final class VolumeMoveCommand extends ClientCommand {
     }
     println("Moving volume %s from %s to %s".formatted(name, volume.node(), move.node()));
     if (!detach) {
-      StatusPoller poller =
-          new StatusPoller(this, "The move continues. To follow it, repeat this command.");
-      VolumeView moved = awaitMove(poller, volume, move);
+      Waiter waiter = timeout.waiter(invocation());
+      report(move);
+      VolumeView moved =
+          waiter.await(Waiter.continuation("The move", "skep volume ls"), _ -> check(volume, move));
+      println("Moved volume %s to %s".formatted(name, move.node()));
       println(
           "The previous copy remains on %s. To delete it, run: skep volume rm --node %s %s"
               .formatted(volume.node(), volume.node(), name));
@@ -71,30 +80,35 @@ final class VolumeMoveCommand extends ClientCommand {
             ("The original copy on %s is unchanged. To overwrite it with the current data and"
                     + " move the service back, run: skep volume move --replace %s %s")
                 .formatted(volume.node(), name, volume.node());
-        new ServiceStartWaiter(invocation(), poller).await(moved, "moved", hint);
+        ServiceStartCheck start = new ServiceStartCheck(this, waiter, name, "moved", hint);
+        start.announce(moved);
+        start.await();
       }
     }
     return ok();
   }
 
-  private VolumeView awaitMove(StatusPoller poller, VolumeView initial, VolumeView.Move move)
-      throws InterruptedException {
-    VolumeView volume = initial;
-    String phase = "";
-    while (volume.move() != null && volume.move().nodeId().equals(move.nodeId())) {
-      if (!phase.equals(volume.move().phase())) {
-        phase = volume.move().phase();
-        println(phase.equals("stopping") ? "Stopping its tasks" : "Copying and verifying the data");
-      }
-      volume = poller.next(Listing.VOLUMES.path(name), VolumeView.class);
+  private WaitStatus<VolumeView> check(VolumeView initial, VolumeView.Move requested) {
+    VolumeView volume =
+        clusterClient().get(Listing.VOLUMES.path(name) + "?fresh=true", VolumeView.class);
+    VolumeView.Move move = volume.move();
+    if (move != null && move.nodeId().equals(requested.nodeId())) {
+      report(move);
+      return WaitStatus.pending("the move of volume %s is in phase '%s'".formatted(name, phase));
     }
-    if (!volume.nodeId().equals(move.nodeId())) {
-      String error = volume.moveError().isEmpty() ? "the move failed" : volume.moveError();
-      throw CliException.failed(
-          "%s\nThe move did not change volume %s on node %s. To list its copies, run: skep volume inspect --pretty %s"
-              .formatted(error, name, initial.node(), name));
+    if (volume.nodeId().equals(requested.nodeId())) {
+      return WaitStatus.done(volume);
     }
-    println("Moved volume %s to %s".formatted(name, move.node()));
-    return volume;
+    String error = volume.moveError().isEmpty() ? "the move failed" : volume.moveError();
+    return WaitStatus.failed(
+        "%s\nThe move did not change volume %s on node %s. To list its copies, run: skep volume inspect --pretty %s"
+            .formatted(error, name, initial.node(), name));
+  }
+
+  private void report(VolumeView.Move move) {
+    if (!phase.equals(move.phase())) {
+      phase = move.phase();
+      println(phase.equals("stopping") ? "Stopping its tasks" : "Copying and verifying the data");
+    }
   }
 }

@@ -2,14 +2,16 @@ package dev.skep.cli.command.volume;
 
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
-import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.StatusPoller;
+import dev.skep.cli.command.base.TimeoutOption;
+import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.BackupFormatter;
 import dev.skep.cli.text.DockerFormat;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -50,11 +52,15 @@ final class VolumeRestoreCommand extends ClientCommand {
   @Option(names = "--cancel", description = "Cancel the restore in progress")
   private boolean cancel;
 
+  @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
+
   @Parameters(paramLabel = "VOLUME", description = "Volume that receives the data")
   private String name = "";
 
+  private String phase = "";
+
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     String path = Listing.VOLUMES.path(name);
     if (cancel) {
       if (!(backup + snapshot + source + node).isEmpty()) {
@@ -76,41 +82,44 @@ final class VolumeRestoreCommand extends ClientCommand {
         "Restoring volume %s on %s from %s"
             .formatted(name, started.node(), BackupFormatter.line(started.snapshot(), now())));
     if (!detach) {
-      StatusPoller poller =
-          new StatusPoller(
-              this,
-              "The restore continues. To follow it, run: skep describe backup " + started.backup());
-      awaitRestore(poller, started);
+      Waiter waiter = timeout.waiter(invocation());
+      waiter.await(
+          Waiter.continuation("The restore", "skep describe backup " + started.backup()),
+          _ -> check(started));
       if (started.warnings().isEmpty()) {
         String hint = "To find another snapshot, run: skep backup snapshots " + started.backup();
-        new ServiceStartWaiter(invocation(), poller)
-            .await(poller.next(path, VolumeView.class), "restored", hint);
+        new ServiceStartCheck(this, waiter, name, "restored", hint).await();
       }
     }
     return ok();
   }
 
-  private void awaitRestore(StatusPoller poller, VolumeRestoreRequest.Started started)
-      throws InterruptedException {
-    String phase = "";
-    while (!phase.equals("succeeded")) {
-      BackupView.Restore restore =
-          poller.next(Listing.BACKUPS.path(started.backup()), BackupView.class).restores().stream()
-              .filter(it -> it.id().equals(started.id()))
-              .findFirst()
-              .orElseThrow(() ->
-                  CliException.failed(
-                      "the restore is no longer in the history of backup " + started.backup()));
-      if (!phase.equals(restore.phase())) {
-        phase = restore.phase();
-        switch (phase) {
-          case "downloading" -> println("Downloading and verifying the data");
-          case "stopping" -> println("Stopping its tasks");
-          case "switching" -> println("Switching to the restored data");
-          case "failed" -> throw CliException.failed(restore.message());
-          default -> println(DockerFormat.capitalize(restore.message()));
-        }
-      }
+  private WaitStatus<BackupView.Restore> check(VolumeRestoreRequest.Started started) {
+    String path = Listing.BACKUPS.path(started.backup()) + "?fresh=true";
+    BackupView.Restore restore =
+        clusterClient().get(path, BackupView.class).restores().stream()
+            .filter(it -> it.id().equals(started.id()))
+            .findFirst()
+            .orElse(null);
+    if (restore == null) {
+      return WaitStatus.failed(
+          "the restore is no longer in the history of backup " + started.backup());
     }
+    if (restore.phase().equals("failed")) {
+      return WaitStatus.failed(restore.message());
+    }
+    if (!phase.equals(restore.phase())) {
+      phase = restore.phase();
+      println(
+          switch (phase) {
+            case "downloading" -> "Downloading and verifying the data";
+            case "stopping" -> "Stopping its tasks";
+            case "switching" -> "Switching to the restored data";
+            default -> DockerFormat.capitalize(restore.message());
+          });
+    }
+    return phase.equals("succeeded")
+        ? WaitStatus.done(restore)
+        : WaitStatus.pending("the restore of volume %s is in phase '%s'".formatted(name, phase));
   }
 }

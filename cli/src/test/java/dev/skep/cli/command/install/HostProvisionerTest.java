@@ -8,6 +8,7 @@ import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.base.Waiter;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -99,7 +100,8 @@ class HostProvisionerTest {
           throw failure;
         },
         () -> Optional.of(statuses[Math.min(polls, statuses.length - 1)]),
-        new ConditionWaiter(invocation, Duration.ofSeconds(10)));
+        new ProvisioningSteps(
+            invocation, new Waiter(invocation, Optional.of(Duration.ofSeconds(10)))));
   }
 
   private static DaemonInfo info(String state, String error) {

@@ -165,9 +165,10 @@ class ImportCommandsTest {
         .json("POST /services/create", 201, "{\"ID\": \"r1\"}")
         .json("GET /tasks", 200, "[{\"Status\": {\"State\": \"pending\", \"Err\": \"no place\"}}]")
         .json("DELETE /services/r1", 200, "");
-    assertThat(importTo("made", "--with-secrets")).isEqualTo(1);
+    assertThat(importTo("made", "--with-secrets", "--timeout=0s")).isEqualTo(3);
     assertThat(err.toString(StandardCharsets.UTF_8))
-        .contains("timed out waiting for its task to start: no place");
+        .contains("timed out after 0 s", "has not started: no place");
+    assertThat(engine.requests()).contains("DELETE /services/r1");
   }
 
   @Test

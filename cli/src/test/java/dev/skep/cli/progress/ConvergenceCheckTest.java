@@ -2,17 +2,17 @@ package dev.skep.cli.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.wire.rest.TaskFailureView;
+import dev.skep.cli.command.base.SimulatedWaits;
 import dev.skep.cli.progress.ServiceProgress.Slot;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests waiting for several stacks concurrently. Each stack in these tests has one service. */
-class ConvergenceWaiterTest {
-  private static final Instant START = Instant.parse("2026-11-20T12:00:00Z");
+class ConvergenceCheckTest {
   private static final Slot RUNNING = slot("running", "", Slot.Blocker.NONE, Slot.Termination.NONE);
   private static final Slot STARTING =
       slot("starting", "", Slot.Blocker.NONE, Slot.Termination.NONE);
@@ -21,7 +21,7 @@ class ConvergenceWaiterTest {
   private static final Slot UNSCHEDULABLE =
       slot("pending", "no suitable node", Slot.Blocker.UNPLACED, Slot.Termination.NONE);
 
-  private Instant now = START;
+  private final SimulatedWaits waits = new SimulatedWaits();
 
   private static Slot slot(
       String state, String detail, Slot.Blocker blocker, Slot.Termination termination) {
@@ -50,8 +50,7 @@ class ConvergenceWaiterTest {
    * seconds.
    */
   private Supplier<List<ServiceProgress>> stack(String name, Slot first, int seconds, Slot then) {
-    return () ->
-        List.of(service(name, now.isBefore(START.plusSeconds(seconds)) ? first : then, false));
+    return () -> List.of(service(name, elapsed().toSeconds() < seconds ? first : then, false));
   }
 
   private Supplier<List<ServiceProgress>> stack(String name, Slot always) {
@@ -60,29 +59,31 @@ class ConvergenceWaiterTest {
 
   @SafeVarargs
   @SuppressWarnings("varargs") // List.of only copies the array.
-  private ConvergenceWaiter.Result wait(Supplier<List<ServiceProgress>>... stacks)
-      throws InterruptedException {
-    return new ConvergenceWaiter(
-            List.of(stacks),
-            ProgressDisplay.quiet(),
-            () -> now,
-            duration -> now = now.plus(duration))
-        .run(Duration.ofMinutes(5));
+  private String wait(Supplier<List<ServiceProgress>>... stacks) {
+    return waits.await(Duration.ofMinutes(5), check(List.of(stacks)));
   }
 
-  private static Stream<String> reasons(ConvergenceWaiter.Result result) {
-    return result instanceof ConvergenceWaiter.Result.NotConverged(String reason, boolean _)
-        ? reason.lines().map(line -> line.replaceAll(":.*; ", ": "))
-        : Stream.of();
+  private static ConvergenceCheck check(List<Supplier<List<ServiceProgress>>> stacks) {
+    return new ConvergenceCheck(
+        stacks,
+        ProgressDisplay.quiet(),
+        task -> new TaskFailureView(task.error(), "", List.of(), ""));
+  }
+
+  private static Stream<String> reasons(String error) {
+    return error
+        .lines()
+        .filter(line -> !line.equals(SimulatedWaits.CONTINUES))
+        .map(line -> line.replaceAll(": \\d out of.*; ", ": "));
   }
 
   private Duration elapsed() {
-    return Duration.between(START, now);
+    return waits.elapsed();
   }
 
   @Test
-  void reportsEveryStackThatCannotConverge() throws InterruptedException {
-    ConvergenceWaiter.Result result =
+  void reportsEveryStackThatCannotConverge() {
+    String result =
         wait(
             stack("a", FAILED),
             stack("b", STARTING, 30, RUNNING),
@@ -96,14 +97,14 @@ class ConvergenceWaiterTest {
   }
 
   @Test
-  void convergesWhenSlowestStackIsStable() throws InterruptedException {
+  void convergesWhenSlowestStackIsStable() {
     assertThat(wait(stack("a", STARTING, 20, RUNNING), stack("b", STARTING, 10, RUNNING)))
-        .isEqualTo(new ConvergenceWaiter.Result.Converged());
+        .isEmpty();
     assertThat(elapsed()).isBetween(Duration.ofSeconds(25), Duration.ofSeconds(26));
   }
 
   @Test
-  void unschedulableStacksTimeOutTogether() throws InterruptedException {
+  void unschedulableStacksTimeOutTogether() {
     assertThat(
             reasons(
                 wait(
@@ -112,11 +113,11 @@ class ConvergenceWaiterTest {
                     stack("c", UNSCHEDULABLE))))
         .hasSize(3);
     assertThat(elapsed())
-        .isBetween(StabilityTracker.IDLE_TIMEOUT, StabilityTracker.IDLE_TIMEOUT.plusMillis(300));
+        .isBetween(StabilityTracker.IDLE_TIMEOUT, StabilityTracker.IDLE_TIMEOUT.plusMillis(400));
   }
 
   @Test
-  void waitsLongerWhileTaskInAnotherStackIsStopping() throws InterruptedException {
+  void waitsLongerWhileTaskInAnotherStackIsStopping() {
     Supplier<List<ServiceProgress>> stoppingStack =
         () -> List.of(service("a", UNSCHEDULABLE, true));
     assertThat(reasons(wait(stoppingStack, stack("b", UNSCHEDULABLE, 60, RUNNING))))
@@ -124,15 +125,15 @@ class ConvergenceWaiterTest {
   }
 
   @Test
-  void reportsEachUnconvergedStackOnTimeout() throws InterruptedException {
+  void reportsEachUnconvergedStackOnTimeout() {
     assertThat(reasons(wait(stack("a", STARTING), stack("b", RUNNING), stack("c", STARTING))))
         .containsExactly(
-            "service a did not converge within 300 s: 1/1 is starting",
-            "service c did not converge within 300 s: 1/1 is starting");
+            "timed out after 300 s: service a has not converged: 1/1 is starting",
+            "service c has not converged: 1/1 is starting");
   }
 
   @Test
-  void warnsAboutPortThatSomeNodesCannotOpen() throws InterruptedException {
+  void warnsAboutPortThatSomeNodesCannotOpen() {
     String conflict = "port 80/tcp is unavailable on node-2 because another process is using it";
     ServiceProgress web =
         new ServiceProgress(
@@ -147,10 +148,8 @@ class ConvergenceWaiterTest {
             "",
             ServiceProgress.ChangeOutcome.OPEN,
             List.of());
-    ConvergenceWaiter waiter =
-        new ConvergenceWaiter(
-            List.of(() -> List.of(web)), ProgressDisplay.quiet(), () -> now, _ -> {});
-    assertThat(waiter.run(Duration.ZERO)).isEqualTo(new ConvergenceWaiter.Result.Converged());
-    assertThat(waiter.warnings()).containsExactly("service web: " + conflict);
+    ConvergenceCheck check = check(List.of(() -> List.of(web)));
+    assertThat(waits.await(Duration.ZERO, check)).isEmpty();
+    assertThat(check.warnings()).containsExactly("service web: " + conflict);
   }
 }

@@ -6,106 +6,86 @@ import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.text.NaturalOrder;
-import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/** Polls a drained node until its tasks have stopped and their replacements have started. */
-public final class DrainWaiter {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-
+/**
+ * Checks whether the tasks of a drained node have stopped and their replacements have started. Its
+ * result is the node as it was last seen.
+ */
+public final class DrainCheck implements WaitCheck<NodeView> {
   private final DaemonClient daemon;
   private final String node;
-  private final ProgressDisplay display;
+  private final Consumer<String> output;
 
   /** The tasks that have been seen on the node, by ID. */
   private final Map<String, TaskView> tasks = new HashMap<>();
 
   private List<DrainProgress> progress = List.of();
+  private @Nullable Instant lastChange;
 
-  /**
-   * The result of waiting.
-   *
-   * @param failure why the node is not drained, or empty if it is
-   * @param warnings one line for each task whose replacement cannot run
-   */
-  public record Result(Optional<String> failure, List<String> warnings) {}
-
-  private DrainWaiter(DaemonClient daemon, String node, ProgressDisplay display) {
+  private DrainCheck(DaemonClient daemon, String node, Consumer<String> output) {
     this.daemon = daemon;
     this.node = node;
-    this.display = display;
+    this.output = output;
   }
 
   /**
-   * Creates a waiter and records the node's tasks. Call this before the node is drained, so that
+   * Creates a check and records the node's tasks. Call this before the node is drained, so that
    * tasks that stop immediately are followed as well.
    *
    * @param node the hostname, ID or unique ID prefix of the node
+   * @param output receives a line for each step of a task's move
    * @throws DaemonException if the node does not exist or the daemon is unreachable
    */
-  public static DrainWaiter beforeDrain(DaemonClient daemon, String node, ProgressDisplay display) {
-    DrainWaiter waiter = new DrainWaiter(daemon, node, display);
-    waiter.recordTasks();
-    return waiter;
+  public static DrainCheck beforeDrain(DaemonClient daemon, String node, Consumer<String> output) {
+    DrainCheck check = new DrainCheck(daemon, node, output);
+    check.recordTasks();
+    return check;
   }
 
-  /**
-   * Waits until the node is drained, the drain is blocked or canceled, or the timeout expires.
-   *
-   * @throws DaemonException if the daemon rejects a request or is still unreachable at the timeout
-   */
-  public Result run(Duration timeout, InstantSource clock, ConvergenceWaiter.Sleeper sleeper)
-      throws InterruptedException {
-    Instant deadline = clock.instant().plus(timeout);
-    Instant lastChange = clock.instant();
-    while (true) {
-      Instant now = clock.instant();
-      List<DrainProgress> previous = progress;
-      try {
-        if (!poll()) {
-          return failure("is no longer set to drain");
-        }
-        lastChange = progress.equals(previous) ? lastChange : now;
-        if (progress.stream().allMatch(DrainProgress::isFinished)) {
-          return new Result(Optional.empty(), lines(DrainProgress.State.STRANDED));
-        }
-        if (isBlocked() && !now.isBefore(lastChange.plus(StabilityTracker.IDLE_TIMEOUT))) {
-          return failure("cannot be drained until the replacements of its tasks are scheduled");
-        }
-        if (now.isAfter(deadline)) {
-          return failure("was not drained within " + timeout.toSeconds() + " s");
-        }
-      } catch (DaemonException e) {
-        if (!e.isTransient() || now.isAfter(deadline)) {
-          throw e;
-        }
-        display.showNotice(e.getMessage() + " (retrying)");
-      }
-      sleeper.sleep(POLL_INTERVAL);
-    }
-  }
-
-  /** Returns whether a task has stopped and its replacement cannot run, as of the last poll. */
-  public boolean hasStrandedTasks() {
-    return !lines(DrainProgress.State.STRANDED).isEmpty();
-  }
-
-  /** Fetches and shows the progress. Returns false if the node is no longer set to drain. */
-  private boolean poll() {
+  @Override
+  public WaitStatus<NodeView> poll(Instant now) {
     NodeView view =
         daemon
             .get("/nodes/" + DaemonClient.encode(node) + "?fresh=true", NodeView.Detail.class)
             .node();
     if (!view.availability().equals("drain")) {
-      return false;
+      return WaitStatus.failed(describe("is no longer set to drain"));
     }
+    List<DrainProgress> previous = progress;
+    update(view);
+    if (lastChange == null || !progress.equals(previous)) {
+      lastChange = now;
+    }
+    if (progress.stream().allMatch(DrainProgress::isFinished)) {
+      return WaitStatus.done(view);
+    }
+    if (isBlocked() && !now.isBefore(lastChange.plus(StabilityTracker.IDLE_TIMEOUT))) {
+      return new WaitStatus.Failed<>(
+          describe("cannot be drained until the replacements of its tasks are scheduled"), true);
+    }
+    return WaitStatus.pending(describe("is not drained yet"));
+  }
+
+  @Override
+  public void onOutage() {
+    lastChange = null;
+  }
+
+  /** Returns a line for each stopped task whose replacement cannot run, as of the last poll. */
+  public List<String> warnings() {
+    return lines(DrainProgress.State.STRANDED);
+  }
+
+  /** Fetches the progress, and prints what has changed. */
+  private void update(NodeView view) {
     recordTasks();
     Map<String, List<TaskView>> byService = new HashMap<>();
     List<DrainProgress> current =
@@ -120,9 +100,8 @@ public final class DrainWaiter {
             .toList();
     current.stream()
         .filter(task -> !progress.contains(task))
-        .forEach(task -> display.showNotice(task.line()));
+        .forEach(task -> output.accept(task.line()));
     progress = current;
-    return true;
   }
 
   private void recordTasks() {
@@ -155,7 +134,7 @@ public final class DrainWaiter {
         .toList();
   }
 
-  private Result failure(String problem) {
+  private String describe(String problem) {
     String remaining =
         progress.stream()
             .filter(task -> !task.isFinished())
@@ -166,8 +145,6 @@ public final class DrainWaiter {
             ? "\nMake a suitable node available, or allow the tasks to stop first with 'skep"
                 + " service update --update-order stop-first SERVICE'."
             : "";
-    return new Result(
-        Optional.of("node " + node + " " + problem + remaining + hint),
-        lines(DrainProgress.State.STRANDED));
+    return "node " + node + " " + problem + remaining + hint;
   }
 }

@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.ScriptedDaemon;
-import java.io.ByteArrayOutputStream;
+import dev.skep.cli.command.base.SimulatedWaits;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -19,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class DrainWaiterTest {
+class DrainCheckTest {
   private static final String RUNNING = task(1, "a", "running", "running", "");
   private static final String STOPPING = task(1, "a", "shutdown", "running", "");
   private static final String STOPPED = task(1, "a", "shutdown", "shutdown", "");
@@ -29,8 +27,9 @@ class DrainWaiterTest {
 
   @TempDir private Path directory;
   private ScriptedDaemon daemon;
-  private final ByteArrayOutputStream out = new ByteArrayOutputStream();
-  private Instant now = Instant.EPOCH;
+  private final SimulatedWaits waits = new SimulatedWaits();
+  private final List<String> lines = new ArrayList<>();
+  private List<String> warnings = List.of();
 
   @BeforeEach
   void start() throws IOException {
@@ -59,38 +58,37 @@ class DrainWaiterTest {
         "{\"node\":{\"availability\":\"%s\",\"state\":\"%s\"}}".formatted(availability, state));
   }
 
-  /** Waits for the drain. Each poll sees the next list of tasks, and the last list is repeated. */
-  private DrainWaiter.Result await(String... polls) throws InterruptedException {
+  /**
+   * Waits for the drain, and returns the error message. Each poll sees the next list of tasks, and
+   * the last list is repeated.
+   */
+  private String await(String... polls) {
     Deque<String> remaining = new ArrayDeque<>(List.of(polls));
-    Runnable advance =
-        () -> {
-          if (!remaining.isEmpty()) {
-            daemon.json("GET /services/s/tasks", 200, "[" + remaining.remove() + "]");
-          }
-        };
-    advance.run();
-    ProgressDisplay display = new PlainDisplay(new PrintStream(out, true, StandardCharsets.UTF_8));
-    return DrainWaiter.beforeDrain(new DaemonClient(daemon.socket()), "a", display)
-        .run(
-            Duration.ofMinutes(1),
-            () -> now,
-            _ -> {
-              now = now.plusSeconds(5);
-              advance.run();
+    DrainCheck check = DrainCheck.beforeDrain(new DaemonClient(daemon.socket()), "a", lines::add);
+    String error =
+        waits.await(
+            Duration.ofSeconds(20),
+            now -> {
+              if (!remaining.isEmpty()) {
+                daemon.json("GET /services/s/tasks", 200, "[" + remaining.remove() + "]");
+              }
+              return check.poll(now);
             });
+    warnings = check.warnings();
+    return error;
   }
 
   @Test
-  void reportsEachStepOfStartFirstMoveOnce() throws InterruptedException {
-    DrainWaiter.Result result =
+  void reportsEachStepOfStartFirstMoveOnce() {
+    String error =
         await(
             RUNNING,
             RUNNING + "," + STARTING,
             RUNNING + "," + STARTING,
             STOPPING + "," + MOVED,
             STOPPED + "," + MOVED);
-    assertThat(result.failure()).isEmpty();
-    assertThat(out.toString(StandardCharsets.UTF_8).lines())
+    assertThat(error).isEmpty();
+    assertThat(lines)
         .containsExactly(
             "web.1: waiting to be moved",
             "web.1: still running; its replacement is starting on b",
@@ -99,38 +97,39 @@ class DrainWaiterTest {
   }
 
   @Test
-  void failsBeforeTimeoutIfUnschedulableReplacementBlocksDrain() throws InterruptedException {
-    assertThat(await(RUNNING + "," + PENDING).failure().orElseThrow())
+  void failsBeforeTimeoutIfUnschedulableReplacementBlocksDrain() {
+    assertThat(await(RUNNING + "," + PENDING))
         .startsWith("node a cannot be drained")
         .contains("web.1: still running; its replacement is pending: no suitable node")
         .contains("--update-order stop-first");
-    assertThat(now).isEqualTo(Instant.EPOCH.plus(StabilityTracker.IDLE_TIMEOUT));
+    assertThat(waits.elapsed())
+        .isBetween(StabilityTracker.IDLE_TIMEOUT, StabilityTracker.IDLE_TIMEOUT.plusMillis(300));
   }
 
   @Test
-  void warnsIfStoppedTaskHasUnschedulableReplacement() throws InterruptedException {
-    DrainWaiter.Result result = await(STOPPED + "," + PENDING);
-    assertThat(result.failure()).isEmpty();
-    assertThat(result.warnings())
+  void warnsIfStoppedTaskHasUnschedulableReplacement() {
+    String error = await(STOPPED + "," + PENDING);
+    assertThat(error).isEmpty();
+    assertThat(warnings)
         .containsExactly("web.1: stopped; its replacement is pending: no suitable node");
   }
 
   @Test
-  void waitsForReplacementOfStoppedTaskUntilTimeout() throws InterruptedException {
-    assertThat(await(STOPPED + "," + STARTING).failure())
+  void waitsForReplacementOfStoppedTaskUntilTimeout() {
+    assertThat(await(STOPPED + "," + STARTING))
         .contains(
-            "node a was not drained within 60 s\n  web.1: stopped; its replacement is starting on b");
+            "timed out after 20 s: node a is not drained yet\n  web.1: stopped; its replacement is starting on b");
   }
 
   @Test
-  void doesNotWaitForReportsFromDownNode() throws InterruptedException {
+  void doesNotWaitForReportsFromDownNode() {
     setNode("drain", "down");
-    assertThat(await(STOPPING + "," + MOVED).failure()).isEmpty();
+    assertThat(await(STOPPING + "," + MOVED)).isEmpty();
   }
 
   @Test
-  void failsIfNodeIsReactivated() throws InterruptedException {
+  void failsIfNodeIsReactivated() {
     setNode("active", "ready");
-    assertThat(await(RUNNING).failure()).contains("node a is no longer set to drain");
+    assertThat(await(RUNNING)).contains("node a is no longer set to drain");
   }
 }

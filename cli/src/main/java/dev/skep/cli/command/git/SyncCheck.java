@@ -4,15 +4,15 @@ import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
-import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.progress.WaitCheck;
+import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.GitSourceFormatter;
 import dev.skep.cli.text.HealthFormatter;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -21,21 +21,33 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Polls a Git source until a sync has a final outcome, and prints its progress. */
-public final class SyncWaiter {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-
-  private final Invocation invocation;
-  private final DaemonClient daemon;
+/** Checks whether a sync of a Git source has a final outcome, and prints its progress. */
+public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
+  private final ClientCommand command;
   private final String name;
-  private final Duration timeout;
+  private final Function<GitSourceView, Optional<GitSourceView.Sync>> selector;
+  private final ExitCode ifRejected;
+  private final String ifMissing;
   private final Set<String> printed = new HashSet<>();
 
-  public SyncWaiter(Invocation invocation, DaemonClient daemon, String name, Duration timeout) {
-    this.invocation = invocation;
-    this.daemon = daemon;
+  /**
+   * Creates a check.
+   *
+   * @param selector returns the awaited sync, or empty if it has not started
+   * @param ifRejected the exit code if the commit was not applied
+   * @param ifMissing the explanation of a timeout before the sync has started
+   */
+  private SyncCheck(
+      ClientCommand command,
+      String name,
+      Function<GitSourceView, Optional<GitSourceView.Sync>> selector,
+      ExitCode ifRejected,
+      String ifMissing) {
+    this.command = command;
     this.name = name;
-    this.timeout = timeout;
+    this.selector = selector;
+    this.ifRejected = ifRejected;
+    this.ifMissing = ifMissing;
   }
 
   /**
@@ -44,8 +56,9 @@ public final class SyncWaiter {
    * @param awaitsDeployKey whether to keep waiting while the server rejects the source's key
    * @throws CliException if the commit was not applied or did not converge
    */
-  void awaitGeneration(long generation, boolean awaitsDeployKey) throws InterruptedException {
-    await(
+  static void awaitGeneration(
+      ClientCommand command, Waiter waiter, String name, long generation, boolean awaitsDeployKey) {
+    Function<GitSourceView, Optional<GitSourceView.Sync>> selector =
         source -> {
           Optional<GitSourceView.Sync> sync =
               source.syncs().stream().filter(it -> it.generation() >= generation).findFirst();
@@ -61,9 +74,8 @@ public final class SyncWaiter {
                         .formatted(name));
           }
           return sync;
-        },
-        ExitCode.FAILED,
-        "");
+        };
+    new SyncCheck(command, name, selector, ExitCode.FAILED, "").await(waiter);
   }
 
   /**
@@ -72,8 +84,8 @@ public final class SyncWaiter {
    * @param commit a commit ID or a prefix of one
    * @throws CliException with {@link ExitCode#NOT_CONVERGED} if it did not
    */
-  public void awaitCommit(String commit) throws InterruptedException {
-    await(
+  public static void awaitCommit(ClientCommand command, Waiter waiter, String name, String commit) {
+    Function<GitSourceView, Optional<GitSourceView.Sync>> selector =
         source ->
             source.syncs().stream()
                 .filter(sync -> sync.commit().startsWith(commit))
@@ -81,49 +93,38 @@ public final class SyncWaiter {
                 // A requested sync is about to replace the outcome of the latest commit.
                 .filter(sync ->
                     sync.generation() == source.generation()
-                        || !sync.equals(source.syncs().getFirst())),
-        ExitCode.NOT_CONVERGED,
+                        || !sync.equals(source.syncs().getFirst()));
+    String ifMissing =
         "\nCommit "
             + commit
-            + " was not synced. A commit is skipped if a newer one is pushed before the next poll.");
+            + " was not synced. A commit is skipped if a newer one is pushed before the next poll.";
+    new SyncCheck(command, name, selector, ExitCode.NOT_CONVERGED, ifMissing).await(waiter);
   }
 
-  private void await(
-      Function<GitSourceView, Optional<GitSourceView.Sync>> selector,
-      ExitCode ifRejected,
-      String ifMissing)
-      throws InterruptedException {
-    Instant deadline = invocation.clock().instant().plus(timeout);
-    while (true) {
-      boolean expired = !invocation.clock().instant().isBefore(deadline);
-      try {
-        GitSourceView source =
-            daemon.get(Listing.GIT_SOURCES.path(name) + "?fresh=true", GitSourceView.class);
-        Optional<GitSourceView.Sync> sync = selector.apply(source);
-        if (sync.isPresent() && hasConverged(sync.get(), ifRejected)) {
-          return;
-        } else if (expired) {
-          throw new CliException(
-              ExitCode.NOT_CONVERGED,
-              "timed out after %d s: Git source %s is %s%s"
-                  .formatted(
-                      timeout.toSeconds(),
-                      name,
-                      HealthFormatter.line(source.health()),
-                      sync.isEmpty() ? ifMissing : ""));
-        } else if (!source.health().is(HealthView.HEALTHY)) {
-          printOnce(source.health().message());
-        }
-      } catch (DaemonException e) {
-        if (!e.isTransient() || expired) {
-          throw e;
-        }
-      }
-      invocation.sleeper().sleep(POLL_INTERVAL);
+  private void await(Waiter waiter) {
+    waiter.await(Waiter.continuation("The sync", "skep describe gitsource " + name), this);
+  }
+
+  @Override
+  public WaitStatus<GitSourceView.Sync> poll(Instant now) {
+    GitSourceView source =
+        command
+            .clusterClient()
+            .get(Listing.GIT_SOURCES.path(name) + "?fresh=true", GitSourceView.class);
+    Optional<GitSourceView.Sync> sync = selector.apply(source);
+    if (sync.isPresent() && hasConverged(sync.get())) {
+      return WaitStatus.done(sync.get());
     }
+    if (!source.health().is(HealthView.HEALTHY)) {
+      printOnce(source.health().message());
+    }
+    return WaitStatus.pending(
+        "Git source %s is %s%s"
+            .formatted(
+                name, HealthFormatter.line(source.health()), sync.isEmpty() ? ifMissing : ""));
   }
 
-  private boolean hasConverged(GitSourceView.Sync sync, ExitCode ifRejected) {
+  private boolean hasConverged(GitSourceView.Sync sync) {
     printOnce(GitSourceFormatter.details(sync));
     GitSync.Outcome outcome =
         Arrays.stream(GitSync.Outcome.values())
@@ -143,8 +144,7 @@ public final class SyncWaiter {
 
   private void printOnce(String text) {
     if (printed.add(text)) {
-      invocation.out().println(text);
-      invocation.out().flush();
+      command.println(text);
     }
   }
 }
