@@ -2653,6 +2653,7 @@ components:
             - rate-limited
             - too-large
             - not-manager
+            - manager-unavailable
             - loading
             - locked
             - membership
@@ -2856,6 +2857,45 @@ components:
           type: string
           format: date-time
           description: The time at which the condition began, as far as the cluster has a record of it.
+    ReasonView:
+      description: >-
+        The reason why an object is waiting or an operation has failed. The codes are listed in
+        docs/reference/reasons.md. Clients must accept codes that they do not know.
+      type: object
+      required: [code, message, arguments, causes, remedies]
+      properties:
+        code:
+          type: string
+          description: The CamelCase code, for example `VolumeNodeDown`.
+        message:
+          type: string
+          description: The human-readable message, including the causes. Its wording can change.
+        arguments:
+          type: object
+          additionalProperties: { type: string }
+          description: The values of the code's parameters. Empty values are omitted.
+        causes:
+          type: array
+          items: { $ref: "#/components/schemas/ReasonView" }
+          description: The reasons that led to this one, most important first.
+        remedies:
+          type: array
+          items: { $ref: "#/components/schemas/ReasonViewRemedy" }
+          description: The remedies of this reason and its causes. Those that can lose data come last.
+    ReasonViewRemedy:
+      description: A command that a user can run to resolve a reason.
+      type: object
+      required: [command, description, losesData]
+      properties:
+        command:
+          type: string
+          description: The command line. An uppercase word such as `NODE` stands for a value that the user chooses.
+        description:
+          type: string
+          description: The effect of the command.
+        losesData:
+          type: boolean
+          description: Whether the command can lose or abandon data.
     StatusView:
       description: A summary of the cluster's health.
       type: object
@@ -3800,6 +3840,11 @@ components:
         waitingOn:
           type: string
           description: The reason why the service is not progressing, or empty if there is none.
+        waitReason:
+          oneOf:
+            - $ref: "#/components/schemas/ReasonView"
+            - type: "null"
+          description: The code, arguments and remedies of `waitingOn`, or null if that is empty.
         update:
           oneOf:
             - $ref: "#/components/schemas/ServiceViewUpdate"
@@ -3851,6 +3896,11 @@ components:
         replacesTasks:
           type: boolean
           description: Whether the change requires replacing tasks; if false, tasks of any revision satisfy it.
+        reason:
+          oneOf:
+            - $ref: "#/components/schemas/ReasonView"
+            - type: "null"
+          description: The reason for the failure if the state is `paused` or `failed`; otherwise null.
     ServiceViewDetail:
       description: A service together with its spec.
       type: object
@@ -3910,6 +3960,11 @@ components:
         message:
           type: string
           description: A status message, for example `update completed`.
+        reason:
+          oneOf:
+            - $ref: "#/components/schemas/ReasonView"
+            - type: "null"
+          description: The code, arguments and causes of the message.
     ServiceViewCreateRequest:
       description: A request to create a service, equivalent to `service create`.
       type: object
@@ -4407,6 +4462,11 @@ components:
         waitingOn:
           type: string
           description: The reason why the task is not progressing, or empty if there is none.
+        waitReason:
+          oneOf:
+            - $ref: "#/components/schemas/ReasonView"
+            - type: "null"
+          description: The code, arguments and remedies of `waitingOn`, or null if that is empty.
         ports:
           type: array
           items:
@@ -4764,6 +4824,11 @@ components:
         waitingOn:
           type: string
           description: The reason why allocation is incomplete, or empty if it is complete.
+        waitReason:
+          oneOf:
+            - $ref: "#/components/schemas/ReasonView"
+            - type: "null"
+          description: The code, arguments and remedies of `waitingOn`, or null if that is empty.
     NetworkViewPool:
       description: An address pool of a network.
       type: object
@@ -5595,7 +5660,7 @@ components:
     WatchEntry:
       description: One entry in a watch stream.
       type: object
-      required: [revision, at, op, kind, id, name, summary, reason, source, count, warning]
+      required: [revision, at, op, kind, id, name, summary, reason, source, count, warning, actor]
       properties:
         revision:
           type: integer
@@ -5635,6 +5700,14 @@ components:
         warning:
           type: boolean
           description: Whether the entry is an event that reports a problem.
+        actor:
+          type: string
+          description: The user, token or component that caused the change (events only).
+        detail:
+          oneOf:
+            - $ref: "#/components/schemas/ReasonView"
+            - type: "null"
+          description: The wait reason or failure that the entry reports, or null if it reports neither.
     NetworkCheckView:
       type: object
       description: The result of testing the network between all nodes.

@@ -7,7 +7,6 @@ import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.agent.task.PendingHealthCheck;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.value.TaskStatusMessages;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.util.Optional;
@@ -139,7 +138,7 @@ final class StartupProbe {
     if (!probed.overdue || probed.health != Health.STARTING) {
       return false;
     }
-    String message = TaskStatusMessages.WAITING_FOR_HEALTH_CHECK + describe(probed.lastExitCode);
+    String message = "waiting for the health check" + describe(probed.lastExitCode);
     if (message.equals(probed.message) || probed.messageCount == MAX_MESSAGES) {
       return false;
     }

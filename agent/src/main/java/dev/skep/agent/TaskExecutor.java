@@ -10,6 +10,7 @@ import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Map;
@@ -206,7 +207,9 @@ final class TaskExecutor {
       // A failed pull is the real cause of "No such image", and `service ps` shows only the error.
       boolean explains = !note.isEmpty() && !runtime.hasImage(task);
       String error = explains ? e.message() + " (" + note + ")" : e.message();
-      return Optional.of(new Failure(error, note, e.isConfigError()));
+      @Nullable StatusCause imageCause = explains ? StatusCause.IMAGE_UNAVAILABLE : null;
+      return Optional.of(
+          new Failure(error, note, e.isConfigError() ? StatusCause.MISCONFIGURED : imageCause));
     }
   }
 

@@ -12,6 +12,7 @@ import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.value.TaskState;
@@ -302,9 +303,8 @@ final class TaskReconciler {
       }
       // The note is part of the error, because `service ps` shows only the error.
       String note = PullDecision.missingImageNote(task.spec().container());
-      if (!note.isEmpty()) {
-        failure = Optional.of(new Failure(failure.get().error() + " (" + note + ")", ""));
-      }
+      String error = failure.get().error() + (note.isEmpty() ? "" : " (" + note + ")");
+      failure = Optional.of(new Failure(error, "", StatusCause.IMAGE_UNAVAILABLE));
     }
     failure.ifPresent(record::recordFailure);
     return true;

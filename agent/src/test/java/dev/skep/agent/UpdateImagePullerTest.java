@@ -8,6 +8,7 @@ import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.EngineOptions.PullPolicy;
+import dev.skep.api.model.Task;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
 import dev.skep.api.wire.agent.SessionMessage.PullReport;
@@ -73,6 +74,17 @@ class UpdateImagePullerTest {
     node.runtime.missingImages.add("web:2");
     request(template.withId(new Id(8, 8)));
     assertThat(reportedErrors()).containsExactly("access denied");
+  }
+
+  @Test
+  void taskWithoutItsImageReportsTheCause() {
+    node.runtime.missingImages.add("web:2");
+    node.runtime.pullError = "access denied";
+
+    node.agent.assign(Tasks.fullAssignment(task));
+
+    assertThat(node.status(task).error()).isEqualTo("No such image: web:2 (access denied)");
+    assertThat(node.status(task).cause()).isEqualTo(Task.StatusCause.IMAGE_UNAVAILABLE);
   }
 
   @Test

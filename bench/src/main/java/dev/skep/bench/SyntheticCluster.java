@@ -196,6 +196,6 @@ final class SyntheticCluster {
         new Task.ContainerStatus(container, 4711, 0),
         List.of(),
         null,
-        false);
+        null);
   }
 }

@@ -1,7 +1,9 @@
 package dev.skep.controllers;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
 import dev.skep.api.value.Kind;
+import java.util.Optional;
 
 /**
  * The reason why an object is not making progress. The driver writes it only if it differs from the
@@ -10,6 +12,6 @@ import dev.skep.api.value.Kind;
  *
  * @param kind the object's kind
  * @param object the object's ID
- * @param reason a human-readable message, or empty to clear the wait reason
+ * @param reason the new reason, or empty to clear it
  */
-public record WaitReason(Kind kind, Id object, String reason) {}
+public record WaitReason(Kind kind, Id object, Optional<Reason> reason) {}

@@ -286,7 +286,7 @@ public final class ClusterFixture {
 
   /** Returns the wait reason of an object, or an empty string if it is not waiting. */
   public String waitReason(Id object) {
-    return state.waitReason(object).orElse("");
+    return state.waitMessage(object);
   }
 
   /**
@@ -368,7 +368,8 @@ public final class ClusterFixture {
     List<Mutation> mutations = new ArrayList<>(plan.mutations());
     for (WaitReason waitReason : plan.waitReasons()) {
       mutations.add(
-          new Mutation.SetWaitReason(waitReason.kind(), waitReason.object(), waitReason.reason()));
+          new Mutation.SetWaitReason(
+              waitReason.kind(), waitReason.object(), waitReason.reason().orElse(null)));
     }
     Id id = Samples.id("transaction " + transactions++);
     Transaction transaction =

@@ -178,7 +178,7 @@ final class AgentTask {
       state = next;
       report.accept(
           assigned.id(),
-          new Status(next, Instant.EPOCH, message, error, null, List.of(), null, false));
+          new Status(next, Instant.EPOCH, message, error, null, List.of(), null, null));
     }
   }
 }

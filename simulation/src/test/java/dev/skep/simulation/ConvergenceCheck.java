@@ -172,7 +172,7 @@ final class ConvergenceCheck {
         addProblem(controller.name() + " still plans mutations: " + plan.mutations());
       }
       for (WaitReason waitReason : plan.waitReasons()) {
-        if (!state.waitReason(waitReason.object()).orElse("").equals(waitReason.reason())) {
+        if (!state.waitReason(waitReason.object()).equals(waitReason.reason())) {
           addProblem(controller.name() + " still plans to set a wait reason: " + waitReason);
         }
       }

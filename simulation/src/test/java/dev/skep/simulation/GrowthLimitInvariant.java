@@ -2,6 +2,7 @@ package dev.skep.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
@@ -40,7 +41,7 @@ final class GrowthLimitInvariant implements Invariant {
             checkAttempts(commit.after(), task, lastShutdownVersion(plannedState, task));
           }
         }
-        case Change.WaitReasonChanged(Kind kind, Id object, String ignored) ->
+        case Change.WaitReasonChanged(Kind kind, Id object, _) ->
             checkWaitReason(commit.after(), kind, object);
         case Change.Deleted(Resource deleted) ->
             checkWaitReason(commit.after(), deleted.kind(), deleted.id());
@@ -103,7 +104,7 @@ final class GrowthLimitInvariant implements Invariant {
             ? 0
             : state
                 .tasksInSlot(task.service(), task.slotKey())
-                .filter(other -> EvictionReason.of(other, state).isPresent())
+                .filter(other -> EvictionReason.wasEvicted(other, state))
                 .count();
     if (limited && attempts > policy.maxAttempts() + 1 + evicted) {
       throw new InvariantViolation(
@@ -135,7 +136,7 @@ final class GrowthLimitInvariant implements Invariant {
 
   /** Checks that no wait reason is stored for an object that does not exist. */
   private static void checkWaitReason(ClusterState state, Kind kind, Id object) {
-    Optional<String> reason = state.waitReason(object);
+    Optional<Reason> reason = state.waitReason(object);
     if (reason.isPresent() && state.resource(kind, object).isEmpty()) {
       throw new InvariantViolation(
           "wait reasons refer to existing objects",

@@ -2,6 +2,8 @@ package dev.skep.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -241,6 +243,13 @@ final class ServiceConvergenceCheck {
         && state.serviceRevision(newest.revision()).orElseThrow().spec().hasSameTaskConfig(spec);
   }
 
+  private static boolean lacksNodeOrVolume(Reason reason) {
+    return reason.is(ReasonCode.NO_SUITABLE_NODE)
+        || reason.is(ReasonCode.Category.VOLUME_BUSY)
+        || reason.is(ReasonCode.Category.VOLUME_UNAVAILABLE)
+        || reason.causes().stream().anyMatch(ServiceConvergenceCheck::lacksNodeOrVolume);
+  }
+
   /**
    * Returns whether the update is paused after a failure, has no suitable node, or is blocked by a
    * task that has a wait reason.
@@ -250,8 +259,8 @@ final class ServiceConvergenceCheck {
     if ((update != null && update.isPaused())
         || state
             .waitReason(service)
-            .orElse("")
-            .matches(".*(no suitable node|waiting for volume).*")) {
+            .filter(ServiceConvergenceCheck::lacksNodeOrVolume)
+            .isPresent()) {
       return true;
     }
     return state

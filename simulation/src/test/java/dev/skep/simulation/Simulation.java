@@ -1,8 +1,8 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.value.WaitPhrases;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -185,7 +185,7 @@ final class Simulation {
         .tasks()
         .filter(task -> task.desired() == TaskState.READY)
         .flatMap(task -> state.waitReason(task.id()).stream())
-        .anyMatch(reason -> reason.contains(WaitPhrases.BACK_OFF));
+        .anyMatch(reason -> reason.is(ReasonCode.Category.BACKOFF));
   }
 
   /**

@@ -2,6 +2,8 @@ package dev.skep.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -175,8 +177,8 @@ final class StalledRolloutInvariant implements Invariant {
     boolean tried =
         newest.meta().version() >= lastRolloutRequest.getOrDefault(service.id(), 0L)
             && spec(state, newest.revision()).hasSameTaskConfig(spec);
-    String reason = state.waitReason(service.id()).orElse("");
-    boolean abandoned = reason.contains("an earlier revision is still running in");
+    Optional<Reason> reason = state.waitReason(service.id());
+    boolean abandoned = reason.filter(it -> it.has(ReasonCode.REPLACEMENTS_ABANDONED)).isPresent();
     String problem =
         reason.isEmpty() ? "it has no wait reason" : "the new spec was never attempted";
     return reason.isEmpty() || (abandoned && !tried)

@@ -1,6 +1,7 @@
 package dev.skep.simulation;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
@@ -50,12 +51,12 @@ final class TraceFormatter {
             trace.log(source, names -> "changed " + name(names, after));
         case Change.Deleted(Resource deleted) ->
             trace.log(source, names -> "deleted " + name(names, deleted));
-        case Change.WaitReasonChanged(var kind, var id, String reason) ->
+        case Change.WaitReasonChanged(var kind, var id, Reason reason) ->
             trace.log(
                 source,
                 names ->
                     names.of(id)
-                        + (reason.isEmpty() ? " is no longer waiting" : " is waiting: " + reason));
+                        + (reason == null ? " is no longer waiting" : " is waiting: " + reason));
         case Change.EventRecorded(HistoryEntry(var event, _, _, _, _)) ->
             trace.log(source, event.source() + ": " + event.name() + " " + event.message());
         case Change.TermStarted(long term, var leader) ->

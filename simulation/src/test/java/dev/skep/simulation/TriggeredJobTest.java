@@ -12,6 +12,7 @@ import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobHistory.State;
 import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -269,8 +270,7 @@ class TriggeredJobTest {
     Id task = state.tasks().findFirst().orElseThrow().id();
 
     commit(
-        new Mutation.SetWaitReason(
-            Kind.TASK, task, "waiting for volume data on node a, which is down"));
+        new Mutation.SetWaitReason(Kind.TASK, task, ReasonCode.VOLUME_NODE_DOWN.of("data", "a")));
 
     assertThat(healthReason()).isEqualTo("VolumeUnavailable");
   }

@@ -7,6 +7,7 @@ import dev.skep.api.Id;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
@@ -207,14 +208,18 @@ final class ApplySetMembers {
               .map(resource -> resource.meta().name())
               .sorted()
               .collect(Collectors.joining(", "));
-      tx.warn(
-          new AdmissionWarning(
-              "--prune would remove every %s of set %s (%s); check the files, -R and --set"
-                  .formatted(
-                      stacks.isEmpty() ? "object" : "stack",
-                      name,
-                      Strings.truncate(names, MAX_NAMES_LENGTH)),
-              true));
+      String removal =
+          "would remove every %s of set %s (%s)"
+              .formatted(
+                  stacks.isEmpty() ? "object" : "stack",
+                  name,
+                  Strings.truncate(names, MAX_NAMES_LENGTH));
+      // A Git source has no command-line flags to check.
+      String warning =
+          GitSource.isSourceActor(tx.request().requester())
+              ? "pruning " + removal
+              : "--prune " + removal + "; check the files, -R and --set";
+      tx.warn(new AdmissionWarning(warning, true));
     }
   }
 

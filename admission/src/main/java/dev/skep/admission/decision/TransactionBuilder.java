@@ -5,6 +5,7 @@ import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -273,13 +274,18 @@ public final class TransactionBuilder {
     return changes;
   }
 
-  /**
-   * Emits an event. The message is prefixed with the requester, unless the requester is the
-   * operation itself, which the event already records as its source.
-   */
+  /** Emits an event whose actor is the requester. */
   public TransactionBuilder event(Resource subject, String reason, String message) {
-    String prefix = request.requester().equals(operation) ? "" : request.requester() + ": ";
-    mutations.add(new Mutation.EmitEvent(Event.of(operation, subject, reason, prefix + message)));
+    return emit(Event.of(operation, subject, reason, message));
+  }
+
+  /** Emits an event that reports a failure, and whose actor is the requester. */
+  public TransactionBuilder event(Resource subject, String reason, Reason detail) {
+    return emit(Event.of(operation, subject, reason, detail));
+  }
+
+  private TransactionBuilder emit(Event event) {
+    mutations.add(new Mutation.EmitEvent(event.withActor(request.requester())));
     return this;
   }
 

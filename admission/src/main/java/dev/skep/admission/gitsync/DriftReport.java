@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the manual changes among the changes that applying a source's commit again would make. */
 public record DriftReport(ClusterState state, GitSource source) {
-  /** Matches the reasons of the events that users cause. Their messages start with the user. */
+  /** Matches the reasons of the events that users cause. */
   private static final Pattern USER_EVENT =
       Pattern.compile(
           "(Service|Stack|Node|Cluster|Network|Secret|Config|Set|Source)(Created|Updated|Removed|Applied|RolledBack)");
@@ -104,10 +104,10 @@ public record DriftReport(ClusterState state, GitSource source) {
     return state
         .events()
         .filter(event -> event.revision() > since && own.or(parent).test(event))
-        .filter(
-            event -> USER_EVENT.matcher(event.reason()).matches() && event.message().contains(": "))
+        .filter(event ->
+            USER_EVENT.matcher(event.reason()).matches() && !event.actor().equals(event.source()))
         .max(Comparator.comparing(own::test).thenComparingLong(Event::number))
-        .map(event -> event.message().split(": ", 2)[0] + ": " + event.source())
+        .map(event -> ServiceRevision.Cause.request(event.actor(), event.source()).message())
         .orElse("");
   }
 

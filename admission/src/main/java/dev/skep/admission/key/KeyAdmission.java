@@ -36,10 +36,7 @@ public final class KeyAdmission {
       String recipient,
       SealedValue identity) {
     Rejection.check(NameRules.validateFileName(name));
-    Rejection.check(
-        Access.deployer(stacks)
-            .findProblem()
-            .map(problem -> problem.replace("a deployer", "a key")));
+    Rejection.check(Access.findPatternProblem("a key", Access.deployer(stacks).stacks()));
     if (state.idByName(Kind.DECRYPTION_KEY, name).isPresent()) {
       throw Rejection.alreadyExists(
           "decryption key " + name + " already exists; choose another name");

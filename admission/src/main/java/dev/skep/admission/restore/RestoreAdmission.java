@@ -90,6 +90,7 @@ public final class RestoreAdmission {
     String message = "restored from a backup that was created at " + format(backup.createdAt());
     Event event =
         Event.of(OPERATION, backup.cluster(), "ClusterRestored", message)
+            .withActor(request.requester())
             .withNumber(state.events().mapToLong(Event::number).max().orElse(0) + skipped);
     apply((_, step) -> {
       TransactionBuilder tx = new TransactionBuilder(step, OPERATION);

@@ -12,6 +12,7 @@ import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -221,7 +222,7 @@ public final class ServiceAdmission {
         previous.isJob()
             ? null
             : UpdateStatus.rollingBack(
-                next.id(), request.receivedAt(), "manually requested rollback");
+                next.id(), request.receivedAt(), ReasonCode.ROLLBACK_REQUESTED.of());
     tx.update(
         service,
         (replacesTasks ? service.startRollout(next) : service.updateInPlace(next))

@@ -11,6 +11,7 @@ import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Ingress;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -105,7 +106,9 @@ class DriftReportTest {
   @Test
   void automaticRollbackIsNotDriftButLaterChangeIs() {
     changeContainer(
-        ContainerSpec.of("web:0").build(), ServiceRevision.Cause.failure("the task failed"));
+        ContainerSpec.of("web:0").build(),
+        ServiceRevision.Cause.failure(
+            ReasonCode.UPDATE_ROLLED_BACK.of().causedBy(ReasonCode.TASK_FAILED.of("t1", ""))));
     assertThat(drift(stacks("shop"))).isEmpty();
 
     scale();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.api.Id;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
@@ -108,8 +109,7 @@ class ForcedUpdatesTest {
     fixture.and(
         List.of(
             new Mutation.ReportUpdate(
-                web.id(),
-                update.paused("failure or early termination of task " + Samples.id("task")))));
+                web.id(), update.paused(ReasonCode.TASK_FAILED.of(Samples.id("task"), "")))));
 
     fixture.apply(services(NEW_DB, broken));
 

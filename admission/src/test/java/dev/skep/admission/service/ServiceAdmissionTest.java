@@ -6,6 +6,7 @@ import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -236,7 +237,7 @@ class ServiceAdmissionTest {
             new Mutation.ReportUpdate(
                 service.id(),
                 state == UpdateStatus.State.PAUSED
-                    ? update.paused("failure or early termination of task " + Samples.id("task"))
+                    ? update.paused(ReasonCode.TASK_FAILED.of(Samples.id("task"), ""))
                     : update)));
     fixture.request(scale("web", 5));
     assertThat(fixture.service("web").previousRevision()).isEqualTo(good);
@@ -278,7 +279,7 @@ class ServiceAdmissionTest {
     Service service = fixture.service("web");
     UpdateStatus paused =
         UpdateStatus.updating(service.revision(), fixture.state().time(), 2)
-            .paused("failure or early termination of task " + Samples.id("task"));
+            .paused(ReasonCode.TASK_FAILED.of(Samples.id("task"), ""));
     return fixture.and(List.of(new Mutation.ReportUpdate(service.id(), paused)));
   }
 

@@ -10,6 +10,7 @@ import dev.skep.admission.payload.NewPayload;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -133,7 +134,7 @@ class SingleServiceTest {
     Service service = fixture.service("web");
     UpdateStatus paused =
         UpdateStatus.updating(service.revision(), Instant.EPOCH, 2)
-            .paused("failure or early termination of task " + Samples.id("t"));
+            .paused(ReasonCode.TASK_FAILED.of(Samples.id("t"), ""));
     fixture.and(List.of(new Mutation.ReportUpdate(service.id(), paused)));
     Service before = fixture.service("web");
     fixture.request(update("web", spec -> spec));

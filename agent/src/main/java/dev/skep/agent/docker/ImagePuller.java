@@ -6,7 +6,6 @@ import com.github.dockerjava.api.model.ResponseItem.ErrorDetail;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
-import dev.skep.api.value.TaskStatusMessages;
 import dev.skep.api.wire.docker.RegistryAuth;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -110,6 +109,6 @@ record ImagePuller(
   }
 
   private static RuntimeFailure.Rejected pullFailed(String image, String reason) {
-    return new RuntimeFailure.Rejected(TaskStatusMessages.PULL_FAILED + image + ": " + reason);
+    return new RuntimeFailure.Rejected("failed to pull " + image + ": " + reason);
   }
 }

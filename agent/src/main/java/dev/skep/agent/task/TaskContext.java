@@ -1,6 +1,7 @@
 package dev.skep.agent.task;
 
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Task.StatusCause;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -54,12 +55,12 @@ public record TaskContext(
    * @param error the user-facing error message
    * @param note additional context, such as the error of a failed pull, or an empty string if there
    *     is none
-   * @param misconfigured whether the error was caused by the task spec
+   * @param cause the classification of the error, or null if it has none
    */
-  public record Failure(String error, String note, boolean misconfigured) {
+  public record Failure(String error, String note, @Nullable StatusCause cause) {
     /** Creates a failure that may be transient. */
     public Failure(String error, String note) {
-      this(error, note, false);
+      this(error, note, null);
     }
   }
 }

@@ -9,6 +9,7 @@ import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.api.model.Task.ContainerStatus;
 import dev.skep.api.model.Task.HostPort;
 import dev.skep.api.model.Task.Status;
+import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.value.ContainerId;
 import dev.skep.api.value.TaskState;
 import java.time.Duration;
@@ -81,10 +82,13 @@ public final class TaskStateMachine {
     }
     boolean started =
         running.health() != Health.STARTING || context.lastStatus().state() == TaskState.RUNNING;
+    if (started) {
+      return report(context, time, TaskState.RUNNING, "started", "");
+    }
     String message = context.healthCheckMessage();
-    return started
-        ? report(context, time, TaskState.RUNNING, "started", "")
-        : report(context, time, TaskState.STARTING, message.isEmpty() ? "starting" : message, "");
+    return message.isEmpty()
+        ? report(context, time, TaskState.STARTING, "starting", "")
+        : report(context, time, TaskState.STARTING, message, "", StatusCause.HEALTH_CHECK_PENDING);
   }
 
   /** Sends the stop signal first, and kills the container once the grace period has elapsed. */
@@ -204,7 +208,7 @@ public final class TaskStateMachine {
     TaskState lastState = context.lastStatus().state();
     if (!container.startError().isEmpty()) {
       Failure failure = startFailure(container.startError());
-      return report(context, time, TaskState.FAILED, "starting", failure);
+      return report(context, time, TaskState.FAILED, "starting", failure.error(), failure.cause());
     }
     if (lastState == TaskState.RUNNING) {
       return fail(context, time, new Failure("task: the container was replaced externally", ""));
@@ -262,7 +266,7 @@ public final class TaskStateMachine {
     return new Failure(
         "starting container failed: " + engineError,
         "",
-        ConfigErrorClassifier.isConfigError(engineError));
+        ConfigErrorClassifier.isConfigError(engineError) ? StatusCause.MISCONFIGURED : null);
   }
 
   private static TaskAction fail(TaskContext context, Instant time, Failure failure) {
@@ -271,27 +275,32 @@ public final class TaskStateMachine {
             ? TaskState.REJECTED
             : TaskState.FAILED;
     String message = failure.note().isEmpty() ? context.lastStatus().message() : failure.note();
-    return report(context, time, state, message, failure);
+    return report(context, time, state, message, failure.error(), failure.cause());
   }
 
   private static TaskAction report(
       TaskContext context, Instant time, TaskState state, String message, String error) {
-    return report(context, time, state, message, new Failure(error, ""));
+    return report(context, time, state, message, error, null);
   }
 
   /** Returns an action that reports the status, or the idle action if the status is unchanged. */
   private static TaskAction report(
-      TaskContext context, Instant time, TaskState state, String message, Failure failure) {
+      TaskContext context,
+      Instant time,
+      TaskState state,
+      String message,
+      String error,
+      @Nullable StatusCause cause) {
     Status status =
         new Status(
             state,
             time,
             message,
-            failure.error(),
+            error,
             container(context.observed()),
             ports(context.observed()),
             null,
-            failure.misconfigured());
+            cause);
     boolean unchanged = status.equalsIgnoringTimestamps(context.lastStatus());
     return unchanged ? IDLE : new TaskAction.Report(status);
   }

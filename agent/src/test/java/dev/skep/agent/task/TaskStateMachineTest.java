@@ -324,7 +324,19 @@ class TaskStateMachineTest {
                     new ContainerStatus("c1", 4711, 0),
                     ports,
                     null,
-                    false)));
+                    null)));
+  }
+
+  @Test
+  void slowHealthCheckIsReportedAsTheCause() {
+    Builder starting = at(TaskState.STARTING).observed(running(Health.STARTING));
+
+    TaskAction action = TaskStateMachine.next(starting.healthCheckMessage("slow").build(), NOW);
+
+    assertThat(action)
+        .isInstanceOfSatisfying(
+            TaskAction.Report.class,
+            report -> assertThat(report.status().awaitsHealthCheck()).isTrue());
   }
 
   @Test
@@ -497,7 +509,7 @@ class TaskStateMachineTest {
               new ContainerStatus("c1", 1, 0),
               List.of(),
               null,
-              false);
+              null);
       observed = RUNNING;
       return this;
     }

@@ -9,8 +9,15 @@ package dev.skep.api.intent;
  * @param line the 1-based line number, or 0 if the location is unknown
  * @param column the 1-based column number, or 0 if the location is unknown
  * @param message a description of the problem and how to fix it
+ * @param preventsBuild whether this warning becomes an error when images are built
  */
-public record Problem(Severity severity, String file, int line, int column, String message) {
+public record Problem(
+    Severity severity, String file, int line, int column, String message, boolean preventsBuild) {
+  /** Creates a problem that has the same severity whether or not images are built. */
+  public Problem(Severity severity, String file, int line, int column, String message) {
+    this(severity, file, line, column, message, false);
+  }
+
   /** The severity of a problem. */
   public enum Severity {
     ERROR,

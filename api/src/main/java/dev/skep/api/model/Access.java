@@ -76,10 +76,19 @@ public record Access(Role role, List<String> stacks, Set<Grant> grants, List<Str
           ? Optional.empty()
           : Optional.of("stack patterns and grants apply only to the deployer role");
     }
+    return findPatternProblem("a deployer", stacks);
+  }
+
+  /**
+   * Returns why stack patterns are invalid, or empty if they are valid.
+   *
+   * @param owner the subject of the message, for example {@code a deployer}
+   */
+  public static Optional<String> findPatternProblem(String owner, List<String> stacks) {
     if (stacks.isEmpty() || stacks.size() > MAX_PATTERNS) {
       return Optional.of(
-          "a deployer needs 1 to %d stack patterns, such as 'shop', 'shop-*' or '*'"
-              .formatted(MAX_PATTERNS));
+          "%s needs 1 to %d stack patterns, such as 'shop', 'shop-*' or '*'"
+              .formatted(owner, MAX_PATTERNS));
     }
     return stacks.stream()
         .filter(pattern -> !STACK_PATTERN.matcher(pattern).matches())

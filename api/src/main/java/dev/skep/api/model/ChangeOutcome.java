@@ -11,8 +11,18 @@ import org.jspecify.annotations.Nullable;
  *     empty
  * @param replacesTasks whether the change requires replacing tasks. If false, as when scaling,
  *     existing tasks count as up to date regardless of their revision.
+ * @param reason the reason for the failure if the state is paused or failed; otherwise null
  */
-public record ChangeOutcome(State state, String message, boolean replacesTasks) {
+public record ChangeOutcome(
+    State state, String message, boolean replacesTasks, @Nullable Reason reason) {
+  /** Creates an outcome that is not a failure. */
+  public ChangeOutcome(State state, String message, boolean replacesTasks) {
+    this(state, message, replacesTasks, null);
+  }
+
+  private static ChangeOutcome failure(State state, Reason reason, boolean replacesTasks) {
+    return new ChangeOutcome(state, reason.message(), replacesTasks, reason);
+  }
 
   /** The state of a spec change. */
   public enum State {
@@ -72,18 +82,20 @@ public record ChangeOutcome(State state, String message, boolean replacesTasks) 
   }
 
   private static SpecChange syntheticChange(long commit, boolean replacesTasks) {
-    return new SpecChange(0, commit, replacesTasks, true, ServiceRevision.Cause.UNKNOWN, false, "");
+    return new SpecChange(
+        0, commit, replacesTasks, true, ServiceRevision.Cause.UNKNOWN, false, null);
   }
 
   private static ChangeOutcome endedBy(SpecChange later, boolean replacesTasks) {
-    if (later.cause().failure()) {
-      return new ChangeOutcome(State.FAILED, later.cause().message(), replacesTasks);
+    @Nullable Reason rollback = later.cause().rollback();
+    if (rollback != null) {
+      return failure(State.FAILED, rollback, replacesTasks);
     }
     if (later.afterConvergence()) {
       return new ChangeOutcome(State.COMPLETED, "", replacesTasks);
     }
-    if (replacesTasks && !later.pauseReason().isEmpty()) {
-      return new ChangeOutcome(State.FAILED, later.pauseReason(), true);
+    if (replacesTasks && later.pauseReason() != null) {
+      return failure(State.FAILED, later.pauseReason(), true);
     }
     String causeSuffix =
         later.cause().message().isEmpty() ? "" : " (" + later.cause().message() + ")";
@@ -98,7 +110,7 @@ public record ChangeOutcome(State state, String message, boolean replacesTasks) 
   private static ChangeOutcome currentOutcome(
       @Nullable UpdateStatus update, boolean replacesTasks) {
     return update != null && update.isPaused() && replacesTasks
-        ? new ChangeOutcome(State.PAUSED, update.message(), true)
+        ? failure(State.PAUSED, update.reason(), true)
         : new ChangeOutcome(State.CURRENT, "", replacesTasks);
   }
 }

@@ -6,6 +6,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import java.time.Instant;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A record of an action that the cluster took on an object, and the reason for it.
@@ -17,11 +18,15 @@ import java.util.Map;
  * @param at the commit time, assigned when the event is applied
  * @param source the controller or admission operation that produced the event, for example {@code
  *     scheduling}
+ * @param actor the user, token or component that caused the event; for an action that the cluster
+ *     took on its own, the same as the source
  * @param kind the kind of the affected object
  * @param object the ID of the affected object
  * @param name the object's display name, for example {@code web.3}
  * @param reason a machine-readable CamelCase reason code, for example {@code TaskAssigned}
- * @param message a human-readable message of at most {@link #MAX_MESSAGE_LENGTH} characters
+ * @param text a description of at most {@link #MAX_MESSAGE_LENGTH} characters, or empty if the
+ *     event has a detail instead; use {@link #message} for display
+ * @param detail the wait reason or failure that the event reports, or null if it reports neither
  */
 @Withers
 public record Event(
@@ -29,28 +34,46 @@ public record Event(
     long revision,
     Instant at,
     String source,
+    String actor,
     Kind kind,
     Id object,
     String name,
     String reason,
-    String message)
+    String text,
+    @Nullable Reason detail)
     implements EventBuilder.With {
   /** Maximum message length, in characters. It limits the size of the retained event history. */
   public static final int MAX_MESSAGE_LENGTH = 512;
 
   public Event {
-    message = Strings.truncate(message, MAX_MESSAGE_LENGTH);
+    text = Strings.truncate(text, MAX_MESSAGE_LENGTH);
   }
 
-  /** Creates an uncommitted event. */
+  /** Creates an uncommitted event whose actor is its source. */
   public static Event of(
       String source, Kind kind, Id object, String name, String reason, String message) {
-    return new Event(0, 0, Instant.EPOCH, source, kind, object, name, reason, message);
+    return new Event(
+        0, 0, Instant.EPOCH, source, source, kind, object, name, reason, message, null);
   }
 
   /** Creates an uncommitted event for a named resource. */
   public static Event of(String source, Resource resource, String reason, String message) {
     return of(source, resource.kind(), resource.id(), resource.meta().name(), reason, message);
+  }
+
+  /** Creates an uncommitted event that reports a wait or a failure of a named resource. */
+  public static Event of(String source, Resource resource, String reason, Reason detail) {
+    return of(source, resource, reason, "").withDetail(detail);
+  }
+
+  /**
+   * Returns the human-readable message of at most {@link #MAX_MESSAGE_LENGTH} characters. It starts
+   * with the actor, unless the actor is the source.
+   */
+  public String message() {
+    String prefix = actor.equals(source) ? "" : actor + ": ";
+    return Strings.truncate(
+        prefix + (detail == null ? text : detail.message()), MAX_MESSAGE_LENGTH);
   }
 
   /** Returns a copy with the given sequence number, commit revision, and commit time. */
@@ -65,10 +88,11 @@ public record Event(
         "revision", String.valueOf(revision),
         "at", at.toString(),
         "source", source,
+        "actor", actor,
         "kind", kind.displayName(),
         "id", object.toString(),
         "name", name,
         "reason", reason,
-        "message", message);
+        "message", message());
   }
 }

@@ -96,6 +96,11 @@ public record GitSource(
     return ACTOR_PREFIX + meta.name() + "@" + GitCommit.abbreviate(commit);
   }
 
+  /** Returns whether a user name belongs to any Git source. */
+  public static boolean isSourceActor(String user) {
+    return user.startsWith(ACTOR_PREFIX);
+  }
+
   /** Returns whether a user name, or a string that starts with one, belongs to this source. */
   public boolean isActor(String user) {
     return user.startsWith(actor(""));

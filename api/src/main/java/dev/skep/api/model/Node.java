@@ -119,6 +119,8 @@ public record Node(
    *     because the cluster was restored from a backup; null if the node is not awaited
    * @param arrivedAt the commit time at which the node joined or returned after being down; null if
    *     it is down or {@linkplain Cluster.Spec#autoRebalance automatic rebalancing} was off
+   * @param clockSkewed whether the message reports that the node's clock differs from the cluster's
+   *     time
    */
   @Withers
   public record Status(
@@ -128,15 +130,14 @@ public record Node(
       @Nullable Instant heldUntil,
       List<Instant> downTimes,
       @Nullable Instant reconnectBy,
-      @Nullable Instant arrivedAt)
+      @Nullable Instant arrivedAt,
+      boolean clockSkewed)
       implements NodeStatusBuilder.With {
     /**
      * Maximum number of outages recorded per node. A node that reaches this number is excluded from
      * scheduling for the maximum duration.
      */
     public static final int MAX_DOWN_TIMES = 6;
-
-    private static final String CLOCK_SKEW = "clock is ";
 
     public Status {
       downTimes = Immutable.list(downTimes);
@@ -150,7 +151,7 @@ public record Node(
         @Nullable Instant heldUntil,
         List<Instant> downTimes,
         @Nullable Instant reconnectBy) {
-      this(state, message, address, heldUntil, downTimes, reconnectBy, null);
+      this(state, message, address, heldUntil, downTimes, reconnectBy, null, false);
     }
 
     /** Creates the status of a node that is not awaited after a restore. */
@@ -173,14 +174,18 @@ public record Node(
       return new Status(State.UNKNOWN, "", "");
     }
 
-    /** Returns the message for a node whose clock is ahead by the given number of seconds. */
-    public static String clockSkewMessage(long seconds) {
-      return CLOCK_SKEW + ClusterTime.describeSkew(seconds) + "; check NTP on this host";
-    }
-
-    /** Returns whether the message is a {@linkplain #clockSkewMessage clock skew message}. */
-    public boolean reportsClockSkew() {
-      return message.startsWith(CLOCK_SKEW);
+    /**
+     * Returns the status of a ready node.
+     *
+     * @param skewSeconds how far the node's clock is ahead of the cluster's time, negative if it is
+     *     behind, or 0 if the difference is not worth reporting
+     */
+    public static Status ready(String address, long skewSeconds) {
+      String message =
+          skewSeconds == 0
+              ? ""
+              : "clock is " + ClusterTime.describeSkew(skewSeconds) + "; check NTP on this host";
+      return new Status(State.READY, message, address).withClockSkewed(skewSeconds != 0);
     }
 
     /** Returns whether this status equals the other, ignoring the outage history. */

@@ -3,6 +3,7 @@ package dev.skep.api.model;
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable version of a service's spec. It is retained while a task, a rollback target, or a
@@ -21,13 +22,14 @@ public record ServiceRevision(Metadata meta, Id service, long number, ServiceSpe
   /**
    * The reason for a spec change.
    *
-   * @param failure whether this is an automatic rollback after a failed update
-   * @param message a description of the failure, or the user and operation that requested the
-   *     change, for example {@code anna: service scale}; empty if unknown
+   * @param actor the user or component that requested the change, or empty if it is unknown or the
+   *     change is an automatic rollback
+   * @param operation the operation that the actor used, for example {@code service scale}
+   * @param rollback the reason for an automatic rollback after a failed update; otherwise null
    */
-  public record Cause(boolean failure, String message) {
+  public record Cause(String actor, String operation, @Nullable Reason rollback) {
     /** The cause of a change whose reason is unknown. */
-    public static final Cause UNKNOWN = new Cause(false, "");
+    public static final Cause UNKNOWN = new Cause("", "", null);
 
     /**
      * Returns the cause for a change that a user requested.
@@ -35,7 +37,7 @@ public record ServiceRevision(Metadata meta, Id service, long number, ServiceSpe
      * @param operation the operation's CLI name, for example {@code scale}
      */
     public static Cause request(String user, String operation) {
-      return new Cause(false, user + ": " + operation);
+      return new Cause(user, operation, null);
     }
 
     /** Returns whether a cause is the autoscaler, which changes only the number of replicas. */
@@ -44,8 +46,24 @@ public record ServiceRevision(Metadata meta, Id service, long number, ServiceSpe
     }
 
     /** Returns the cause for an automatic rollback after a failed update. */
-    public static Cause failure(String description) {
-      return new Cause(true, description);
+    public static Cause failure(Reason rollback) {
+      return new Cause("", "", rollback);
+    }
+
+    /** Returns whether this is an automatic rollback after a failed update. */
+    public boolean failure() {
+      return rollback != null;
+    }
+
+    /**
+     * Describes the failure, or the request as in {@code anna: service scale}. Returns an empty
+     * string if the cause is unknown.
+     */
+    public String message() {
+      if (rollback != null) {
+        return rollback.message();
+      }
+      return equals(UNKNOWN) ? "" : actor + ": " + operation;
     }
   }
 

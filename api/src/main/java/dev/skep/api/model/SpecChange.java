@@ -2,6 +2,7 @@ package dev.skep.api.model;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A record of one change to a service's spec. The service retains its most recent changes so that a
@@ -16,7 +17,7 @@ import java.util.List;
  * @param afterConvergence whether the service had converged before this change, so that no earlier
  *     change was interrupted
  * @param pauseReason the reason why the previous rollout was paused at the time of this change, or
- *     empty if it was not paused
+ *     null if it was not paused
  */
 public record SpecChange(
     long revision,
@@ -25,7 +26,7 @@ public record SpecChange(
     boolean changesCount,
     ServiceRevision.Cause cause,
     boolean afterConvergence,
-    String pauseReason) {
+    @Nullable Reason pauseReason) {
   /**
    * Maximum number of spec changes retained per service. The limit is well above the number of
    * changes that can occur between two polls by a client.

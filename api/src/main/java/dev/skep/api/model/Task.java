@@ -210,6 +210,19 @@ public record Task(
   }
 
   /**
+   * The cause of a task's status, as classified by its node. Nodes report a cause instead of a
+   * {@link Reason}, because a worker must not be able to suggest remedies.
+   */
+  public enum StatusCause {
+    /** The container is slow to pass its first health check. */
+    HEALTH_CHECK_PENDING,
+    /** The node does not have the image and could not pull it. */
+    IMAGE_UNAVAILABLE,
+    /** The engine rejected the task's spec, so that an identical task would also fail. */
+    MISCONFIGURED
+  }
+
+  /**
    * The reported status of a task.
    *
    * @param state the observed state
@@ -220,8 +233,7 @@ public record Task(
    * @param ports the host ports that the engine allocated or confirmed
    * @param runningSince the commit time at which the task was first reported as running, or null if
    *     it has never run; it is assigned at commit
-   * @param misconfigured whether the task terminated because the engine rejected its spec, so that
-   *     an identical task would fail in the same way on that node; false for transient errors
+   * @param cause classifies the message or error, or is null if there is no special cause
    */
   @Withers
   public record Status(
@@ -232,7 +244,7 @@ public record Task(
       @Nullable ContainerStatus container,
       List<HostPort> ports,
       @Nullable Instant runningSince,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean misconfigured)
+      @Nullable StatusCause cause)
       implements TaskStatusBuilder.With {
     /**
      * Maximum length of {@code message} and {@code error}, so that verbose engine errors cannot
@@ -259,7 +271,19 @@ public record Task(
 
     /** Creates a status that has only a state and a message. */
     public static Status of(TaskState state, String message) {
-      return new Status(state, Instant.EPOCH, message, "", null, List.of(), null, false);
+      return new Status(state, Instant.EPOCH, message, "", null, List.of(), null, null);
+    }
+
+    /**
+     * Returns whether the engine rejected the task's spec, so that a replacement would fail too.
+     */
+    public boolean misconfigured() {
+      return cause == StatusCause.MISCONFIGURED;
+    }
+
+    /** Returns whether the task has started but is slow to pass its first health check. */
+    public boolean awaitsHealthCheck() {
+      return state == TaskState.STARTING && cause == StatusCause.HEALTH_CHECK_PENDING;
     }
 
     /** Returns whether this status equals the other, ignoring timestamps. */
@@ -269,7 +293,7 @@ public record Task(
           && error.equals(other.error)
           && Objects.equals(container, other.container)
           && ports.equals(other.ports)
-          && misconfigured == other.misconfigured;
+          && cause == other.cause;
     }
 
     /**

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param startedAt the start time, which is never later than the commit time; tasks of the revision
  *     that were created since then belong to this update
  * @param completedAt the completion time, or null if the update has not completed
- * @param message the status message in Swarm's wording, for example {@code update completed}
+ * @param reason the reason for the state; if the state is {@link State#FAILED}, the failure
  * @param slots the number of slots that needed updating at the start, which is the denominator of
  *     the failure ratio
  * @param failed the IDs of the tasks that count as failed because they failed within the policy's
@@ -32,7 +32,7 @@ public record UpdateStatus(
     Id revision,
     Instant startedAt,
     @Nullable Instant completedAt,
-    String message,
+    Reason reason,
     int slots,
     List<Id> failed,
     @Nullable ImagePull pull)
@@ -42,8 +42,6 @@ public record UpdateStatus(
    * failed regardless of its policy.
    */
   public static final int MAX_FAILED_TASKS = 1_000;
-
-  private static final String PULL_FAILURE = "failure to pull the image on node ";
 
   public UpdateStatus {
     failed = Immutable.list(failed);
@@ -94,17 +92,29 @@ public record UpdateStatus(
   /** Creates the status of an update that has just started. */
   public static UpdateStatus updating(Id revision, Instant now, int slots) {
     return new UpdateStatus(
-        State.UPDATING, revision, now, null, "update in progress", slots, List.of(), null);
+        State.UPDATING,
+        revision,
+        now,
+        null,
+        ReasonCode.UPDATE_IN_PROGRESS.of(),
+        slots,
+        List.of(),
+        null);
   }
 
   /**
    * Creates the status of a rollback that has just started.
    *
-   * @param message the reason for the rollback, in Swarm's wording
+   * @param reason the reason for the rollback
    */
-  public static UpdateStatus rollingBack(Id revision, Instant now, String message) {
+  public static UpdateStatus rollingBack(Id revision, Instant now, Reason reason) {
     return new UpdateStatus(
-        State.ROLLBACK_STARTED, revision, now, null, message, 0, List.of(), null);
+        State.ROLLBACK_STARTED, revision, now, null, reason, 0, List.of(), null);
+  }
+
+  /** Returns the status message in Swarm's wording, for example {@code update completed}. */
+  public String message() {
+    return reason.message();
   }
 
   /** Returns whether slots are still being updated, or a rollback is about to start. */
@@ -153,7 +163,8 @@ public record UpdateStatus(
 
   /** Returns whether the update has stopped because a node could not pull its image. */
   public boolean hasFailedPull() {
-    return (state == State.PAUSED || state == State.FAILED) && message.contains(PULL_FAILURE);
+    return (state == State.PAUSED || state == State.FAILED)
+        && reason.has(ReasonCode.IMAGE_PULL_FAILED);
   }
 
   /** Returns whether the update has failed and is waiting for the rollback controller. */
@@ -161,39 +172,27 @@ public record UpdateStatus(
     return state == State.FAILED;
   }
 
-  /** Returns Swarm's description of the latest failure. At least one task must have failed. */
-  public String lastFailure() {
-    return "failure or early termination of task " + failed.getLast();
-  }
-
-  /** Describes a node's failure to get the image, in a form that can follow "due to". */
-  public static String pullFailure(String node, String error) {
-    return PULL_FAILURE + node + ": " + error;
-  }
-
   /**
-   * Returns the message of a failed update without its details, as Swarm reports it. A pull failure
-   * keeps its details, because no task shows them.
+   * Returns the failure of an update that awaits its rollback without the details, as Swarm reports
+   * it. A pull failure keeps its details, because no task shows them.
    */
-  public String failureSummary() {
-    return message.startsWith(PULL_FAILURE) ? message : message.split(": ", 2)[0];
+  public Reason failureSummary() {
+    return reason.is(ReasonCode.TASK_FAILED)
+        ? ReasonCode.TASK_FAILED.of(reason.argument("task"), "")
+        : reason.causedBy(List.of());
   }
 
-  /**
-   * Returns a copy that requests a rollback.
-   *
-   * @param failure a summary that can follow "due to", optionally followed by a colon and details;
-   *     it becomes the message
-   */
-  public UpdateStatus awaitingRollback(String failure) {
-    return withState(State.FAILED).withMessage(failure).withPull(null);
+  /** Returns a copy that requests a rollback because of the given failure. */
+  public UpdateStatus awaitingRollback(Reason failure) {
+    return withState(State.FAILED).withReason(failure).withPull(null);
   }
 
-  /** Returns a copy that is paused because of the described failure. */
-  public UpdateStatus paused(String failure) {
+  /** Returns a copy that is paused because of the given failure. */
+  public UpdateStatus paused(Reason failure) {
     boolean rollback = isRollback();
+    ReasonCode code = rollback ? ReasonCode.ROLLBACK_PAUSED : ReasonCode.UPDATE_PAUSED;
     return withState(rollback ? State.ROLLBACK_PAUSED : State.PAUSED)
-        .withMessage((rollback ? "rollback" : "update") + " paused due to " + failure)
+        .withReason(code.of().causedBy(failure))
         .withPull(null);
   }
 
@@ -212,7 +211,7 @@ public record UpdateStatus(
     boolean rollback = isRollback();
     return withState(rollback ? State.ROLLBACK_COMPLETED : State.COMPLETED)
         .withCompletedAt(now)
-        .withMessage(rollback ? "rollback completed" : "update completed")
+        .withReason((rollback ? ReasonCode.ROLLBACK_COMPLETED : ReasonCode.UPDATE_COMPLETED).of())
         .withFailed(List.of())
         .withPull(null);
   }

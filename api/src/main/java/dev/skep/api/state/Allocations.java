@@ -51,7 +51,7 @@ record Allocations(StateDraft draft) {
       draft.replace(
           network,
           network.withStatus(new Network.Status(allocate.vni(), allocate.subnets(), List.of())));
-      draft.setWaitReason(Kind.NETWORK, network.id(), "");
+      draft.setWaitReason(Kind.NETWORK, network.id(), null);
       recordLastAllocation(network, allocate);
     }
     return rejection;
@@ -219,7 +219,7 @@ record Allocations(StateDraft draft) {
     }
     Task.Status status = Task.Status.of(TaskState.PENDING, "pending task scheduling");
     draft.replace(task, task.withAddresses(addresses).withStatus(status.withAt(draft.time())));
-    draft.setWaitReason(Kind.TASK, task.id(), "");
+    draft.setWaitReason(Kind.TASK, task.id(), null);
     return null;
   }
 
@@ -238,7 +238,7 @@ record Allocations(StateDraft draft) {
       if (!incomplete) {
         networkByName(name)
             .filter(network -> network.status() != null)
-            .ifPresent(network -> draft.setWaitReason(Kind.NETWORK, network.id(), ""));
+            .ifPresent(network -> draft.setWaitReason(Kind.NETWORK, network.id(), null));
       }
     }
   }

@@ -1,6 +1,7 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.value.Kind;
 import org.jspecify.annotations.Nullable;
@@ -16,8 +17,8 @@ public sealed interface Change {
   /** A resource was deleted. */
   record Deleted(Resource before) implements Change {}
 
-  /** An object's wait reason changed. An empty reason means that it was cleared. */
-  record WaitReasonChanged(Kind kind, Id id, String reason) implements Change {}
+  /** An object's wait reason changed. A null reason means that it was cleared. */
+  record WaitReasonChanged(Kind kind, Id id, @Nullable Reason reason) implements Change {}
 
   /** An event was recorded. The entry holds this occurrence and the count so far. */
   record EventRecorded(HistoryEntry entry) implements Change {}

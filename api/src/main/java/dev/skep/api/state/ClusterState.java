@@ -11,6 +11,7 @@ import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Payload;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.ScheduledBackup;
@@ -456,9 +457,14 @@ public final class ClusterState {
    * Returns an object's wait reason, which explains why it is not progressing, or empty if none is
    * recorded.
    */
-  public Optional<String> waitReason(Id object) {
+  public Optional<Reason> waitReason(Id object) {
     return Optional.ofNullable(tables.waitReasons().getOrElse(object, null))
         .map(WaitReasonEntry::reason);
+  }
+
+  /** Returns the message of an object's wait reason, or an empty string if none is recorded. */
+  public String waitMessage(Id object) {
+    return waitReason(object).map(Reason::message).orElse("");
   }
 
   /** Returns the event history for users, which folds repeats and is bounded for each object. */

@@ -204,7 +204,7 @@ final class Commit {
     if (rejection == null) {
       Task.Status status = Task.Status.of(TaskState.ASSIGNED, assign.message());
       draft.replace(task, task.withNode(node.get().id()).withStatus(status.withAt(draft.time())));
-      draft.setWaitReason(Kind.TASK, task.id(), "");
+      draft.setWaitReason(Kind.TASK, task.id(), null);
     }
     return rejection;
   }
@@ -229,7 +229,7 @@ final class Commit {
       draft.replace(t, changed);
     });
     if (task.isPresent() && desired.isTerminal() && desired != TaskState.COMPLETE) {
-      draft.setWaitReason(Kind.TASK, id, "");
+      draft.setWaitReason(Kind.TASK, id, null);
     }
     return null;
   }

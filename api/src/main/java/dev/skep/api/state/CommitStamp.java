@@ -167,7 +167,7 @@ record CommitStamp(
             !revisions.apply(before.revision()).spec().mode().equals(next.spec().mode()),
             next.cause(),
             converged.test(before),
-            update != null && update.isPaused() ? update.message() : ""));
+            update != null && update.isPaused() ? update.reason() : null));
   }
 
   /**

@@ -11,6 +11,7 @@ import io.vavr.collection.Map;
 import io.vavr.collection.TreeMap;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,15 +58,18 @@ public final class EventHistory {
     this.byOwner = byOwner;
   }
 
-  /** An entry with its message reduced to the part that is the same in all repeats. */
+  /**
+   * An entry with its text reduced to the part that is the same in all repeats. Rendered messages
+   * are not compared, because managers of different releases might render them differently.
+   */
   private record Item(HistoryEntry entry, String signature) {
     static Item of(HistoryEntry entry) {
       Event event = entry.event();
       return new Item(
           entry,
           event.kind() == Kind.TASK
-              ? TaskMessages.normalize(event.message().replace(event.name(), ""))
-              : event.message());
+              ? TaskMessages.normalize(event.text().replace(event.name(), ""))
+              : event.text());
     }
 
     Event event() {
@@ -93,6 +97,8 @@ public final class EventHistory {
       return event().reason().equals(earlier.event().reason())
           && (isWarning() || event().name().equals(earlier.event().name()))
           && signature.equals(earlier.signature)
+          && event().actor().equals(earlier.event().actor())
+          && Objects.equals(event().detail(), earlier.event().detail())
           && earlier.isWithin(FOLD_WINDOW, event().at());
     }
   }

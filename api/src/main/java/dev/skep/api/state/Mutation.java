@@ -7,6 +7,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ServiceEndpoint;
@@ -161,11 +162,11 @@ public sealed interface Mutation {
   record AllocateTask(Id task, List<Ipv4> addresses) implements Mutation {}
 
   /**
-   * Sets an object's wait reason, which explains why it is not progressing. An empty string clears
-   * the reason. It is also cleared when the object is deleted, or when a task is allocated
-   * addresses or assigned to a node.
+   * Sets an object's wait reason, which explains why it is not progressing. A null reason clears
+   * it. It is also cleared when the object is deleted, or when a task is allocated addresses or
+   * assigned to a node.
    */
-  record SetWaitReason(Kind kind, Id object, String reason) implements Mutation {}
+  record SetWaitReason(Kind kind, Id object, @Nullable Reason reason) implements Mutation {}
 
   /** Appends an event to the size-limited event history. */
   record EmitEvent(Event event) implements Mutation {}

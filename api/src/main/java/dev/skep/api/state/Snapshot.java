@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.index.PersistentIterators;
 import dev.skep.api.value.Immutable;
@@ -11,7 +12,9 @@ import io.vavr.collection.Queue;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,10 +54,23 @@ public final class Snapshot {
   }
 
   /** The reason why an object is not progressing. */
-  public record WaitReasonEntry(Kind kind, Id object, String reason) {}
+  public record WaitReasonEntry(Kind kind, Id object, Reason reason) {}
 
   /** A transaction ID and its recorded outcome. */
   public record RecordedOutcome(Id transaction, TransactionOutcome outcome) {}
+
+  /**
+   * Indexes the wait reasons. Equal reasons share one instance, because many tasks have the same.
+   */
+  private static HashMap<Id, WaitReasonEntry> waitReasons(Header header) {
+    Map<Reason, Reason> shared = new LinkedHashMap<>();
+    return HashMap.ofAll(
+        header.waitReasons().stream(),
+        WaitReasonEntry::object,
+        entry ->
+            new WaitReasonEntry(
+                entry.kind(), entry.object(), shared.computeIfAbsent(entry.reason(), it -> it)));
+  }
 
   /** Returns the snapshot header for a state. */
   public static Header header(ClusterState state) {
@@ -118,7 +134,7 @@ public final class Snapshot {
             header.featureLevel(),
             header.time(),
             StateTables.EMPTY.resources(),
-            HashMap.ofAll(header.waitReasons().stream(), WaitReasonEntry::object, entry -> entry),
+            waitReasons(header),
             Queue.ofAll(header.events()),
             EventHistory.of(header.history().stream()),
             new DeduplicationWindow(

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -37,6 +38,7 @@ final class StateDraft {
   private final List<Change> changes = new ArrayList<>();
   private ResourceMaps resources;
   private Map<Id, WaitReasonEntry> waitReasons;
+  private @Nullable Reason lastWaitReason;
   private Queue<Event> events;
   private EventHistory history;
   private Indexes indexes;
@@ -212,7 +214,7 @@ final class StateDraft {
     indexes = indexes.removed(removed, this::specOf);
     resources = resources.without(removed.kind(), removed.id());
     changes.add(new Change.Deleted(removed));
-    setWaitReason(removed.kind(), removed.id(), "");
+    setWaitReason(removed.kind(), removed.id(), null);
     afterRelease(removed);
   }
 
@@ -228,16 +230,20 @@ final class StateDraft {
     }
   }
 
-  void setWaitReason(Kind kind, Id object, String reason) {
-    String current = waitReasons.get(object).map(WaitReasonEntry::reason).getOrElse("");
-    if (current.equals(reason)) {
+  void setWaitReason(Kind kind, Id object, @Nullable Reason reason) {
+    @Nullable Reason current = waitReasons.get(object).map(WaitReasonEntry::reason).getOrNull();
+    if (Objects.equals(current, reason)) {
       return;
     }
     boolean exists = find(kind, object).isPresent();
-    if (reason.isEmpty()) {
+    if (reason == null) {
       waitReasons = waitReasons.remove(object);
     } else if (exists) {
-      waitReasons = waitReasons.put(object, new WaitReasonEntry(kind, object, reason));
+      // A commit often gives hundreds of tasks the same reason. Sharing it saves memory.
+      if (lastWaitReason == null || !lastWaitReason.equals(reason)) {
+        lastWaitReason = reason;
+      }
+      waitReasons = waitReasons.put(object, new WaitReasonEntry(kind, object, lastWaitReason));
     } else {
       return;
     }

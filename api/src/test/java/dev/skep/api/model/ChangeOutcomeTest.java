@@ -19,11 +19,11 @@ class ChangeOutcomeTest {
       Service.create(Metadata.of(Samples.id("web"), "web", Map.of()), REVISION);
 
   private static SpecChange taskChange(long commit) {
-    return new SpecChange(commit / 10, commit, true, false, USER_REQUEST, false, "");
+    return new SpecChange(commit / 10, commit, true, false, USER_REQUEST, false, null);
   }
 
   private static SpecChange scaleChange(long commit) {
-    return new SpecChange(commit / 10, commit, false, true, USER_REQUEST, false, "");
+    return new SpecChange(commit / 10, commit, false, true, USER_REQUEST, false, null);
   }
 
   private static Service after(SpecChange... changes) {
@@ -64,11 +64,18 @@ class ChangeOutcomeTest {
 
   @Test
   void rolledBackChangeStaysFailedAfterLaterChanges() {
+    Reason reason =
+        ReasonCode.UPDATE_ROLLED_BACK.of().causedBy(ReasonCode.TASK_FAILED.of("t1", ""));
     SpecChange rollback =
-        new SpecChange(
-            3, 30, true, false, ServiceRevision.Cause.failure("update rolled back"), false, "");
+        new SpecChange(3, 30, true, false, ServiceRevision.Cause.failure(reason), false, null);
     ChangeOutcome outcome = ChangeOutcome.of(after(taskChange(20), rollback, taskChange(40)), 20);
-    assertThat(outcome).isEqualTo(new ChangeOutcome(State.FAILED, "update rolled back", true));
+    assertThat(outcome)
+        .isEqualTo(
+            new ChangeOutcome(
+                State.FAILED,
+                "update rolled back due to failure or early termination of task t1",
+                true,
+                reason));
     assertThat(state(after(taskChange(20), rollback), 30))
         .as("the rollback itself")
         .isEqualTo(State.CURRENT);
@@ -76,7 +83,7 @@ class ChangeOutcomeTest {
 
   @Test
   void completedChangeStaysCompleted() {
-    SpecChange later = new SpecChange(3, 30, true, false, USER_REQUEST, true, "");
+    SpecChange later = new SpecChange(3, 30, true, false, USER_REQUEST, true, null);
     assertThat(state(after(taskChange(20), later), 20)).isEqualTo(State.COMPLETED);
   }
 
@@ -84,10 +91,10 @@ class ChangeOutcomeTest {
   void pausedUpdateDoesNotAffectOutcomeOfScaling() {
     UpdateStatus paused =
         UpdateStatus.updating(REVISION, Instant.EPOCH, 2)
-            .paused("failure or early termination of task " + Samples.id("task"));
+            .paused(ReasonCode.TASK_FAILED.of(Samples.id("task"), ""));
     Service service = after(taskChange(20), scaleChange(30)).withUpdate(paused);
     assertThat(ChangeOutcome.of(service, 20))
-        .isEqualTo(new ChangeOutcome(State.PAUSED, paused.message(), true));
+        .isEqualTo(new ChangeOutcome(State.PAUSED, paused.message(), true, paused.reason()));
     assertThat(ChangeOutcome.of(service, 30))
         .isEqualTo(new ChangeOutcome(State.CURRENT, "", false));
   }
@@ -106,10 +113,11 @@ class ChangeOutcomeTest {
 
   @Test
   void reportsPausedChangeAsFailedAfterLaterChange() {
-    SpecChange later = new SpecChange(4, 40, true, false, USER_REQUEST, false, "update paused");
+    Reason paused = ReasonCode.UPDATE_PAUSED.of().causedBy(ReasonCode.TASK_FAILED.of("t1", ""));
+    SpecChange later = new SpecChange(4, 40, true, false, USER_REQUEST, false, paused);
     Service service = after(taskChange(20), later);
     assertThat(ChangeOutcome.of(service, 20))
-        .isEqualTo(new ChangeOutcome(State.FAILED, "update paused", true));
+        .isEqualTo(new ChangeOutcome(State.FAILED, paused.message(), true, paused));
     assertThat(state(service, 40)).isEqualTo(State.CURRENT);
   }
 

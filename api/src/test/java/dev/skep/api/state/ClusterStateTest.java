@@ -12,6 +12,7 @@ import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -177,7 +178,8 @@ class ClusterStateTest {
     apply(Samples.create(Samples.spec("web", 1)));
     Service web = state.serviceByName("web").orElseThrow();
     UpdateStatus requested =
-        UpdateStatus.rollingBack(Samples.id("web@2"), NOON.plusSeconds(60), "");
+        UpdateStatus.rollingBack(
+            Samples.id("web@2"), NOON.plusSeconds(60), ReasonCode.ROLLBACK_REQUESTED.of());
 
     apply(new Mutation.Put(web.startRollout(revision(web, 2)).withUpdate(requested)));
     Service started = state.serviceByName("web").orElseThrow();
@@ -401,15 +403,20 @@ class ClusterStateTest {
     Id second = Samples.task("web", 2).id();
     apply(new Mutation.Put(Samples.task("web", 1)), new Mutation.Put(Samples.task("web", 2)));
     apply(
-        new Mutation.SetWaitReason(Kind.TASK, first, "no suitable node"),
-        new Mutation.SetWaitReason(Kind.TASK, second, "no suitable node"));
-    assertThat(state.waitReason(first)).contains("no suitable node");
+        new Mutation.SetWaitReason(Kind.TASK, first, ReasonCode.NO_SUITABLE_NODE.of("", "")),
+        new Mutation.SetWaitReason(Kind.TASK, second, ReasonCode.NO_SUITABLE_NODE.of("", "")));
+    assertThat(state.waitMessage(first)).isEqualTo("no suitable node");
 
     apply(new Mutation.AssignTask(first, Samples.id("n1"), ""));
     apply(new Mutation.Delete(Kind.TASK, second));
     assertThat(state.waitReason(first)).isEmpty();
     assertThat(state.waitReason(second)).isEmpty();
-    assertThat(apply(new Mutation.SetWaitReason(Kind.TASK, second, "gone")).changes()).isEmpty();
+    assertThat(
+            apply(
+                    new Mutation.SetWaitReason(
+                        Kind.TASK, second, ReasonCode.NO_SUITABLE_NODE.of("", "")))
+                .changes())
+        .isEmpty();
   }
 
   @Test
@@ -459,7 +466,9 @@ class ClusterStateTest {
     apply(new Mutation.Put(Samples.cluster()), new Mutation.StartTerm(2, Samples.id("n1")));
     apply(new Mutation.Put(Samples.task("web", 1)), new Mutation.Put(Samples.task("web", 2)));
     apply(new Mutation.AssignTask(Samples.task("web", 1).id(), Samples.id("n1"), "a"));
-    apply(new Mutation.SetWaitReason(Kind.TASK, Samples.task("web", 2).id(), "no suitable node"));
+    apply(
+        new Mutation.SetWaitReason(
+            Kind.TASK, Samples.task("web", 2).id(), ReasonCode.NO_SUITABLE_NODE.of("", "")));
     apply(new Mutation.Delete(Kind.SERVICE, Samples.id("web")));
 
     var out = new java.io.ByteArrayOutputStream();

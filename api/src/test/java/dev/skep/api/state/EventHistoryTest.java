@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReasons;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.StoreCodec;
 import java.io.ByteArrayInputStream;
@@ -39,6 +40,20 @@ class EventHistoryTest {
     task(1, "TaskFailed", "failed on node a: container 0a1b2c3d4e5f6a7b: exit (137) after 1.5s");
     assertThat(history()).containsExactly("web.2 TaskFailed 2", "web.1 TaskFailed 1");
     assertThat(state.events()).as("events for notifications").hasSize(3);
+  }
+
+  @Test
+  void foldsEventsWithADetailOnlyIfTheDetailsAndActorsAreEqual() {
+    Event down =
+        Event.of("test", Kind.SERVICE, Samples.id("web"), "web", "WaitingForVolume", "")
+            .withDetail(ReasonCode.VOLUME_NODE_DOWN.of("data", "a"));
+    Event missing = down.withDetail(ReasonCode.VOLUME_MISSING.of("data", "a"));
+
+    for (Event event : List.of(down, down, missing, missing.withActor("anna"))) {
+      apply(List.of(new Mutation.EmitEvent(event)));
+    }
+
+    assertThat(state.history().entries().map(HistoryEntry::count)).containsExactly(2, 1, 1);
   }
 
   @Test

@@ -30,10 +30,10 @@ public final class InMemoryStore implements Store {
   private static final int MAX_UNCHECKED_ITEMS = 100;
 
   /**
-   * Maximum wait reason length for which the transaction size check can be skipped. A string of
-   * this length fits in 8 KiB in any encoding.
+   * Maximum wait reason length for which the transaction size check can be skipped. A reason whose
+   * message has this length fits in 8 KiB.
    */
-  private static final int MAX_UNCHECKED_REASON_LENGTH = 2_000;
+  private static final int MAX_UNCHECKED_REASON_LENGTH = 1_500;
 
   /** Number of commits that a lightweight store retains for watchers. */
   private static final int LIGHTWEIGHT_HISTORY_SIZE = 100;
@@ -153,7 +153,8 @@ public final class InMemoryStore implements Store {
       case Mutation.Put(Task ignored) -> true;
       case Mutation.Put _, Mutation.DescribeNode _ -> false;
       case Mutation.SetWaitReason explain ->
-          explain.reason().length() < MAX_UNCHECKED_REASON_LENGTH;
+          explain.reason() == null
+              || explain.reason().message().length() < MAX_UNCHECKED_REASON_LENGTH;
       case Mutation.Delete _,
           Mutation.AssignTask _,
           Mutation.SetDesiredState _,

@@ -84,10 +84,10 @@ final class ManagerListConnector implements Connector {
         } else if (e.hasCode(DaemonException.UNREACHABLE, DaemonException.WRONG_CLUSTER)) {
           allForeign &= e.hasCode(DaemonException.WRONG_CLUSTER);
           reasons.add(e.getMessage());
-        } else if (e.hasCode(ErrorResponse.NOT_MANAGER)) {
+        } else if (e.hasCode(ErrorResponse.NOT_MANAGER, ErrorResponse.MANAGER_UNAVAILABLE)) {
           allForeign = false;
           nonManagers++;
-          reasons.add(describeNonManager(manager, String.valueOf(e.getMessage())));
+          reasons.add(describeNonManager(manager, e));
         } else {
           responding.add(manager);
         }
@@ -108,11 +108,11 @@ final class ManagerListConnector implements Connector {
    * Omits Docker Swarm's advice to create a cluster or promote the node, which does not help during
    * an outage. Other messages are kept, such as the reason why a manager cannot open its store.
    */
-  private static String describeNonManager(Connector host, String message) {
+  private static String describeNonManager(Connector host, DaemonException failure) {
     return host.describeTarget()
-        + (message.startsWith("This node is not a swarm manager")
+        + (failure.hasCode(ErrorResponse.NOT_MANAGER)
             ? " is not a manager"
-            : ": " + message);
+            : ": " + failure.getMessage());
   }
 
   private static void checkHealth(Connector manager) {

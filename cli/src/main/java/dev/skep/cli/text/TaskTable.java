@@ -1,13 +1,13 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.value.Strings;
-import dev.skep.api.value.WaitPhrases;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.TaskView;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Formats tasks for {@code service ps}. The newest task of each slot comes first, and older tasks
@@ -16,10 +16,6 @@ import java.util.regex.Pattern;
 public final class TaskTable {
   /** Maximum length of a truncated error, including the ellipsis but not the quotes. */
   private static final int MAX_ERROR_LENGTH = 30;
-
-  /** Matches the wait reason of a task whose restart is delayed, and captures the time. */
-  private static final Pattern BACK_OFF =
-      Pattern.compile(WaitPhrases.BACK_OFF + "([\\d-]+T[\\d:]+Z)");
 
   private TaskTable() {}
 
@@ -71,15 +67,15 @@ public final class TaskTable {
       return "";
     }
     String line = Strings.oneLine(reason);
-    return "\"" + (noTrunc ? line : shorten(line, now)) + "\"";
+    return "\"" + (noTrunc ? line : shorten(task, line, now)) + "\"";
   }
 
-  private static String shorten(String reason, Instant now) {
-    Matcher backOff = BACK_OFF.matcher(reason);
-    if (!backOff.lookingAt()) {
+  private static String shorten(TaskView task, String reason, Instant now) {
+    @Nullable ReasonView wait = task.waitReason();
+    if (!task.error().isEmpty() || wait == null || !wait.is(ReasonCode.Category.BACKOFF)) {
       return DockerFormat.truncate(reason, MAX_ERROR_LENGTH);
     }
-    long seconds = Instant.parse(backOff.group(1)).getEpochSecond() - now.getEpochSecond();
+    long seconds = Instant.parse(wait.argument("until")).getEpochSecond() - now.getEpochSecond();
     return "back-off: next try in " + Math.max(0, seconds) + "s";
   }
 }

@@ -257,7 +257,10 @@ class RemoteAccessTest {
   @Test
   void reportsWhyManagerCannotStart() throws IOException {
     useBothManagers();
-    first.json("GET /cluster", 503, notManager("This node cannot run as a manager: disk full"));
+    first.json(
+        "GET /cluster",
+        503,
+        "{\"code\":\"manager-unavailable\",\"message\":\"This node cannot run as a manager: disk full\"}");
     second.close();
 
     assertThat(skep("service rm web").err())

@@ -65,6 +65,7 @@ class CrashLoopDetectorTest {
         "",
         error,
         "",
+        null,
         List.of(),
         "",
         1,

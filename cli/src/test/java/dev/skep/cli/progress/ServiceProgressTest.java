@@ -3,8 +3,10 @@ package dev.skep.cli.progress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
@@ -33,7 +35,7 @@ class ServiceProgressTest {
   private static ServiceView service(String mode, long desired, long completed) {
     return new ServiceView(
         "s1", "web", "", mode, 0, desired, completed, 4, 0, 0, 0, "web:1", List.of(), Map.of(), 1,
-        5_000, "", null, null, HEALTH, false, 1, START, START);
+        5_000, "", null, null, null, HEALTH, false, 1, START, START);
   }
 
   /** Returns the progress of a single-replica service whose update is in the given state. */
@@ -66,7 +68,8 @@ class ServiceProgressTest {
             1,
             5_000,
             "",
-            new ServiceView.Update(state, START, null, message),
+            null,
+            new ServiceView.Update(state, START, null, message, null),
             outcome,
             HEALTH,
             false,
@@ -113,6 +116,7 @@ class ServiceProgressTest {
             "update: waiting for service db to start (0 of 1 tasks started)",
             null,
             null,
+            null,
             HEALTH,
             false,
             1,
@@ -146,6 +150,9 @@ class ServiceProgressTest {
         "",
         error,
         waitingOn,
+        waitingOn.startsWith("waiting for the health check")
+            ? ReasonView.of(ReasonCode.HEALTH_CHECK_PENDING.of(waitingOn))
+            : null,
         List.of(),
         "",
         0,
@@ -172,6 +179,7 @@ class ServiceProgressTest {
         "",
         "",
         "",
+        null,
         List.of(),
         "",
         0,
@@ -434,7 +442,7 @@ class ServiceProgressTest {
   void failedOrSupersededChangeDoesNotConvergeEvenIfTasksRun(
       String state, String message, String reason) {
     TaskView running = task("web.1", 1, "running", "running", "");
-    ServiceView.Outcome outcome = new ServiceView.Outcome(state, message, true);
+    ServiceView.Outcome outcome = new ServiceView.Outcome(state, message, true, null);
     ServiceProgress progress = updated("completed", "rollback completed", outcome, running);
     assertThat(wait(polls(() -> progress), Duration.ofHours(1)))
         .startsWith(reason)
@@ -443,7 +451,7 @@ class ServiceProgressTest {
 
   @Test
   void completedChangeConvergesDespiteLaterUpdate() {
-    ServiceView.Outcome outcome = new ServiceView.Outcome("completed", "", true);
+    ServiceView.Outcome outcome = new ServiceView.Outcome("completed", "", true, null);
     ServiceProgress done = updated("updating", "update in progress", outcome, stale("web.1"));
     assertThat(wait(polls(() -> done), Duration.ofHours(1))).isEmpty();
     assertThat(waits.elapsed()).isZero();
@@ -452,7 +460,7 @@ class ServiceProgressTest {
   /** While an update is paused, some tasks may run the new spec and others the old one. */
   @Test
   void countsOldAndNewTasksWhenScalingDuringPausedUpdate() {
-    ServiceView.Outcome scaled = new ServiceView.Outcome("current", "", false);
+    ServiceView.Outcome scaled = new ServiceView.Outcome("current", "", false, null);
     ServiceProgress progress = updated("paused", "update paused due to x", scaled, stale("web.1"));
     assertThat(wait(polls(() -> progress), Duration.ofHours(1))).isEmpty();
   }
@@ -496,6 +504,9 @@ class ServiceProgressTest {
         "",
         "",
         reason,
+        reason.startsWith("waiting for the health check")
+            ? ReasonView.of(ReasonCode.HEALTH_CHECK_PENDING.of(reason))
+            : null,
         List.of(),
         "",
         0,
@@ -539,6 +550,7 @@ class ServiceProgressTest {
         "preparing",
         task.error(),
         "",
+        null,
         List.of(),
         "",
         0,
@@ -642,6 +654,7 @@ class ServiceProgressTest {
         "",
         task.error(),
         "",
+        null,
         List.of(),
         "",
         0,

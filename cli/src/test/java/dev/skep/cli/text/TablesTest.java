@@ -2,10 +2,12 @@ package dev.skep.cli.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.HostView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.PortView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.api.wire.rest.TaskView;
@@ -83,6 +85,7 @@ class TablesTest {
         "",
         null,
         null,
+        null,
         HealthView.healthy("Running", "", NOW),
         false,
         1,
@@ -108,6 +111,7 @@ class TablesTest {
         "",
         error,
         "",
+        null,
         List.of(),
         "",
         0,
@@ -190,6 +194,7 @@ class TablesTest {
             1,
             5_000,
             "",
+            null,
             null,
             null,
             HealthView.healthy("Running", "", NOW),
@@ -288,32 +293,35 @@ class TablesTest {
 
   @Test
   void showsWaitReasonOfPendingTask() {
-    TaskView waiting = task("c7fkrmlcl6cs", "web.2", "running", "pending", 70, "");
-    TaskView explained =
-        new TaskView(
-            waiting.id(),
-            waiting.name(),
-            "s1",
-            "web",
-            "",
-            2,
-            "",
-            "",
-            "web:1",
-            "running",
-            "pending",
-            NOW,
-            "",
-            "",
-            "no node satisfies node.labels.disk==ssd",
-            List.of(new PortView("tcp", 80, 8123, "host")),
-            "",
-            0,
-            true,
-            NOW,
-            false);
-    assertThat(TaskTable.of(List.of(explained), NOW, true).toString())
-        .contains("\"no node satisfies node.labels.disk==ssd\"   *:8123->80/tcp");
+    TaskView waiting = waitingTask(ReasonView.of(ReasonCode.NO_SUITABLE_NODE.of("", "")));
+    assertThat(TaskTable.of(List.of(waiting), NOW, true).toString())
+        .contains("\"no suitable node\"   *:8123->80/tcp");
+  }
+
+  private static TaskView waitingTask(ReasonView reason) {
+    return new TaskView(
+        "c7fkrmlcl6cs",
+        "web.2",
+        "s1",
+        "web",
+        "",
+        2,
+        "",
+        "",
+        "web:1",
+        "running",
+        "pending",
+        NOW,
+        "",
+        "",
+        reason.message(),
+        reason,
+        List.of(new PortView("tcp", 80, 8123, "host")),
+        "",
+        0,
+        true,
+        NOW,
+        false);
   }
 
   @Test
@@ -330,8 +338,9 @@ class TablesTest {
 
   @Test
   void shortensBackOffToTheRemainingTime() {
+    ReasonView wait = ReasonView.of(ReasonCode.RESTART_BACKOFF.of(NOW.plusSeconds(25), 3, ""));
     String reason = "back-off until " + NOW.plusSeconds(25) + " after 3 consecutive failures";
-    List<TaskView> tasks = List.of(task("ya43ddnnlh98aaa", "web.1", "ready", "pending", 3, reason));
+    List<TaskView> tasks = List.of(waitingTask(wait));
     assertThat(TaskTable.of(tasks, NOW, false).toString())
         .contains("\"back-off: next try in 25s\"");
     assertThat(TaskTable.of(tasks, NOW, true).toString()).contains(reason);

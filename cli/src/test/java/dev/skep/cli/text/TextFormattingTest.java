@@ -104,7 +104,9 @@ class TextFormattingTest {
             "node-2 has the fewest tasks",
             "task",
             1,
-            false);
+            false,
+            "",
+            null);
     assertThat(new WatchFormatter(entry.at().atZone(ZoneOffset.UTC), false).format(entry))
         .hasValue(
             "12:00:00.250  event    task web.3: TaskAssigned (node-2 has the fewest tasks)"
@@ -125,7 +127,9 @@ class TextFormattingTest {
             "",
             "",
             1,
-            false);
+            false,
+            "",
+            null);
     assertThat(new WatchFormatter(entry.at().atZone(ZoneOffset.UTC), false).format(entry))
         .hasValue("00:00:00.000  updated  service web: no longer waiting");
   }
@@ -144,7 +148,9 @@ class TextFormattingTest {
             "a\n\u001bb",
             "",
             4,
-            true);
+            true,
+            "",
+            null);
     assertThat(
             new WatchFormatter(entry.at().atZone(ZoneOffset.UTC).plusDays(1), false).format(entry))
         .hasValue("1970-01-01 00:00:00.000  warning  task web.1: TaskFailed x4 (a b)");

@@ -90,7 +90,7 @@ final class NodeHealth {
               .allMatch(condition -> condition.type() == Condition.Type.PROXY_FAILED);
       return Optional.of(degraded(onlyProxy ? "ProxyFailed" : "NetworkProblem", message, since));
     }
-    return status.reportsClockSkew()
+    return status.clockSkewed()
         ? Optional.of(degraded("ClockSkew", status.message(), since))
         : Optional.empty();
   }

@@ -6,6 +6,8 @@ import static dev.skep.api.wire.rest.HealthView.progressing;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -16,8 +18,6 @@ import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.value.TaskStatusMessages;
-import dev.skep.api.value.WaitPhrases;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.DependencyGate;
@@ -143,7 +143,7 @@ final class ServiceHealth {
         .filter(Task::shouldRun)
         .flatMap(task ->
             rules
-                .blocked(task, List.of(task), state.waitReason(task.id()).orElse(""))
+                .blocked(task, List.of(task), state.waitReason(task.id()))
                 .or(() -> unmetDependencyOf(task))
                 .stream())
         .filter(health -> health.is(HealthView.DEGRADED))
@@ -214,8 +214,8 @@ final class ServiceHealth {
             gate.unmet().stream().filter(unmet -> isMissingOrDegraded(unmet.service())).toList());
     return Optional.of(
         failed.isOpen()
-            ? progressing(WAITING_FOR_DEPENDENCY, describeOutdated() + gate.reason(), changedAt())
-            : degraded(DEPENDENCY_FAILED, describeOutdated() + failed.reason(), changedAt()));
+            ? progressing(WAITING_FOR_DEPENDENCY, describeOutdated() + gate.message(), changedAt())
+            : degraded(DEPENDENCY_FAILED, describeOutdated() + failed.message(), changedAt()));
   }
 
   /** Returns whether a condition is caused by another service. */
@@ -246,13 +246,13 @@ final class ServiceHealth {
     if (outdated.isEmpty() && !inProgress) {
       return Optional.empty();
     }
-    String waitReason =
-        state.waitReason(service.id()).orElse("").replaceFirst("^" + WaitPhrases.UPDATE, "");
-    boolean unschedulable =
-        waitReason.contains(WaitPhrases.UPDATE_UNSCHEDULABLE)
-            && !waitReason.contains(WaitPhrases.NODE_CONNECTING);
-    if (unschedulable || waitReason.startsWith(WaitPhrases.UPDATE_ABANDONED)) {
-      return Optional.of(degraded("UpdateBlocked", waitReason, changedAt()));
+    Optional<Reason> waitReason =
+        state
+            .waitReason(service.id())
+            .map(reason ->
+                reason.is(ReasonCode.UPDATE_WAITING) ? reason.causes().getFirst() : reason);
+    if (waitReason.filter(ServiceHealth::blocksUpdate).isPresent()) {
+      return Optional.of(degraded("UpdateBlocked", waitReason.get().message(), changedAt()));
     }
     if (!inProgress && outdated.stream().allMatch(task -> pausedNode(task).isPresent())) {
       String message =
@@ -264,8 +264,16 @@ final class ServiceHealth {
       return Optional.of(
           progressing("RollingBack", update.message() + describeHealthCheck(), update.startedAt()));
     }
-    String message = waitReason.isEmpty() ? "updating to revision " + service.number() : waitReason;
+    String message =
+        waitReason.map(Reason::message).orElse("updating to revision " + service.number());
     return Optional.of(progressing("Updating", message + describeHealthCheck(), changedAt()));
+  }
+
+  /** Returns whether an update that waits for the given reason needs an operator. */
+  private static boolean blocksUpdate(Reason reason) {
+    return reason.is(ReasonCode.REPLACEMENTS_ABANDONED)
+        || (reason.is(ReasonCode.REPLACEMENTS_UNSCHEDULABLE)
+            && !reason.has(ReasonCode.NODE_CONNECTING));
   }
 
   /** Returns the node of a global service's task if it is paused, so that updates skip it. */
@@ -278,11 +286,13 @@ final class ServiceHealth {
 
   /** Returns a message suffix if a task is slow to pass its health check. */
   private String describeHealthCheck() {
-    return slots.stream()
-        .map(HealthView::message)
-        .filter(message -> message.startsWith(TaskStatusMessages.WAITING_FOR_HEALTH_CHECK))
-        .findFirst()
-        .map("; "::concat)
+    return state
+        .tasksOfService(service.id())
+        .filter(task -> task.shouldRun() && task.status().awaitsHealthCheck())
+        .filter(task ->
+            Optional.ofNullable(task.node()).flatMap(state::node).filter(Node::isDown).isEmpty())
+        .min(Comparator.comparing((Task task) -> task.meta().createdAt()).thenComparing(Task::id))
+        .map(task -> "; " + task.status().message())
         .orElse("");
   }
 

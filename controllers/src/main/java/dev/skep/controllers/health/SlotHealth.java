@@ -5,20 +5,20 @@ import static dev.skep.api.wire.rest.HealthView.healthy;
 import static dev.skep.api.wire.rest.HealthView.progressing;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.ReasonCode.Category;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.DockerTaskErrors;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.value.TaskStatusMessages;
-import dev.skep.api.value.WaitPhrases;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.RolloutAttempts;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,11 +28,6 @@ import org.jspecify.annotations.Nullable;
  * @param attempts identifies the tasks of the service's current rollout
  */
 record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAttempts attempts) {
-  /** Matches the Docker Engine's errors for an occupied host port, and captures the port. */
-  private static final Pattern PORT_CONFLICT =
-      Pattern.compile(
-          "external connectivity.*?(?:bind host port(?: for)?|Bind for|listen \\w+)"
-              + " (?:\\[[^]]*]|[\\d.]*|::):(\\d+).*(?:address already in use|already allocated)");
 
   /**
    * Returns the slot's condition, or empty if the slot is not in use.
@@ -77,7 +72,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
               describe(task) + "; the restart policy allows no further attempts",
               task.meta().updatedAt());
     }
-    String waitReason = state.waitReason(task.id()).orElse("");
+    Optional<Reason> waitReason = state.waitReason(task.id());
     FailureSeries failures = FailureSeries.of(history, attempts);
     return blocked(task, history, waitReason)
         .or(() -> occupiedHostPort(task, failures))
@@ -86,27 +81,30 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   }
 
   /** Returns the condition of a task that waits for a node, a volume, or an address. */
-  Optional<HealthView> blocked(Task task, List<Task> history, String waitReason) {
+  Optional<HealthView> blocked(Task task, List<Task> history, Optional<Reason> waitReason) {
     Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
     Instant since = node.map(found -> found.status().downSince()).orElse(task.meta().createdAt());
-    if (waitReason.contains(WaitPhrases.NODE_CONNECTING)) {
-      return Optional.of(progressing("WaitingForNode", waitReason, since));
-    } else if (waitReason.startsWith(WaitPhrases.VOLUME)) {
-      return Optional.of(
-          waitReason.contains(WaitPhrases.VOLUME_BUSY)
-                  || waitReason.contains(WaitPhrases.VOLUME_NOT_LISTED)
-              ? progressing("WaitingForVolume", waitReason, since)
-              : degraded("VolumeUnavailable", waitReason, since));
+    String waitMessage = waitReason.map(Reason::message).orElse("");
+    if (waitReason.filter(reason -> reason.has(ReasonCode.NODE_CONNECTING)).isPresent()) {
+      return Optional.of(progressing("WaitingForNode", waitMessage, since));
+    } else if (isIn(Category.VOLUME_BUSY, waitReason)) {
+      return Optional.of(progressing("WaitingForVolume", waitMessage, since));
+    } else if (isIn(Category.VOLUME_UNAVAILABLE, waitReason)) {
+      return Optional.of(degraded("VolumeUnavailable", waitMessage, since));
     } else if (node.filter(Node::isDown).isPresent()) {
       String message = "node " + node.get().meta().name() + " is down";
       return Optional.of(progressing("Rescheduling", message, since));
-    } else if (waitReason.startsWith(WaitPhrases.NO_SUITABLE_NODE)
+    } else if (waitReason.filter(reason -> reason.is(ReasonCode.NO_SUITABLE_NODE)).isPresent()
         && history.stream().noneMatch(this::isStopping)) {
-      return Optional.of(degraded("Unschedulable", waitReason, since));
-    } else if (task.isNew() && !waitReason.isEmpty()) {
-      return Optional.of(degraded("AddressUnavailable", waitReason, since));
+      return Optional.of(degraded("Unschedulable", waitMessage, since));
+    } else if (task.isNew() && waitReason.isPresent()) {
+      return Optional.of(degraded("AddressUnavailable", waitMessage, since));
     }
     return Optional.empty();
+  }
+
+  private static boolean isIn(Category category, Optional<Reason> waitReason) {
+    return waitReason.filter(reason -> reason.is(category)).isPresent();
   }
 
   /** Returns the condition of a slot whose last task could not bind a host-mode port. */
@@ -115,8 +113,8 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     if (last == null || task.state() == TaskState.RUNNING) {
       return Optional.empty();
     }
-    Matcher conflict = PORT_CONFLICT.matcher(last.status().error());
-    if (!conflict.find()) {
+    Optional<String> port = DockerTaskErrors.findOccupiedPort(last.status().error());
+    if (port.isEmpty()) {
       return Optional.empty();
     }
     String where =
@@ -124,7 +122,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
             .flatMap(state::node)
             .map(node -> " on " + node.meta().name())
             .orElse("");
-    String message = "another process is using port " + conflict.group(1) + where;
+    String message = "another process is using port " + port.get() + where;
     return Optional.of(degraded("PortUnavailable", message, failures.since()));
   }
 
@@ -138,16 +136,17 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
             .isPresent();
   }
 
-  private Optional<HealthView> failing(Task task, FailureSeries failures, String waitReason) {
+  private Optional<HealthView> failing(
+      Task task, FailureSeries failures, Optional<Reason> waitReason) {
     @Nullable Task last = failures.last().orElse(null);
     // A task that runs has also met its start deadline.
     if (last != null && last.state() == TaskState.REJECTED && task.state() != TaskState.RUNNING) {
-      boolean image = TaskStatusMessages.isImageError(last.status().error());
+      boolean image = last.status().cause() == Task.StatusCause.IMAGE_UNAVAILABLE;
       return Optional.of(
           degraded(image ? "ImageError" : "TaskRejected", describe(last), failures.since()));
     }
     boolean looping =
-        failures.isCrashLoop() || (last != null && waitReason.startsWith(WaitPhrases.BACK_OFF));
+        failures.isCrashLoop() || (last != null && isIn(Category.BACKOFF, waitReason));
     if (!looping || isStable(task, failures)) {
       return Optional.empty();
     }
@@ -156,11 +155,11 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     return Optional.of(degraded("CrashLoop", "tasks keep failing: " + cause, failures.since()));
   }
 
-  private HealthView starting(Task task, FailureSeries failures, String waitReason) {
+  private HealthView starting(Task task, FailureSeries failures, Optional<Reason> waitReason) {
     @Nullable Task last = failures.last().orElse(null);
     if (isStable(task, failures)) {
       return healthy("Running", "", failures.stableAt(task, spec.update().monitor()));
-    } else if (TaskStatusMessages.isWaitingForHealthCheck(task.state(), task.status().message())) {
+    } else if (task.status().awaitsHealthCheck()) {
       return progressing(
           last == null ? "Starting" : "Restarting",
           task.status().message(),
@@ -171,7 +170,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
       return progressing(
           "Starting", "verifying that new tasks are stable", task.meta().createdAt());
     }
-    String message = waitReason.isEmpty() ? "waiting for tasks to start" : waitReason;
+    String message = waitReason.map(Reason::message).orElse("waiting for tasks to start");
     return progressing("Starting", message, task.meta().createdAt());
   }
 
@@ -181,7 +180,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   }
 
   private static String describe(Task terminated) {
-    String error = terminated.status().error().replaceFirst("^task: ", "");
+    String error = DockerTaskErrors.withoutPrefix(terminated.status().error());
     if (!error.isEmpty()) {
       return error;
     }

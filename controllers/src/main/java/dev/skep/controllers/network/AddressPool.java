@@ -2,6 +2,8 @@ package dev.skep.controllers.network;
 
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.LoadBalancer;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.state.index.NetworkUsage;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
@@ -81,16 +83,10 @@ final class AddressPool {
   }
 
   /** Returns the wait reason for a service whose static virtual IP is unavailable. */
-  String staticUnavailableMessage(Ipv4 address) {
+  Reason staticUnavailable(Ipv4 address) {
     return status.isAllocatable(address)
-        ? ("address %s in network %s is still used by a container, a node or a service that is being"
-                + " removed; wait until it is released, or choose a different address")
-            .formatted(address, network)
-        : "network "
-            + network
-            + " cannot assign address "
-            + address
-            + "; choose a different address";
+        ? ReasonCode.STATIC_ADDRESS_IN_USE.of(address, network)
+        : ReasonCode.STATIC_ADDRESS_INVALID.of(address, network);
   }
 
   private Optional<Ipv4> lowestFree() {
@@ -149,23 +145,16 @@ final class AddressPool {
   }
 
   /** Returns the wait reason for a network that has no free address blocks. */
-  String blocksExhaustedMessage() {
-    return ("network %s cannot reserve %s addresses for standalone containers on every node; use a"
-            + " network with a larger subnet")
-        .formatted(network, LoadBalancer.MIN_BLOCK_SIZE);
+  Reason blocksExhausted(int nodes) {
+    return ReasonCode.ADDRESS_BLOCKS_EXHAUSTED.of(network, LoadBalancer.MIN_BLOCK_SIZE, nodes);
   }
 
   /** Returns the wait reason for a network that has no free addresses. */
-  String exhaustedMessage() {
-    return "network "
-        + network
-        + " has no free IP addresses ("
-        + usage.allocatedCount()
-        + " of "
-        + status.capacity()
-        + " in use); remove or scale down a service on this network, or "
-        + (network.equals(Network.INGRESS)
-            ? Network.LARGER_INGRESS_HINT
-            : "use a network with a larger subnet");
+  Reason exhausted() {
+    ReasonCode code =
+        network.equals(Network.INGRESS)
+            ? ReasonCode.INGRESS_ADDRESSES_EXHAUSTED
+            : ReasonCode.ADDRESSES_EXHAUSTED;
+    return code.of(network, usage.allocatedCount(), status.capacity());
   }
 }

@@ -7,6 +7,8 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.LoadBalancer;
 import dev.skep.api.model.Network.Subnet;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
@@ -54,7 +56,7 @@ final class AllocationRound {
   private final List<WaitReason> waitReasons = new ArrayList<>();
 
   /** Allocation error messages, keyed by service ID. */
-  private final Map<Id, String> serviceFailures = new HashMap<>();
+  private final Map<Id, Reason> serviceFailures = new HashMap<>();
 
   private int allocationCount;
   private boolean complete = true;
@@ -120,8 +122,7 @@ final class AllocationRound {
     List<Subnet> subnets = pool.subnets(network);
     Optional<Integer> vni = subnets.isEmpty() ? Optional.empty() : allocator.allocateVni();
     if (vni.isEmpty()) {
-      String reason =
-          subnets.isEmpty() ? pool.exhaustedMessage() : SubnetAllocator.vnisExhaustedMessage();
+      Reason reason = subnets.isEmpty() ? pool.exhausted() : SubnetAllocator.vnisExhausted();
       setWaitReason(Kind.NETWORK, network.id(), reason);
       return;
     }
@@ -186,10 +187,10 @@ final class AllocationRound {
       Optional<Ipv4> existing =
           Optional.ofNullable(network.status()).flatMap(status -> status.loadBalancerAddress(node));
       if (existing.isEmpty() && !addresses.hasFree()) {
-        String reason =
-            addresses.exhaustedMessage()
-                + "; nodes without a load balancer address: "
-                + (pendingNodes.size() - i);
+        Reason reason =
+            ReasonCode.LOAD_BALANCERS_PENDING
+                .of(pendingNodes.size() - i)
+                .causedBy(addresses.exhausted());
         setWaitReason(Kind.NETWORK, network.id(), reason);
         return added;
       }
@@ -205,8 +206,7 @@ final class AllocationRound {
       withoutBlock += network.allowsStandaloneContainers() && standaloneBlock.isEmpty() ? 1 : 0;
     }
     if (withoutBlock > 0) {
-      String reason = addresses.blocksExhaustedMessage() + "; affected nodes: " + withoutBlock;
-      setWaitReason(Kind.NETWORK, network.id(), reason);
+      setWaitReason(Kind.NETWORK, network.id(), addresses.blocksExhausted(withoutBlock));
     }
     return added;
   }
@@ -237,7 +237,7 @@ final class AllocationRound {
           .filter(address -> spec.staticVip(network).orElse(address).equals(address))
           .ifPresent(address -> kept.put(network, address));
     }
-    Optional<String> failure =
+    Optional<Reason> failure =
         desired.stream()
             .filter(network -> !kept.containsKey(network))
             .flatMap(network -> allocator.checkVirtualIp(network, spec).stream())
@@ -245,7 +245,7 @@ final class AllocationRound {
     Optional<List<PublishedPort>> numbered =
         failure.isPresent() ? Optional.empty() : ports.allocate(spec.endpoint(), existing.ports());
     if (numbered.isEmpty()) {
-      serviceFailures.put(service.id(), failure.orElseGet(PortPool::exhaustedMessage));
+      serviceFailures.put(service.id(), failure.orElseGet(PortPool::exhausted));
       return;
     }
     allocationCount++;
@@ -295,7 +295,7 @@ final class AllocationRound {
             .newTasks(service.id())
             .sorted(BY_AGE.thenComparingInt(resource -> ((Task) resource).slot()))
             .toList();
-    Optional<String> reportedReason = Optional.empty();
+    Optional<Reason> reportedReason = Optional.empty();
     for (Task task : tasks) {
       if (!hasCapacity()) {
         break;
@@ -309,7 +309,7 @@ final class AllocationRound {
                       .map(ServiceRevision::spec)
                       .map(ServiceSpec::addressedNetworks)
                       .orElse(List.of()));
-      Optional<String> reason =
+      Optional<Reason> reason =
           Optional.ofNullable(serviceFailures.get(service.id()))
               .or(() -> allocator.checkFreeAddresses(names));
       if (reason.isEmpty()) {
@@ -321,16 +321,20 @@ final class AllocationRound {
         reportedReason = reason;
       }
     }
-    reportedReason.ifPresent(reason -> event(service, "AddressesExhausted", reason));
+    reportedReason.ifPresent(reason ->
+        mutations.add(
+            new Mutation.EmitEvent(
+                Event.of(
+                    AllocationController.EVENT_SOURCE, service, "AddressesExhausted", reason))));
   }
 
   // ---- wait reasons and events
 
   /** Sets the wait reason of an object. Returns false if the object already has that reason. */
-  private boolean setWaitReason(Kind kind, Id object, String reason) {
-    boolean changed = !state.waitReason(object).orElse("").equals(reason);
+  private boolean setWaitReason(Kind kind, Id object, Reason reason) {
+    boolean changed = !state.waitReason(object).equals(Optional.of(reason));
     if (changed) {
-      waitReasons.add(new WaitReason(kind, object, reason));
+      waitReasons.add(new WaitReason(kind, object, Optional.of(reason)));
     }
     return changed;
   }

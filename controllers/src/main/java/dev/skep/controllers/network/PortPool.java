@@ -1,5 +1,7 @@
 package dev.skep.controllers.network;
 
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec.Endpoint;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.state.ClusterState;
@@ -91,9 +93,7 @@ final class PortPool {
   }
 
   /** Returns the wait reason for an exhausted port range. */
-  static String exhaustedMessage() {
-    return ("no free port in the range %s-%s; specify the published port, or remove a service that uses"
-            + " this range")
-        .formatted(FIRST_DYNAMIC_PORT, LAST_DYNAMIC_PORT);
+  static Reason exhausted() {
+    return ReasonCode.PORTS_EXHAUSTED.of(FIRST_DYNAMIC_PORT, LAST_DYNAMIC_PORT);
   }
 }

@@ -4,6 +4,8 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Ipv4;
@@ -71,8 +73,8 @@ final class SubnetAllocator {
   }
 
   /** Returns the wait reason for an exhausted VNI range. */
-  static String vnisExhaustedMessage() {
-    return "no free VNI in the range " + FIRST_VNI + "-" + LAST_VNI + "; remove a network";
+  static Reason vnisExhausted() {
+    return ReasonCode.VNIS_EXHAUSTED.of(FIRST_VNI, LAST_VNI);
   }
 
   /** Registers a newly allocated network, so that the same plan can allocate its addresses. */
@@ -147,32 +149,32 @@ final class SubnetAllocator {
   /**
    * Returns the reason why a service cannot get its virtual IP on a network, or empty if it can.
    */
-  Optional<String> checkVirtualIp(String name, ServiceSpec spec) {
+  Optional<Reason> checkVirtualIp(String name, ServiceSpec spec) {
     Optional<Ipv4> staticVip = spec.staticVip(name);
     Optional<AddressPool> addresses = addresses(name);
     return staticVip.isEmpty() || addresses.isEmpty()
         ? checkFreeAddresses(name)
         : addresses
             .filter(pool -> !pool.isStaticAvailable(staticVip.get()))
-            .map(pool -> pool.staticUnavailableMessage(staticVip.get()));
+            .map(pool -> pool.staticUnavailable(staticVip.get()));
   }
 
   /**
-   * Returns an error message if any of the networks cannot provide an IP address, or empty if all
-   * of them can.
+   * Returns the wait reason if any of the networks cannot provide an IP address, or empty if all of
+   * them can.
    */
-  Optional<String> checkFreeAddresses(List<String> names) {
+  Optional<Reason> checkFreeAddresses(List<String> names) {
     return names.stream().flatMap(name -> checkFreeAddresses(name).stream()).findFirst();
   }
 
-  private Optional<String> checkFreeAddresses(String name) {
+  private Optional<Reason> checkFreeAddresses(String name) {
     Optional<AddressPool> addresses = addresses(name);
     if (addresses.isPresent()) {
-      return addresses.filter(pool -> !pool.hasFree()).map(AddressPool::exhaustedMessage);
+      return addresses.filter(pool -> !pool.hasFree()).map(AddressPool::exhausted);
     }
     return Optional.of(
         state.idByName(Kind.NETWORK, name).isEmpty()
-            ? "network " + name + " does not exist; create it or remove it from the service"
-            : "network " + name + " has no subnet: " + subnetPool().exhaustedMessage());
+            ? ReasonCode.NETWORK_MISSING.of(name)
+            : ReasonCode.NETWORK_WITHOUT_SUBNET.of(name).causedBy(subnetPool().exhausted()));
   }
 }

@@ -3,6 +3,8 @@ package dev.skep.controllers.network;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.Subnet;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.AddressBlock;
 import dev.skep.api.value.Cidr;
@@ -165,9 +167,8 @@ final class SubnetPool {
   }
 
   /** Returns the wait reason for an exhausted pool. */
-  String exhaustedMessage() {
-    return ("no free /%s subnet in address pool %s; remove a network or specify a subnet outside the"
-            + " pool")
-        .formatted(prefix, pools.stream().map(Cidr::toString).collect(Collectors.joining(", ")));
+  Reason exhausted() {
+    return ReasonCode.SUBNETS_EXHAUSTED.of(
+        prefix, pools.stream().map(Cidr::toString).collect(Collectors.joining(", ")));
   }
 }

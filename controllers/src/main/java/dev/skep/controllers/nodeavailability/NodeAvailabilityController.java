@@ -258,7 +258,7 @@ public final class NodeAvailabilityController
               node,
               "NodeReady",
               "node is ready, connected from " + observation.address() + suffix));
-    } else if (readyStatus.reportsClockSkew() && !node.status().reportsClockSkew()) {
+    } else if (readyStatus.clockSkewed() && !node.status().clockSkewed()) {
       mutations.add(event(node, "ClockSkew", readyStatus.message()));
     }
     Instant next =
@@ -314,9 +314,7 @@ public final class NodeAvailabilityController
     @Nullable Instant heldUntil =
         flapping.map(f -> now.plus(f.holdDown())).orElse(previous.heldUntil());
     if (heldUntil == null || !heldUntil.isAfter(now)) {
-      long skew = observation.clockSkewSeconds();
-      String message = skew == 0 ? "" : Node.Status.clockSkewMessage(skew);
-      return new Node.Status(Node.State.READY, message, observation.address());
+      return Node.Status.ready(observation.address(), observation.clockSkewSeconds());
     }
     String holdDownMessage = previous.state() == Node.State.READY ? previous.message() : FLAPPING;
     return new Node.Status(

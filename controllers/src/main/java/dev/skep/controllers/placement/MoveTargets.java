@@ -2,6 +2,7 @@ package dev.skep.controllers.placement;
 
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.NodeReservations;
@@ -43,7 +44,7 @@ public final class MoveTargets {
   }
 
   /** Returns why a node cannot receive a task, or empty if it can. */
-  public Optional<String> whyUnsuitable(Load load) {
+  public Optional<Reason> whyUnsuitable(Load load) {
     return UnschedulableReason.forNode(candidate(load), requirements);
   }
 

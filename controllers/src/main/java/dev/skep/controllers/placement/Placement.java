@@ -2,6 +2,7 @@ package dev.skep.controllers.placement;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -52,12 +53,12 @@ public record Placement(
   /**
    * Unschedulable tasks that belong to the same service revision.
    *
-   * @param reason a message that lists how many nodes were excluded for each cause; see {@link
+   * @param reason a reason that lists how many nodes were excluded for each cause; see {@link
    *     UnschedulableReason}, or that names the volume that the tasks wait for
    * @param obstacle the kind of cause
    */
-  public record Unschedulable(List<Task> tasks, String reason, Obstacle obstacle) {
-    Unschedulable(List<Task> tasks, String reason) {
+  public record Unschedulable(List<Task> tasks, Reason reason, Obstacle obstacle) {
+    Unschedulable(List<Task> tasks, Reason reason) {
       this(tasks, reason, Obstacle.NO_SUITABLE_NODE);
     }
   }
@@ -186,8 +187,7 @@ public record Placement(
      */
     private int failuresOf(Task task) {
       boolean failed = task.state() == TaskState.FAILED || task.state() == TaskState.REJECTED;
-      boolean stuck =
-          EvictionReason.of(task, state).filter(EvictionReason::isDeadlineExceeded).isPresent();
+      boolean stuck = EvictionReason.exceededDeadline(task, state);
       boolean recent = !task.state().isTerminal() || task.status().at().isAfter(failuresSince);
       return !recent ? 0 : stuck ? CandidateNode.FAILURE_THRESHOLD : failed ? 1 : 0;
     }
@@ -221,7 +221,7 @@ public record Placement(
         @Nullable CandidateNode chosen =
             tree.selectNode(node -> assignAndCheckCapacity(node, requirements));
         if (chosen == null) {
-          String reason = UnschedulableReason.of(candidates.values(), requirements);
+          Reason reason = UnschedulableReason.of(candidates.values(), requirements);
           unschedulable.add(new Unschedulable(tasks.subList(placed, tasks.size()), reason));
           return;
         }
@@ -241,7 +241,7 @@ public record Placement(
           break;
         }
         switch (volumes.requirementOf(VolumeUse.of(state, task), requirements.constraints())) {
-          case Blocked(String reason) -> hold(task, reason, Obstacle.VOLUME_UNAVAILABLE);
+          case Blocked(Reason reason) -> hold(task, reason, Obstacle.VOLUME_UNAVAILABLE);
           case OnNode required -> placeOnVolumeNode(task, required, requirements);
           case AnyNode any when !any.volumes().isEmpty() -> placeAndBind(task, any, requirements);
           case AnyNode _ ->
@@ -265,7 +265,7 @@ public record Placement(
 
     private void placeOnVolumeNode(Task task, OnNode required, TaskRequirements requirements) {
       CandidateNode node = Objects.requireNonNull(candidates.get(required.node().id()));
-      Optional<String> unsuitable = UnschedulableReason.forVolume(required, node, requirements);
+      Optional<Reason> unsuitable = UnschedulableReason.forVolume(required, node, requirements);
       Optional<String> inUse =
           node.node().acceptsTasks() ? volumes.findVolumeInUse(task, required) : Optional.empty();
       if (inUse.isPresent()) {
@@ -289,7 +289,7 @@ public record Placement(
       @Nullable CandidateNode chosen =
           SpreadTree.of(shared.isEmpty() ? feasible : shared, spread).selectNode(_ -> false);
       if (chosen == null) {
-        String reason = UnschedulableReason.of(candidates.values(), requirements);
+        Reason reason = UnschedulableReason.of(candidates.values(), requirements);
         hold(task, reason, Obstacle.NO_SUITABLE_NODE);
       } else {
         assign(task, chosen, any.volumes(), requirements);
@@ -310,7 +310,7 @@ public record Placement(
       assignments.add(new Assignment(task, node.node(), names));
     }
 
-    private void hold(Task task, String reason, Obstacle obstacle) {
+    private void hold(Task task, Reason reason, Obstacle obstacle) {
       unschedulable.add(new Unschedulable(List.of(task), reason, obstacle));
     }
 
@@ -332,7 +332,7 @@ public record Placement(
      * moves. They must pass the same filters as other tasks.
      */
     private void placePreassigned(List<Task> tasks, TaskRequirements requirements) {
-      Map<String, List<Task>> pending = new LinkedHashMap<>();
+      Map<Reason, List<Task>> pending = new LinkedHashMap<>();
       for (Task task : tasks) {
         if (assignments.size() >= limit) {
           break;
@@ -342,7 +342,7 @@ public record Placement(
           node.assign(requirements);
           assignments.add(new Assignment(task, node.node()));
         } else {
-          String reason =
+          Reason reason =
               node == null
                   ? UnschedulableReason.forRemovedNode()
                   : UnschedulableReason.of(List.of(node), requirements);

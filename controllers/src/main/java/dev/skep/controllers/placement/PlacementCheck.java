@@ -2,6 +2,7 @@ package dev.skep.controllers.placement;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
@@ -27,8 +28,8 @@ public final class PlacementCheck {
   private final TaskRequirements requirements;
   private final VolumePlacement volumes;
   private final Map<Id, Boolean> currentRevisions = new HashMap<>();
-  private final Map<Optional<Id>, Optional<String>> unschedulable = new HashMap<>();
-  private final Map<Optional<Id>, Optional<String>> unsatisfiable = new HashMap<>();
+  private final Map<Optional<Id>, Optional<Reason>> unschedulable = new HashMap<>();
+  private final Map<Optional<Id>, Optional<Reason>> unsatisfiable = new HashMap<>();
 
   /** Creates a check for a service that exists in the state. */
   public PlacementCheck(ClusterState state, Id service) {
@@ -43,7 +44,7 @@ public final class PlacementCheck {
    * one has. The capacity that outdated tasks of any service hold counts as free, so that services
    * can exchange ports or nodes in one deployment.
    */
-  public Optional<String> whyUnschedulable(Task task) {
+  public Optional<Reason> whyUnschedulable(Task task) {
     return findReason(task, unschedulable, this::withUpToDateTasks);
   }
 
@@ -52,7 +53,7 @@ public final class PlacementCheck {
    * and empty, or empty if one could. Waiting does not help in that case. A user must change the
    * spec or the nodes.
    */
-  public Optional<String> whyUnsatisfiable(Task task) {
+  public Optional<Reason> whyUnsatisfiable(Task task) {
     // A move ends, and a host can join again, without a change to the spec.
     return volumeRequirement(task) instanceof Blocked
         ? Optional.empty()
@@ -68,7 +69,7 @@ public final class PlacementCheck {
    * Returns why a node cannot run a new task, as a phrase such as {@code is drained}, or empty if
    * it can.
    */
-  public Optional<String> whyUnsuitable(Node node) {
+  public Optional<Reason> whyUnsuitable(Node node) {
     return UnschedulableReason.forNode(withUpToDateTasks(node), requirements);
   }
 
@@ -82,12 +83,12 @@ public final class PlacementCheck {
         VolumeUse.of(service, spec, spec.mode(), task.slot()), requirements.constraints());
   }
 
-  private Optional<String> findReason(
+  private Optional<Reason> findReason(
       Task task,
-      Map<Optional<Id>, Optional<String>> cache,
+      Map<Optional<Id>, Optional<Reason>> cache,
       Function<Node, CandidateNode> toCandidate) {
     return switch (volumeRequirement(task)) {
-      case Blocked(String reason) -> Optional.of(reason);
+      case Blocked(Reason reason) -> Optional.of(reason);
       case OnNode required ->
           UnschedulableReason.forVolume(required, toCandidate.apply(required.node()), requirements);
       case AnyNode _ ->
@@ -96,7 +97,7 @@ public final class PlacementCheck {
     };
   }
 
-  private Optional<String> findReason(
+  private Optional<Reason> findReason(
       Optional<Id> requiredNode, Function<Node, CandidateNode> toCandidate) {
     List<Node> nodes =
         requiredNode.map(id -> state.node(id).stream().toList()).orElseGet(state::nodesById);

@@ -1,10 +1,12 @@
 package dev.skep.controllers.placement;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.state.Capacity;
 import dev.skep.api.state.index.NodeReservations;
-import dev.skep.api.value.WaitPhrases;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -14,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Builds the wait reason for an unschedulable task. It starts with Swarm's message, which reports
@@ -31,49 +34,41 @@ final class UnschedulableReason {
   private UnschedulableReason() {}
 
   /**
-   * The reason for excluding a node, worded to follow a node count.
+   * The reason for excluding a node.
    *
-   * @param singular the wording for one node, for example {@code is drained}
-   * @param plural the wording for several nodes, for example {@code are drained}
+   * @param values the arguments of the code that follow the number of nodes
    */
-  private record Cause(String singular, String plural) {
-    static Cause is(String state) {
-      return new Cause("is " + state, "are " + state);
+  private record Cause(ReasonCode code, List<Object> values) {
+    Cause(ReasonCode code, Object... values) {
+      this(code, List.of(values));
     }
 
-    static Cause has(String property) {
-      return new Cause("has " + property, "have " + property);
-    }
-
-    static Cause doesNot(String predicate) {
-      return new Cause("does not " + predicate, "do not " + predicate);
-    }
-
-    String format(int nodes) {
-      return nodes + " " + (nodes == 1 ? singular : plural);
+    /** Returns the reason for a number of nodes, or for one named node if that is empty. */
+    Reason toReason(Object nodes) {
+      return code.of(Stream.concat(Stream.of(nodes), values.stream()).toArray());
     }
   }
 
-  /** Returns a message that explains why none of the nodes can run the task. */
-  static String of(Collection<CandidateNode> nodes, TaskRequirements requirements) {
+  /** Returns a reason that explains why none of the nodes can run the task. */
+  static Reason of(Collection<CandidateNode> nodes, TaskRequirements requirements) {
     UnschedulableReason explanation = new UnschedulableReason();
     for (CandidateNode node : nodes) {
       Optional.ofNullable(node.firstFailedFilter(requirements))
           .ifPresent(failed -> explanation.count(failed, node, requirements));
     }
-    return explanation.toMessage(nodes.size());
+    return explanation.toReason(nodes.size());
   }
 
-  /** Returns the message for a task whose only possible node has left the cluster. */
-  static String forRemovedNode() {
+  /** Returns the reason for a task whose only possible node has left the cluster. */
+  static Reason forRemovedNode() {
     UnschedulableReason explanation = new UnschedulableReason();
     explanation.filters.put(NodeFilter.READY, 1);
-    explanation.details.put(Cause.has("left the cluster"), 1);
-    return explanation.toMessage(1);
+    explanation.details.put(new Cause(ReasonCode.NODE_REMOVED), 1);
+    return explanation.toReason(1);
   }
 
   /** Returns why the node that has a task's volume cannot run the task, or empty if it can. */
-  static Optional<String> forVolume(
+  static Optional<Reason> forVolume(
       VolumeRequirement.OnNode required, CandidateNode node, TaskRequirements requirements) {
     return forNode(node, requirements)
         .map(cause ->
@@ -83,9 +78,9 @@ final class UnschedulableReason {
   /**
    * Returns why a node cannot run the task, worded to follow the node's name, or empty if it can.
    */
-  static Optional<String> forNode(CandidateNode node, TaskRequirements requirements) {
+  static Optional<Reason> forNode(CandidateNode node, TaskRequirements requirements) {
     return Optional.ofNullable(node.firstFailedFilter(requirements))
-        .map(failed -> detail(failed, node, requirements).singular());
+        .map(failed -> detail(failed, node, requirements).toReason(""));
   }
 
   private void count(NodeFilter failed, CandidateNode node, TaskRequirements requirements) {
@@ -93,10 +88,8 @@ final class UnschedulableReason {
     details.merge(detail(failed, node, requirements), 1, Integer::sum);
   }
 
-  private String toMessage(int nodes) {
-    if (filters.isEmpty()) {
-      return WaitPhrases.NO_SUITABLE_NODE;
-    }
+  private Reason toReason(int nodes) {
+
     String counts =
         filters.entrySet().stream()
             .sorted(
@@ -104,31 +97,25 @@ final class UnschedulableReason {
                     .thenComparing(Map.Entry.comparingByKey()))
             .map(entry -> entry.getKey().explain(entry.getValue()))
             .collect(Collectors.joining("; "));
-    return WaitPhrases.NO_SUITABLE_NODE
-        + " ("
-        + counts
-        + "); 0/"
-        + nodes
-        + " nodes are available: "
-        + details();
+    return ReasonCode.NO_SUITABLE_NODE.of(counts, nodes).causedBy(causes());
   }
 
-  private String details() {
+  private List<Reason> causes() {
     List<Map.Entry<Cause, Integer>> sorted =
         details.entrySet().stream()
             .sorted(
                 Map.Entry.<Cause, Integer>comparingByValue(Comparator.reverseOrder())
-                    .thenComparing(entry -> entry.getKey().plural()))
+                    .thenComparing(entry -> entry.getKey().toReason(2).message()))
             .toList();
-    String listed =
-        sorted.stream()
-            .limit(MAX_DETAILS)
-            .map(entry -> entry.getKey().format(entry.getValue()))
-            .collect(Collectors.joining(", "));
+    List<Reason> causes = new ArrayList<>();
+    sorted.stream()
+        .limit(MAX_DETAILS)
+        .forEach(entry -> causes.add(entry.getKey().toReason(entry.getValue())));
     int omitted = sorted.stream().skip(MAX_DETAILS).mapToInt(Map.Entry::getValue).sum();
-    return omitted == 0
-        ? listed
-        : listed + ", " + Cause.is("excluded for other reasons").format(omitted);
+    if (omitted > 0) {
+      causes.add(ReasonCode.OTHER_NODES_EXCLUDED.of(omitted));
+    }
+    return causes;
   }
 
   /** Returns the specific cause for a node that fails a filter. */
@@ -136,58 +123,57 @@ final class UnschedulableReason {
       NodeFilter failed, CandidateNode candidate, TaskRequirements requirements) {
     Node node = candidate.node();
     return switch (failed) {
-      case READY -> Cause.is(unavailable(candidate, requirements));
+      case READY -> new Cause(unavailable(candidate, requirements));
       case RESOURCES ->
-          Cause.has(
-              "insufficient "
-                  + insufficientResource(
-                      node, candidate.reservations(), requirements.reservation()));
+          new Cause(
+              ReasonCode.INSUFFICIENT_RESOURCE,
+              insufficientResource(node, candidate.reservations(), requirements.reservation()));
       case PLUGINS ->
-          Cause.is("missing plugin " + PluginFilter.findMissing(node, requirements.plugins()));
+          new Cause(
+              ReasonCode.PLUGIN_MISSING,
+              String.valueOf(PluginFilter.findMissing(node, requirements.plugins())));
       case CONSTRAINTS ->
-          Cause.doesNot(
-              "match "
-                  + requirements.constraints().stream()
-                      .filter(constraint -> !constraint.matches(node))
-                      .findFirst()
-                      .map(Constraint::text)
-                      .orElse(""));
+          new Cause(
+              ReasonCode.CONSTRAINT_MISMATCH,
+              requirements.constraints().stream()
+                  .filter(constraint -> !constraint.matches(node))
+                  .findFirst()
+                  .map(Constraint::text)
+                  .orElse(""));
       case PLATFORM ->
-          Cause.has(
-              "platform " + node.description().os() + "/" + node.description().architecture());
+          new Cause(
+              ReasonCode.PLATFORM_MISMATCH,
+              node.description().os() + "/" + node.description().architecture());
       case ENGINE_VERSION ->
-          Cause.doesNot(
-              "have "
-                  + Objects.requireNonNull(requirements.findUnsupportedFeature(node))
-                      .requirement());
+          new Cause(
+              ReasonCode.ENGINE_TOO_OLD,
+              Objects.requireNonNull(requirements.findUnsupportedFeature(node)).requirement());
       case ENCRYPTION ->
-          Cause.doesNot(
-              "support encrypted networks (" + node.description().encryptionError() + ")");
+          new Cause(ReasonCode.ENCRYPTION_UNSUPPORTED, node.description().encryptionError());
       case HOST_PORTS ->
-          Cause.has(
+          new Cause(
+              ReasonCode.HOST_PORT_IN_USE,
               Capacity.findHostPortConflict(candidate.reservations(), requirements.spec())
-                      .map(port -> "port " + port.published() + "/" + port.protocol().wireName())
-                      .orElse("a required port")
-                  + " in use");
-      case MAX_REPLICAS ->
-          Cause.has("reached the per-node replica limit of " + requirements.maxPerNode());
+                  .map(port -> port.published() + "/" + port.protocol().wireName())
+                  .orElse("unknown"));
+      case MAX_REPLICAS -> new Cause(ReasonCode.REPLICA_LIMIT_REACHED, requirements.maxPerNode());
     };
   }
 
-  private static String unavailable(CandidateNode candidate, TaskRequirements requirements) {
+  private static ReasonCode unavailable(CandidateNode candidate, TaskRequirements requirements) {
     Node node = candidate.node();
     return switch (node.availability()) {
-      case DRAIN -> "drained";
-      case PAUSE -> "paused";
+      case DRAIN -> ReasonCode.NODE_DRAINED;
+      case PAUSE -> ReasonCode.NODE_PAUSED;
       case ACTIVE ->
           switch (node.status().state()) {
-            case READY -> "flapping";
-            case DOWN -> "down";
-            case DISCONNECTED -> "disconnected";
+            case READY -> ReasonCode.NODE_FLAPPING;
+            case DOWN -> ReasonCode.NODE_DOWN;
+            case DISCONNECTED -> ReasonCode.NODE_DISCONNECTED;
             case UNKNOWN ->
                 mayAcceptTaskSoon(candidate, requirements)
-                    ? WaitPhrases.NODE_CONNECTING
-                    : "in an unknown state";
+                    ? ReasonCode.NODE_CONNECTING
+                    : ReasonCode.NODE_STATE_UNKNOWN;
           };
     };
   }

@@ -2,6 +2,7 @@ package dev.skep.controllers.placement;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -117,7 +118,7 @@ final class VolumePlacement {
               .filter(node -> located.values().stream().allMatch(n -> n.id().equals(node.id())))
               .toList();
       if (possible.size() != 1) {
-        String reason =
+        Reason reason =
             VolumeWaitReasons.severalCopies(
                 copies.getKey(), copies.getValue(), VolumeCopies.released(state, copies.getKey()));
         return Optional.of(new Blocked(reason));

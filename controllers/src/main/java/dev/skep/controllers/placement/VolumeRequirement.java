@@ -1,6 +1,7 @@
 package dev.skep.controllers.placement;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import java.util.List;
 
 /** The restriction that a task's volumes place on the choice of its node. */
@@ -29,5 +30,5 @@ sealed interface VolumeRequirement {
    *
    * @param reason the task's wait reason
    */
-  record Blocked(String reason) implements VolumeRequirement {}
+  record Blocked(Reason reason) implements VolumeRequirement {}
 }

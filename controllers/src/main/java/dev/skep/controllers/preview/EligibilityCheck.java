@@ -246,7 +246,8 @@ public final class EligibilityCheck {
     Map<Id, String> reasons = new HashMap<>();
     placement
         .unschedulable()
-        .forEach(group -> reasons.putIfAbsent(group.tasks().getFirst().service(), group.reason()));
+        .forEach(group ->
+            reasons.putIfAbsent(group.tasks().getFirst().service(), group.reason().message()));
     placement.assignments().forEach(assignment -> reasons.remove(assignment.task().service()));
     return suspects.stream()
         .filter(reasons::containsKey)

@@ -122,7 +122,7 @@ public record TaskPreview(List<TaskChange> changes, boolean complete) {
         from = host;
       } else if (!wasPlaced && isDesired(task)) {
         to = host;
-        reason = task.node() == null ? after.waitReason(task.id()).orElse("") : "";
+        reason = task.node() == null ? after.waitMessage(task.id()) : "";
         next = task;
       }
     }

@@ -1,6 +1,8 @@
 package dev.skep.controllers.rollback;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.UpdateStatus;
@@ -71,26 +73,26 @@ public final class RollbackController implements Controller<Id, RollbackControll
     Service service = view.service();
     // The status has Swarm's wording. The cause also includes the details, such as the task's
     // error.
-    String prefix = "update rolled back due to ";
-    String message = prefix + view.update().failureSummary();
+    Reason rolledBack = ReasonCode.UPDATE_ROLLED_BACK.of();
+    Reason summary = rolledBack.causedBy(view.update().failureSummary());
     Id id = Id.derive(service.revision(), "rollback");
     ServiceRevision revision =
         ServiceRevision.of(id, service.id(), service.number() + 1, target.spec())
-            .withCause(ServiceRevision.Cause.failure(prefix + view.update().message()));
+            .withCause(ServiceRevision.Cause.failure(rolledBack.causedBy(view.update().reason())));
     return List.of(
         new Mutation.Put(revision),
         new Mutation.Put(
             service
                 .startRollout(revision)
                 .withPreviousRevision(null)
-                .withUpdate(UpdateStatus.rollingBack(id, now, message))),
-        event(service, "UpdateRolledBack", message));
+                .withUpdate(UpdateStatus.rollingBack(id, now, summary))),
+        event(service, "UpdateRolledBack", summary));
   }
 
   private List<Mutation> pause(View view) {
-    UpdateStatus paused = view.update().paused(view.update().message());
+    UpdateStatus paused = view.update().paused(view.update().reason());
     return List.of(
         new Mutation.ReportUpdate(view.service().id(), paused),
-        event(view.service(), "UpdatePaused", paused.message()));
+        event(view.service(), "UpdatePaused", paused.reason()));
   }
 }

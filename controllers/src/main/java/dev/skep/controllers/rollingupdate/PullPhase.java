@@ -2,6 +2,8 @@ package dev.skep.controllers.rollingupdate;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.ImagePull;
@@ -106,10 +108,10 @@ record PullPhase(ImagePull request, int needed, List<Node> pending, List<Failure
     return request.withNodes(nodes).withFinished(true);
   }
 
-  /** Describes the first failure in a form that can follow "due to". There must be one. */
-  String describeFailure() {
+  /** Returns the reason for the first failure. There must be one. */
+  Reason firstFailure() {
     Failure first = failures.getFirst();
-    return UpdateStatus.pullFailure(first.node().meta().name(), first.error());
+    return ReasonCode.IMAGE_PULL_FAILED.of(first.node().meta().name(), first.error());
   }
 
   /** Lists the pending nodes, as in {@code nodes a, b}. There must be at least one. */

@@ -11,7 +11,6 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.value.WaitPhrases;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
@@ -145,16 +144,16 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
     UpdateStatus initial = UpdateStatus.updating(slots.service().revision(), now, 0);
     UpdateStatus current = stored.orElse(initial);
     if (current.isPaused()) {
-      return steps.stopSuperseded(Rollout.of(slots, current), current.message());
+      return steps.stayPaused(Rollout.of(slots, current));
     }
     UpdateStatus status = current.isInProgress() ? current : initial;
     Rollout rollout = Rollout.of(slots, status);
     int outdated = rollout.outdated().size();
     if (outdated == 0 && (stored.isEmpty() || !current.isInProgress())) {
-      return steps.stopSuperseded(rollout, rollout.stalledSlotsMessage());
+      return steps.stopSuperseded(rollout, rollout.stalledSlotsReason());
     }
     if (!slots.gate().isOpen()) {
-      return steps.stopSuperseded(rollout, WaitPhrases.UPDATE + slots.gate().reason());
+      return steps.stopSuperseded(rollout, slots.gate().reason());
     }
     Rollout counted = status.slots() == 0 ? Rollout.of(slots, status.withSlots(outdated)) : rollout;
     return steps.advance(counted, PullPhase.of(counted, view, placement, now));

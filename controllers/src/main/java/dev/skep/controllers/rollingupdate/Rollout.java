@@ -1,12 +1,13 @@
 package dev.skep.controllers.rollingupdate;
 
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.value.SlotKey;
-import dev.skep.api.value.WaitPhrases;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
@@ -99,16 +100,14 @@ record Rollout(
 
   /**
    * Returns the wait reason for slots that keep their old task because the new task failed and the
-   * restart policy allows no further attempt. Returns an empty string if there are no such slots.
+   * restart policy allows no further attempt. Returns empty if there are no such slots.
    */
-  String stalledSlotsMessage() {
+  Optional<Reason> stalledSlotsReason() {
     List<Slot> slots =
         this.slots.stream().filter(slot -> slot.isAbandonedByRollout(attempts())).toList();
     return slots.isEmpty()
-        ? ""
-        : WaitPhrases.UPDATE
-            + "%s in %s because the new task failed and the restart policy allows no further attempts"
-                .formatted(WaitPhrases.UPDATE_ABANDONED, Slot.describe(slots));
+        ? Optional.empty()
+        : Optional.of(ReasonCode.REPLACEMENTS_ABANDONED.of(Slot.describe(slots)));
   }
 
   /**

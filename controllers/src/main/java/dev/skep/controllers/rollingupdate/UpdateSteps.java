@@ -1,6 +1,8 @@
 package dev.skep.controllers.rollingupdate;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
@@ -9,7 +11,6 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.value.WaitPhrases;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.PlacedTask;
@@ -79,48 +80,50 @@ final class UpdateSteps {
       status = status.withFailed(failed);
       // Check the limit even without a new failure, because the policy might have become stricter.
       if (!failed.isEmpty() && rollout.exceedsFailureLimit(failed.size())) {
-        return handleFailure(
-            rollout, status, status.lastFailure() + errorSuffix(rollout, failed.getLast()));
+        return handleFailure(rollout, status, taskFailure(rollout, failed.getLast()));
       }
     }
-    Optional<String> unsatisfiable = whyUnsatisfiable(rollout);
+    Optional<Reason> unsatisfiable = whyUnsatisfiable(rollout);
     if (unsatisfiable.isPresent()
         && !now.isBefore(status.startedAt().plus(UNSATISFIABLE_TIMEOUT))) {
       report(
-          status.awaitingRollback("unsatisfiable placement requirements: " + unsatisfiable.get()));
-      return toPlan("");
+          status.awaitingRollback(
+              ReasonCode.PLACEMENT_UNSATISFIABLE.of().causedBy(unsatisfiable.get())));
+      return toPlan(Optional.empty());
     }
     shutDown(rollout.supersededTasks());
     if (pull.isPresent()) {
       return awaitPull(rollout, status, pull.get());
     }
-    String waitReason = rollout.hasSurplus() ? "" : updateNextBatch(rollout);
+    Optional<Reason> waitReason =
+        rollout.hasSurplus() ? Optional.empty() : updateNextBatch(rollout);
     if (rollout.outdated().isEmpty() && changes.isEmpty()) {
       status = completeIfMonitored(rollout, status);
-      waitReason = rollout.stalledSlotsMessage();
+      waitReason = rollout.stalledSlotsReason();
     }
     report(status);
-    return toPlan(waitReason);
+    return waitFor(waitReason);
   }
 
   /** Requests the image on the nodes that need it, and records when they have it or have failed. */
   private Plan awaitPull(Rollout rollout, UpdateStatus status, PullPhase pull) {
     UpdatePolicy policy = rollout.policy();
     if (policy.onFailure() != FailureAction.CONTINUE && pull.exceeds(policy.maxFailureRatio())) {
-      return handleFailure(rollout, status, pull.describeFailure());
+      return handleFailure(rollout, status, pull.firstFailure());
     }
     if (!pull.pending().isEmpty() && now.isBefore(pull.deadline())) {
       String image = view.spec().task().container().image();
-      String message = "pulling image " + image + " on " + pull.describePending();
+      Reason pulling = ReasonCode.IMAGE_PULLING.of(image, pull.describePending());
       if (status.pull() == null) {
-        changes.event("ImagePullStarted", message);
+        changes.event("ImagePullStarted", pulling);
       }
       report(status.withPull(pull.request()));
       requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
-      return toPlan(WaitPhrases.UPDATE + message);
+      return waitFor(Optional.of(pulling));
     }
     if (!pull.failures().isEmpty()) {
-      changes.event("ImagePullFailed", "continuing despite " + pull.describeFailure());
+      changes.event(
+          "ImagePullFailed", ReasonCode.FAILURE_TOLERATED.of().causedBy(pull.firstFailure()));
     } else if (!pull.pending().isEmpty()) {
       changes.event(
           "ImagePullTimedOut", "continuing without the image on " + pull.describePending());
@@ -135,12 +138,12 @@ final class UpdateSteps {
    * failure. Only the rollback action does. With the other actions, the update waits for a suitable
    * node.
    */
-  private Optional<String> whyUnsatisfiable(Rollout rollout) {
+  private Optional<Reason> whyUnsatisfiable(Rollout rollout) {
     if (rollout.policy().onFailure() != FailureAction.ROLLBACK || rollout.status().isRollback()) {
       return Optional.empty();
     }
     List<Task> unassigned = rollout.unassignedTasks().toList();
-    List<String> reasons =
+    List<Reason> reasons =
         Stream.concat(unassigned.stream(), rollout.outdated().stream().map(UpdateSteps::newestTask))
             .flatMap(task -> placement.whyUnsatisfiable(task).stream())
             .toList();
@@ -159,9 +162,15 @@ final class UpdateSteps {
   }
 
   /** Stops superseded tasks without updating any further slots. */
-  Plan stopSuperseded(Rollout rollout, String waitReason) {
+  Plan stopSuperseded(Rollout rollout, Optional<Reason> cause) {
     shutDown(rollout.supersededTasks());
-    return toPlan(waitReason);
+    return waitFor(cause);
+  }
+
+  /** Stops the superseded tasks of a paused update, and shows the pause as the wait reason. */
+  Plan stayPaused(Rollout rollout) {
+    shutDown(rollout.supersededTasks());
+    return toPlan(Optional.of(rollout.status().reason()));
   }
 
   private void shutDown(List<PlacedTask> tasks) {
@@ -172,9 +181,9 @@ final class UpdateSteps {
   /**
    * Updates as many slots as the policy currently allows.
    *
-   * @return the wait reason for the remaining slots, or an empty string if none remain
+   * @return the wait reason for the remaining slots, or empty if none remain
    */
-  private String updateNextBatch(Rollout rollout) {
+  private Optional<Reason> updateNextBatch(Rollout rollout) {
     List<Slot> outdated = rollout.outdated();
     List<Slot> inProgress = rollout.inProgress(now);
     int parallelism = rollout.policy().parallelism();
@@ -192,18 +201,15 @@ final class UpdateSteps {
     }
     int remaining = outdated.size() - next.size();
     if (remaining == 0) {
-      return "";
+      return Optional.empty();
     }
     rollout.nextDelayEnd(now).ifPresent(this::requeueNoLaterThan);
     if (next.isEmpty() && free > 0) {
       requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
-      return WaitPhrases.UPDATE
-          + "%s of %s %s: %s"
-              .formatted(
-                  remaining,
-                  rollout.slots().size(),
-                  WaitPhrases.UPDATE_UNSCHEDULABLE,
-                  whyBlocked(outdated.getFirst(), rollout.policy()).orElseThrow());
+      return whyBlocked(outdated.getFirst(), rollout.policy())
+          .map(
+              ReasonCode.REPLACEMENTS_UNSCHEDULABLE.of(remaining, rollout.slots().size())
+                  ::causedBy);
     }
     if (next.isEmpty()
         && !rollout.hasFinishedPull()
@@ -215,15 +221,13 @@ final class UpdateSteps {
     List<Slot> waitedFor =
         Stream.concat(sorted(inProgress.stream()).stream(), sorted(next.stream()).stream())
             .toList();
-    return WaitPhrases.UPDATE
-        + "%s of %s slots still run an earlier revision; waiting for %s%s"
-            .formatted(
-                remaining,
-                rollout.slots().size(),
-                Slot.describe(waitedFor),
-                rollout.policy().delay().isZero()
-                    ? " to start"
-                    : " to start and for the update delay to elapse");
+    Duration delay = rollout.policy().delay();
+    return Optional.of(
+        ReasonCode.BATCH_STARTING.of(
+            remaining,
+            rollout.slots().size(),
+            Slot.describe(waitedFor),
+            delay.isZero() ? "" : delay));
   }
 
   /**
@@ -231,7 +235,7 @@ final class UpdateSteps {
    * update does not stop a running task whose replacement could not be scheduled. No update
    * abandons the restart of a working revision for a spec that no node can satisfy.
    */
-  private Optional<String> whyBlocked(Slot slot, UpdatePolicy policy) {
+  private Optional<Reason> whyBlocked(Slot slot, UpdatePolicy policy) {
     if (!slot.hasRunningTask()) {
       if (isResuming(slot) && placement.hasVolumeNode(newestTask(slot))) {
         return placement.whyUnschedulable(newestTask(slot));
@@ -289,31 +293,31 @@ final class UpdateSteps {
    * Records that an update exceeded its failure limit. It is marked as failed if the policy
    * requires a rollback and it is not already a rollback. Otherwise it is paused.
    */
-  private Plan handleFailure(Rollout rollout, UpdateStatus status, String failure) {
+  private Plan handleFailure(Rollout rollout, UpdateStatus status, Reason failure) {
     if (rollout.policy().onFailure() == FailureAction.ROLLBACK && !status.isRollback()) {
       report(status.awaitingRollback(failure));
-      return toPlan("");
+      return toPlan(Optional.empty());
     }
     UpdateStatus paused = status.paused(failure);
-    changes.event(paused.isRollback() ? "RollbackPaused" : "UpdatePaused", paused.message());
+    changes.event(paused.isRollback() ? "RollbackPaused" : "UpdatePaused", paused.reason());
     report(paused);
-    return toPlan(paused.message());
+    return toPlan(Optional.of(paused.reason()));
   }
 
   /**
-   * Returns a task's error as a message suffix. It is copied into the update status because the
-   * task might be deleted before a client reads it.
+   * Returns the failure of a task. It includes the task's error, because the task might be deleted
+   * before a client reads it.
    */
-  private static String errorSuffix(Rollout rollout, Id task) {
-    return rollout.service().slots().stream()
-        .flatMap(slot -> slot.tasks().stream())
-        .map(PlacedTask::task)
-        .filter(found -> found.id().equals(task))
-        .map(found -> found.status().error())
-        .filter(error -> !error.isEmpty())
-        .findFirst()
-        .map(error -> ": " + error)
-        .orElse("");
+  private static Reason taskFailure(Rollout rollout, Id task) {
+    String error =
+        rollout.service().slots().stream()
+            .flatMap(slot -> slot.tasks().stream())
+            .map(PlacedTask::task)
+            .filter(found -> found.id().equals(task))
+            .map(found -> found.status().error())
+            .findFirst()
+            .orElse("");
+    return ReasonCode.TASK_FAILED.of(task, error);
   }
 
   private void report(UpdateStatus status) {
@@ -322,7 +326,12 @@ final class UpdateSteps {
     }
   }
 
-  private Plan toPlan(String waitReason) {
+  /** Returns the plan for an update that waits for the given cause, if there is one. */
+  private Plan waitFor(Optional<Reason> cause) {
+    return toPlan(cause.map(ReasonCode.UPDATE_WAITING.of()::causedBy));
+  }
+
+  private Plan toPlan(Optional<Reason> waitReason) {
     return changes.toPlan(waitReason).withRequeueAt(requeueAt);
   }
 }

@@ -344,10 +344,10 @@ public final class ControllerDriver {
     }
     List<Mutation> all = new ArrayList<>(plan.mutations());
     for (WaitReason waitReason : plan.waitReasons()) {
-      if (!state.waitReason(waitReason.object()).orElse("").equals(waitReason.reason())) {
+      if (!state.waitReason(waitReason.object()).equals(waitReason.reason())) {
         all.add(
             new Mutation.SetWaitReason(
-                waitReason.kind(), waitReason.object(), waitReason.reason()));
+                waitReason.kind(), waitReason.object(), waitReason.reason().orElse(null)));
       }
     }
     return new Plan(plan.preconditions(), all, plan.requeueAt(), List.of());

@@ -2,10 +2,13 @@ package dev.skep.controllers.runtime;
 
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
+import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Estimates the size of a mutation in the Raft log, in bytes. A slight overestimate is cheaper than
@@ -45,7 +48,7 @@ final class MutationSize {
       case Mutation.SetDesiredState _, Mutation.SetTaskRevision _ -> SMALL;
       case Mutation.ReportUpdate report ->
           EVENT
-              + report.update().message().length()
+              + reason(report.update().reason())
               + ID * (report.update().failed().size() + report.update().pullingNodes().size());
       case Mutation.ReportRebalance report -> EVENT + report.rebalance().message().length();
       case Mutation.ReportTask report ->
@@ -58,14 +61,29 @@ final class MutationSize {
       case Mutation.AllocateService allocate ->
           SMALL * (1 + allocate.endpoint().addresses().size() + allocate.endpoint().ports().size());
       case Mutation.AllocateTask allocate -> SMALL + ID * allocate.addresses().size();
-      case Mutation.SetWaitReason explain -> SMALL + explain.reason().length();
+      case Mutation.SetWaitReason explain -> SMALL + reason(explain.reason());
       case Mutation.EmitEvent emit -> event(emit.event());
       case Mutation.StartTerm _, Mutation.RaiseFeatureLevel _ -> SMALL;
     };
   }
 
   private static int event(Event event) {
-    return EVENT + event.name().length() + event.message().length();
+    return EVENT
+        + event.name().length()
+        + event.actor().length()
+        + event.text().length()
+        + reason(event.detail());
+  }
+
+  private static int reason(@Nullable Reason reason) {
+    if (reason == null) {
+      return 0;
+    }
+    int size = SMALL;
+    for (Map.Entry<String, String> argument : reason.arguments().entrySet()) {
+      size += argument.getKey().length() + argument.getValue().length();
+    }
+    return size + reason.causes().stream().mapToInt(MutationSize::reason).sum();
   }
 
   private static int description(Node.Description description) {

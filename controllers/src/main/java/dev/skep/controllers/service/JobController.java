@@ -2,6 +2,7 @@ package dev.skep.controllers.service;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.state.Change;
@@ -73,7 +74,7 @@ public final class JobController implements Controller<Id, ServiceSlots> {
         // The previous run continues in the meantime, except on nodes that are no longer eligible.
         GlobalServiceController.vacateIneligibleNodes(view, changes);
       }
-      return changes.toPlan("job: " + view.gate().reason());
+      return changes.toPlan(view.gate().reason().map(ReasonCode.JOB_WAITING.of()::causedBy));
     }
     JobRun run = JobRun.begin(view, changes);
     if (view.spec().mode() instanceof Mode.ReplicatedJob job) {

@@ -1,5 +1,7 @@
 package dev.skep.controllers.service;
 
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
@@ -7,6 +9,7 @@ import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -97,20 +100,18 @@ record JobRun(ServiceSlots slots) {
   }
 
   /**
-   * Returns the job's wait reason, or an empty string if it is not blocked.
+   * Returns the job's wait reason, or empty if it is not blocked.
    *
    * @param blockedByStoppingTasks whether tasks that are still stopping prevent new tasks from
    *     starting
    */
-  String waitReason(boolean blockedByStoppingTasks) {
+  Optional<Reason> waitReason(boolean blockedByStoppingTasks) {
     List<Slot> failed = abandoned();
     if (!failed.isEmpty()) {
-      return "job: "
-          + Slot.describe(failed)
-          + " failed; the restart policy allows no further attempts";
+      return Optional.of(ReasonCode.JOB_FAILED.of(Slot.describe(failed)));
     }
     return blockedByStoppingTasks
-        ? "job: waiting for the tasks of " + Slot.describe(stopping()) + " to stop"
-        : "";
+        ? Optional.of(ReasonCode.JOB_TASKS_STOPPING.of(Slot.describe(stopping())))
+        : Optional.empty();
   }
 }

@@ -1,6 +1,8 @@
 package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
@@ -39,16 +41,13 @@ record DependencyCondition(
     long requiredCount,
     Set<Id> equivalentRevisions) {
 
-  /**
-   * Returns a description of the unmet condition, starting with the service name, or empty if the
-   * condition is met.
-   */
-  static Optional<String> describeIfUnmet(ClusterState state, Dependency dependency) {
+  /** Returns the reason why the condition is not met, or empty if it is met. */
+  static Optional<Reason> describeIfUnmet(ClusterState state, Dependency dependency) {
     Optional<Service> target = state.serviceByName(dependency.service());
     Optional<ServiceSpec> spec = target.flatMap(service -> state.spec(service.id()));
     if (target.isEmpty() || spec.isEmpty()) {
       return dependency.required()
-          ? Optional.of(dependency.service() + ", which does not exist")
+          ? Optional.of(ReasonCode.DEPENDENCY_MISSING.of(dependency.service()))
           : Optional.empty();
     }
     return of(state, dependency, target.get(), spec.get()).describeIfUnmet();
@@ -96,7 +95,7 @@ record DependencyCondition(
     };
   }
 
-  private Optional<String> describeIfUnmet() {
+  private Optional<Reason> describeIfUnmet() {
     long met = slots.stream().filter(this::isMetBy).count();
     Optional<Task> abandonedTask =
         slots.stream()
@@ -106,9 +105,10 @@ record DependencyCondition(
     if (met >= requiredCount || (!dependency.required() && abandonedTask.isPresent())) {
       return Optional.empty();
     }
-    String counts = dependency.service() + describeProgress(met + "/" + requiredCount);
-    return Optional.of(
-        counts + abandonedTask.map(this::describeAbandoned).orElse("") + describePausedUpdate());
+    List<Reason> paused = pausedUpdate().stream().toList();
+    List<Reason> causes =
+        abandonedTask.map(task -> List.of(notRestarted(task).causedBy(paused))).orElse(paused);
+    return Optional.of(unmetCode().of(dependency.service(), met, requiredCount).causedBy(causes));
   }
 
   private boolean isMetBy(Slot slot) {
@@ -152,29 +152,23 @@ record DependencyCondition(
         : Optional.empty();
   }
 
-  private String describeProgress(String counts) {
+  private ReasonCode unmetCode() {
     return switch (dependency.condition()) {
-      case SERVICE_STARTED -> " to start (" + counts + " tasks started)";
-      case SERVICE_HEALTHY -> " to become healthy (" + counts + " tasks healthy)";
-      case SERVICE_COMPLETED_SUCCESSFULLY ->
-          " to complete successfully (" + counts + " tasks completed)";
+      case SERVICE_STARTED -> ReasonCode.DEPENDENCY_NOT_STARTED;
+      case SERVICE_HEALTHY -> ReasonCode.DEPENDENCY_NOT_HEALTHY;
+      case SERVICE_COMPLETED_SUCCESSFULLY -> ReasonCode.DEPENDENCY_NOT_COMPLETED;
     };
   }
 
-  private String describeAbandoned(Task task) {
-    String error = task.status().error();
-    return "; task %s terminated in state %s%s and will not be restarted"
-        .formatted(
-            task.shortName(dependency.service()),
-            task.state().wireName(),
-            error.isEmpty() ? "" : " (" + error + ")");
+  private Reason notRestarted(Task task) {
+    return ReasonCode.TASK_NOT_RESTARTED.of(
+        task.shortName(dependency.service()), task.state().wireName(), task.status().error());
   }
 
-  private String describePausedUpdate() {
+  private Optional<Reason> pausedUpdate() {
     return Optional.ofNullable(service.update())
         .filter(update -> update.revision().equals(service.revision()))
         .filter(UpdateStatus::isPaused)
-        .map(update -> "; " + update.message())
-        .orElse("");
+        .map(UpdateStatus::reason);
   }
 }

@@ -1,13 +1,13 @@
 package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.value.Strings;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.value.WaitPhrases;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -44,24 +44,26 @@ public record DependencyGate(List<Unmet> unmet) {
    * A dependency whose condition is not met.
    *
    * @param service the name of the service that is depended on
-   * @param description the service name, followed by the condition and its progress
+   * @param reason the condition and its progress
    */
-  public record Unmet(String service, String description) {}
+  public record Unmet(String service, Reason reason) {}
 
   /** Returns whether tasks are allowed to start. */
   public boolean isOpen() {
     return unmet.isEmpty();
   }
 
-  /** Returns the human-readable wait reason, or an empty string if the gate is open. */
-  public String reason() {
-    if (isOpen()) {
-      return "";
-    }
-    int more = unmet.size() - 1;
-    String suffix =
-        more == 0 ? "" : "; also waiting for " + Strings.pluralize(more, "other service");
-    return WaitPhrases.DEPENDENCY + unmet.getFirst().description() + suffix;
+  /** Returns the wait reason, or empty if the gate is open. */
+  public Optional<Reason> reason() {
+    Object others = unmet.size() > 1 ? unmet.size() - 1 : "";
+    return unmet.stream()
+        .findFirst()
+        .map(first -> ReasonCode.DEPENDENCIES_UNMET.of(others).causedBy(first.reason()));
+  }
+
+  /** Returns the message of the wait reason, or an empty string if the gate is open. */
+  public String message() {
+    return reason().map(Reason::message).orElse("");
   }
 
   /**
@@ -102,7 +104,7 @@ public record DependencyGate(List<Unmet> unmet) {
         revision.spec().dependencies().stream()
             .flatMap(dependency ->
                 DependencyCondition.describeIfUnmet(state, dependency).stream()
-                    .map(description -> new Unmet(dependency.service(), description)))
+                    .map(reason -> new Unmet(dependency.service(), reason)))
             .toList());
   }
 

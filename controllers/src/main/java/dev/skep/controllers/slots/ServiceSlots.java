@@ -2,6 +2,7 @@ package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -39,7 +40,7 @@ public record ServiceSlots(
     DependencyGate gate,
     boolean fenced,
     Optional<Id> workingRevision,
-    String waitReason,
+    Optional<Reason> waitReason,
     long revision,
     TaskIds taskIds) {
   public ServiceSlots {
@@ -77,7 +78,7 @@ public record ServiceSlots(
         DependencyGate.of(state, service, revision, slots, attempts.equivalentRevisions()),
         SingletonFence.mustWait(service.id(), spec, state),
         workingRevision(state, service, slots, attempts),
-        state.waitReason(service.id()).orElse(""),
+        state.waitReason(service.id()),
         state.revision().value(),
         TaskIds.of(state));
   }

@@ -2,6 +2,7 @@ package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
@@ -143,6 +144,11 @@ public final class SlotChanges {
     add(new Mutation.EmitEvent(Event.of(controller, service, reason, message)));
   }
 
+  /** Adds an event that reports a wait or a failure of the service. */
+  public void event(String reason, Reason detail) {
+    add(new Mutation.EmitEvent(Event.of(controller, view.service(), reason, detail)));
+  }
+
   /** Returns a plan with all collected changes. The service's wait reason is left unchanged. */
   public Plan toPlan() {
     return toPlan(view.waitReason());
@@ -151,9 +157,9 @@ public final class SlotChanges {
   /**
    * Returns a plan with all collected changes.
    *
-   * @param waitReason the service's wait reason, or an empty string to clear it
+   * @param waitReason the service's wait reason, or empty to clear it
    */
-  public Plan toPlan(String waitReason) {
+  public Plan toPlan(Optional<Reason> waitReason) {
     if (!mutations.isEmpty()) {
       // If the service changes concurrently, plan again instead of creating tasks with the old
       // spec.

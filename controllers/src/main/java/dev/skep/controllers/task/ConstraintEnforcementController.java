@@ -89,7 +89,7 @@ public final class ConstraintEnforcementController
           isInitialStart(change, state) && isSatisfied(after, state)
               ? Set.of()
               : Set.of(after.service());
-      case Change.WaitReasonChanged(var kind, Id object, String ignored) ->
+      case Change.WaitReasonChanged(var kind, Id object, _) ->
           state.task(object).map(task -> Set.of(task.service())).orElse(Set.of());
       default -> Set.of();
     };

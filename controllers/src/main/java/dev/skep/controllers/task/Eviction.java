@@ -53,7 +53,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
     }
     long previousEvictions =
         slot.tasks().stream()
-            .filter(placed -> EvictionReason.of(placed.task(), state).isPresent())
+            .filter(placed -> EvictionReason.wasEvicted(placed.task(), state))
             .count();
     Instant created = evicted.task().meta().createdAt();
     if (previousEvictions == 0 || isDrain()) {
@@ -126,7 +126,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
     Mutation shutDown = new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN, reason.cause());
     return isDrain()
         ? List.of(shutDown)
-        : List.of(shutDown, new Mutation.SetWaitReason(Kind.TASK, task.id(), reason.message()));
+        : List.of(shutDown, new Mutation.SetWaitReason(Kind.TASK, task.id(), reason.detail()));
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -153,7 +154,7 @@ final class RebalanceSteps {
     String timedOut =
         "the new task was still %s after %s s"
             .formatted(task.state().wireName(), timeout.toSeconds());
-    return Optional.of(prefix + state.waitReason(task.id()).orElse(timedOut));
+    return Optional.of(prefix + state.waitReason(task.id()).map(Reason::message).orElse(timedOut));
   }
 
   /** Without a health check, a task can count as running and fail right afterward. */

@@ -1,16 +1,18 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.value.WaitPhrases;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Computes the restart back-off for tasks that keep failing. The first restart uses the restart
@@ -62,22 +64,21 @@ final class RestartBackoff {
   }
 
   /**
-   * Returns the wait reason of a slot's next attempt, or an empty string if it only waits for the
-   * restart delay after a single failure.
+   * Returns the wait reason of a slot's next attempt, or empty if it only waits for the restart
+   * delay after a single failure.
    *
    * @param last the last task that terminated
    * @param failures the number of consecutive failures, including that of {@code last}
    * @param next the time of the next attempt
    */
-  static String waitReason(Task last, int failures, Instant next) {
-    String until = WaitPhrases.BACK_OFF + next.truncatedTo(ChronoUnit.SECONDS);
+  static Optional<Reason> waitReason(Task last, int failures, Instant next) {
+    Instant until = next.truncatedTo(ChronoUnit.SECONDS);
     String error = last.status().error();
     if (last.status().misconfigured()) {
-      return until + " because the engine rejected the service's configuration: " + error;
+      return Optional.of(ReasonCode.CONFIGURATION_REJECTED.of(until, error));
     }
     return failures < 2
-        ? ""
-        : "%s after %s consecutive failures%s"
-            .formatted(until, failures, error.isEmpty() ? "" : ": " + error);
+        ? Optional.empty()
+        : Optional.of(ReasonCode.RESTART_BACKOFF.of(until, failures, error));
   }
 }

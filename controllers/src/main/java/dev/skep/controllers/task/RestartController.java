@@ -2,6 +2,8 @@ package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -173,17 +175,17 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     }
     return task.desired() == TaskState.READY
         ? planStart(view, desiredTask.get(), now)
-        : withWaitReason(view, task, "", Plan.empty());
+        : withWaitReason(view, task, Optional.empty(), Plan.empty());
   }
 
   private static Plan waitForVolumeNode(SlotView view, PlacedTask placed) {
-    String reason =
+    Reason reason =
         VolumeWaitReasons.nodeDown(
             placed.volume().orElseThrow().volume().name(), placed.node().orElseThrow());
     Plan plan = Plan.of(List.of(view.event(placed.task(), "WaitingForVolume", reason)));
-    return reason.equals(view.waitReason())
+    return view.waitReason().equals(Optional.of(reason))
         ? Plan.empty()
-        : withWaitReason(view, placed.task(), reason, plan);
+        : withWaitReason(view, placed.task(), Optional.of(reason), plan);
   }
 
   private static Plan planReplacement(SlotView view, PlacedTask old, Instant now) {
@@ -280,10 +282,10 @@ public final class RestartController implements Controller<SlotId, SlotView> {
         slotIsFree ? delayEnd : latest(delayEnd, task.meta().createdAt().plus(OLD_TASK_TIMEOUT));
     if (now.isBefore(earliest)) {
       // A delay applies only if the previous task has the same task template.
-      String reason =
+      Optional<Reason> reason =
           now.isBefore(delayEnd)
               ? view.backoffReason(earlierAttempts(view, waiting).getLast().task(), earliest)
-              : "";
+              : Optional.empty();
       return withWaitReason(view, task, reason, Plan.requeueAt(earliest));
     }
     String message = startMessage(slotIsFree, delayEnd.isAfter(task.meta().createdAt()));
@@ -314,7 +316,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return withWaitReason(view, task, view.gate().reason(), plan);
   }
 
-  private static Plan withWaitReason(SlotView view, Task task, String reason, Plan plan) {
+  private static Plan withWaitReason(SlotView view, Task task, Optional<Reason> reason, Plan plan) {
     return task.node() == null || reason.equals(view.waitReason())
         ? plan
         : plan.withWaitReason(new WaitReason(Kind.TASK, task.id(), reason));
@@ -335,22 +337,16 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       // The lease holder is still a desired task. A change to its desired state will trigger
       // another reconciliation.
       return withWaitReason(
-          view,
-          task,
-          "singleton: waiting for another task of this service to be stopped",
-          Plan.empty());
+          view, task, Optional.of(ReasonCode.SINGLETON_RUNNING.of()), Plan.empty());
     }
-    String host =
+    Instant until = leaseExpiry.truncatedTo(ChronoUnit.SECONDS);
+    Reason reason =
         holder
             .placed()
             .node()
-            .map(node -> "node " + node.meta().name())
-            .orElse("a node that left the cluster");
-    String reason =
-        ("singleton: the previous task may still be running on %s; waiting until it is reported"
-                + " stopped or its lease expires at %s")
-            .formatted(host, leaseExpiry.truncatedTo(ChronoUnit.SECONDS));
-    return withWaitReason(view, task, reason, Plan.requeueAt(leaseExpiry));
+            .map(node -> ReasonCode.SINGLETON_LEASE_HELD.of(node.meta().name(), until))
+            .orElseGet(() -> ReasonCode.SINGLETON_NODE_REMOVED.of(until));
+    return withWaitReason(view, task, Optional.of(reason), Plan.requeueAt(leaseExpiry));
   }
 
   /** Returns the time at which the restart delay of a waiting task elapses. */
@@ -407,7 +403,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       return "; the replacement starts immediately";
     }
     if (!view.next().gate().isOpen()) {
-      return "; the replacement is " + view.next().gate().reason();
+      return "; the replacement is " + view.next().gate().message();
     }
     if (!view.fence().holders().isEmpty()) {
       return "; the replacement starts when the previous task is reported stopped or its lease"

@@ -3,6 +3,8 @@ package dev.skep.controllers.task;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -11,7 +13,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
-import dev.skep.api.value.WaitPhrases;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
@@ -152,7 +153,7 @@ public final class SchedulerController
       Task last = assignments.getLast().task();
       String message =
           "assigned " + more + (more == 1 ? " more task" : " more tasks") + " in the same batch";
-      events.add(serviceEvent(state, last, "TasksAssigned", message));
+      events.add(new Mutation.EmitEvent(serviceEvent(state, last, "TasksAssigned", message)));
     }
     return events;
   }
@@ -173,15 +174,16 @@ public final class SchedulerController
       List<Mutation> mutations) {
     int events = 0;
     for (Unschedulable group : unschedulable) {
+      Optional<Reason> reason = Optional.of(group.reason());
       int capacity = MAX_WAIT_REASONS - waitReasons.size();
       List<Task> changed =
           group.tasks().stream()
-              .filter(task -> !state.waitReason(task.id()).orElse("").equals(group.reason()))
+              .filter(task -> !state.waitReason(task.id()).equals(reason))
               .limit(capacity + 1L)
               .toList();
       changed.stream()
           .limit(capacity)
-          .forEach(task -> waitReasons.add(new WaitReason(Kind.TASK, task.id(), group.reason())));
+          .forEach(task -> waitReasons.add(new WaitReason(Kind.TASK, task.id(), reason)));
       if (changed.size() > capacity) {
         return false;
       }
@@ -196,24 +198,20 @@ public final class SchedulerController
   /** Returns whether a wait is part of normal operation, so that it needs no warning event. */
   private static boolean isRoutineWait(Unschedulable group) {
     return group.obstacle() == Obstacle.VOLUME_IN_USE
-        || group.reason().contains(WaitPhrases.NODE_CONNECTING);
+        || group.reason().has(ReasonCode.NODE_CONNECTING);
   }
 
   private static Mutation pendingEvent(ClusterState state, Unschedulable group) {
     Task first = group.tasks().getFirst();
-    int number = group.tasks().size();
-    String message =
-        number + (number == 1 ? " task is pending: " : " tasks are pending: ") + group.reason();
+    Reason detail = ReasonCode.TASKS_PENDING.of(group.tasks().size()).causedBy(group.reason());
     String reason =
         group.obstacle() == Obstacle.NO_SUITABLE_NODE ? "NoSuitableNode" : "WaitingForVolume";
-    return serviceEvent(state, first, reason, message);
+    return new Mutation.EmitEvent(serviceEvent(state, first, reason, "").withDetail(detail));
   }
 
-  private static Mutation serviceEvent(
-      ClusterState state, Task task, String reason, String message) {
+  private static Event serviceEvent(ClusterState state, Task task, String reason, String message) {
     String name = serviceName(state, task);
-    return new Mutation.EmitEvent(
-        Event.of(EVENT_SOURCE, Kind.SERVICE, task.service(), name, reason, message));
+    return Event.of(EVENT_SOURCE, Kind.SERVICE, task.service(), name, reason, message);
   }
 
   private static String serviceName(ClusterState state, Task task) {

@@ -2,6 +2,7 @@ package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -49,7 +50,7 @@ public record SlotView(
     RolloutAttempts attempts,
     SingletonFence fence,
     boolean startsFirst,
-    String waitReason,
+    Optional<Reason> waitReason,
     TaskIds taskIds) {
 
   /**
@@ -126,7 +127,7 @@ public record SlotView(
         spec(state, service.revision())
             .filter(spec -> EffectivePolicy.of(spec, service.update()).order() == Order.START_FIRST)
             .isPresent(),
-        newestDesired.flatMap(placed -> state.waitReason(placed.task().id())).orElse(""),
+        newestDesired.flatMap(placed -> state.waitReason(placed.task().id())),
         TaskIds.of(state));
   }
 
@@ -201,7 +202,7 @@ public record SlotView(
   }
 
   /** Returns the wait reason of the attempt that follows a task at the given time. */
-  String backoffReason(Task previous, Instant nextAttempt) {
+  Optional<Reason> backoffReason(Task previous, Instant nextAttempt) {
     return RestartBackoff.waitReason(previous, consecutiveFailures(previous), nextAttempt);
   }
 
@@ -219,8 +220,16 @@ public record SlotView(
 
   /** Returns a mutation that records an event about a task in this slot. */
   Mutation event(Task task, String reason, String message) {
-    return new Mutation.EmitEvent(
-        Event.of(
-            RestartController.EVENT_SOURCE, Kind.TASK, task.id(), nameOf(task), reason, message));
+    return new Mutation.EmitEvent(newEvent(task, reason, message));
+  }
+
+  /** Returns a mutation that records an event about the wait of a task in this slot. */
+  Mutation event(Task task, String reason, Reason detail) {
+    return new Mutation.EmitEvent(newEvent(task, reason, "").withDetail(detail));
+  }
+
+  private Event newEvent(Task task, String reason, String message) {
+    return Event.of(
+        RestartController.EVENT_SOURCE, Kind.TASK, task.id(), nameOf(task), reason, message);
   }
 }

@@ -2,6 +2,7 @@ package dev.skep.controllers.task;
 
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
@@ -96,14 +97,17 @@ public final class StartDeadlineController
    * The observed state of a slot that has a starting or evicted task.
    *
    * @param slot the slot and its tasks
-   * @param evicted the slot's evicted tasks and their eviction reasons
+   * @param stopped the evicted tasks that have stopped but are not yet marked as rejected, and the
+   *     reasons for their eviction
+   * @param timedOut the number of the slot's tasks that were evicted for missing their deadline
    * @param observingSince the time when the leader began observing nodes
    * @param confirmedUntil the last time the leader is known to have been able to commit status
    *     reports
    */
   public record View(
       SlotView slot,
-      Map<Task, EvictionReason> evicted,
+      Map<Task, Reason> stopped,
+      int timedOut,
       Instant observingSince,
       Instant confirmedUntil) {}
 
@@ -123,7 +127,7 @@ public final class StartDeadlineController
   }
 
   private static boolean wasEvicted(Task task, ClusterState state) {
-    return task.state() == TaskState.SHUTDOWN && EvictionReason.of(task, state).isPresent();
+    return task.state() == TaskState.SHUTDOWN && EvictionReason.wasEvicted(task, state);
   }
 
   @Override
@@ -155,23 +159,22 @@ public final class StartDeadlineController
   }
 
   private static View view(ClusterState state, Observations observations, SlotView slot) {
-    Map<Task, EvictionReason> evicted = new LinkedHashMap<>();
+    Map<Task, Reason> stopped = new LinkedHashMap<>();
+    int timedOut = 0;
     for (PlacedTask placed : slot.tasks()) {
-      EvictionReason.of(placed.task(), state)
-          .ifPresent(reason -> evicted.put(placed.task(), reason));
+      Task task = placed.task();
+      if (wasEvicted(task, state)) {
+        stopped.put(task, state.waitReason(task.id()).orElseThrow());
+      }
+      timedOut += EvictionReason.exceededDeadline(task, state) ? 1 : 0;
     }
-    return new View(slot, evicted, observations.since(), observations.until());
+    return new View(slot, stopped, timedOut, observations.since(), observations.until());
   }
 
   @Override
   public Plan plan(View view, Instant now) {
     List<Mutation> mutations = new ArrayList<>();
-    view.evicted()
-        .forEach((task, reason) -> {
-          if (task.state() == TaskState.SHUTDOWN) {
-            mutations.addAll(markRejected(task, reason));
-          }
-        });
+    view.stopped().forEach((task, reason) -> mutations.addAll(markRejected(task, reason)));
     Optional<PlacedTask> starting =
         view.slot().newestDesired().filter(candidate -> canTimeOut(view, candidate));
     Optional<Duration> baseTimeout =
@@ -180,7 +183,8 @@ public final class StartDeadlineController
     if (starting.isEmpty() || baseTimeout.isEmpty()) {
       return Plan.of(mutations);
     }
-    Duration timeout = baseTimeout.get().multipliedBy(1L << doublings(view));
+    Duration timeout =
+        baseTimeout.get().multipliedBy(1L << Math.min(view.timedOut(), MAX_DOUBLINGS));
     Instant reportedAt = starting.get().task().status().at();
     // Start counting no earlier than the start of the observation period, because status reports
     // delayed by a manager outage might not have arrived yet.
@@ -218,26 +222,20 @@ public final class StartDeadlineController
         && !view.slot().isOfEarlierRun(placed.task());
   }
 
-  private static int doublings(View view) {
-    long timedOut =
-        view.evicted().values().stream().filter(EvictionReason::isDeadlineExceeded).count();
-    return (int) Math.min(timedOut, MAX_DOUBLINGS);
-  }
-
   private static EvictionReason timeoutReason(PlacedTask placed, Duration time) {
     String host = placed.node().map(node -> node.meta().name()).orElse("");
     return EvictionReason.deadlineExceeded(placed.task().state(), time, host);
   }
 
-  private static List<Mutation> markRejected(Task task, EvictionReason reason) {
+  private static List<Mutation> markRejected(Task task, Reason reason) {
     Task.Status status =
         task.status()
             .withState(TaskState.REJECTED)
             .withError(reason.message())
             .withRunningSince(null)
-            .withMisconfigured(false);
+            .withCause(null);
     return List.of(
         new Mutation.ReportTask(task.id(), null, status),
-        new Mutation.SetWaitReason(Kind.TASK, task.id(), ""));
+        new Mutation.SetWaitReason(Kind.TASK, task.id(), null));
   }
 }

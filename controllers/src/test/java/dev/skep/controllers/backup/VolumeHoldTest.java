@@ -6,6 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec;
@@ -106,7 +107,8 @@ class VolumeHoldTest {
     fixture.apply(
         new Mutation.ReportUpdate(
             updated.id(),
-            UpdateStatus.updating(updated.revision(), fixture.now(), 1).paused("a failure")));
+            UpdateStatus.updating(updated.revision(), fixture.now(), 1)
+                .paused(ReasonCode.TASK_FAILED.of("task", ""))));
     backups.stopService();
     assertStartsAfterSave();
     assertThat(fixture.newestTask("db", 1).revision()).isEqualTo(working);

@@ -6,6 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.GitSync.Outcome;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
@@ -58,7 +59,11 @@ class GitSyncControllerTest {
   void failsAfterTimeoutAndCanStillConverge() {
     Service web = cluster.service("web");
     Task task = Task.pending(Samples.id("web.1"), web.id(), web.revision(), 1, TaskState.RUNNING);
-    cluster.put(task).apply(new Mutation.SetWaitReason(Kind.TASK, task.id(), "no suitable node"));
+    cluster
+        .put(task)
+        .apply(
+            new Mutation.SetWaitReason(
+                Kind.TASK, task.id(), ReasonCode.NO_SUITABLE_NODE.of("", "")));
     assertThat(reconcile().outcome()).isEqualTo(Outcome.PROGRESSING);
 
     cluster.advanceTime(Duration.ofMinutes(6));

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Task;
@@ -312,7 +313,11 @@ class UpdatePullTest {
     fixture.service("web", 1).tasks("web", "1 running@a").updateService("web", NEW_IMAGE);
     fixture.apply(
         new Mutation.ReportUpdate(
-            WEB, UpdateStatus.rollingBack(fixture.service("web").revision(), fixture.now(), "")));
+            WEB,
+            UpdateStatus.rollingBack(
+                fixture.service("web").revision(),
+                fixture.now(),
+                ReasonCode.ROLLBACK_REQUESTED.of())));
     reconcile();
     assertReplacing();
   }

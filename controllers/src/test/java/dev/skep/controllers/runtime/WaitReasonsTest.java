@@ -2,6 +2,8 @@ package dev.skep.controllers.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
@@ -15,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the driver writes a wait reason only when it changes. */
 class WaitReasonsTest {
-  private String reason = "no node is ready";
+  private Optional<Reason> reason = Optional.of(ReasonCode.NODE_DOWN.of(5));
   private Optional<Instant> requeueAt = Optional.empty();
   private final FakeController controller =
       new FakeController(
@@ -32,7 +34,7 @@ class WaitReasonsTest {
     fixture.store.commitExternally(Samples.create(Samples.spec("web", 1)).toArray(Mutation[]::new));
   }
 
-  private Optional<String> storedReason() {
+  private Optional<Reason> storedReason() {
     return fixture.store.state().waitReason(Samples.id("web"));
   }
 
@@ -44,7 +46,7 @@ class WaitReasonsTest {
   void writesUnchangedReasonOnlyOnce() {
     runUntilNextResync();
     runUntilNextResync();
-    assertThat(storedReason()).contains("no node is ready");
+    assertThat(storedReason()).contains(ReasonCode.NODE_DOWN.of(5));
     assertThat(fixture.transactionSizes()).containsExactly(1);
     assertThat(controller.reconciliations()).hasSizeGreaterThanOrEqualTo(3);
   }
@@ -52,10 +54,10 @@ class WaitReasonsTest {
   @Test
   void replacesAndClearsWaitReason() {
     fixture.settle();
-    reason = "2 of 5 nodes are drained";
+    reason = Optional.of(ReasonCode.NODE_DOWN.of(2));
     runUntilNextResync();
-    assertThat(storedReason()).contains("2 of 5 nodes are drained");
-    reason = "";
+    assertThat(storedReason()).contains(ReasonCode.NODE_DOWN.of(2));
+    reason = Optional.empty();
     runUntilNextResync();
     assertThat(storedReason()).isEmpty();
     runUntilNextResync();

@@ -6,6 +6,7 @@ import static dev.skep.api.model.ServiceSpec.Dependency.Condition.SERVICE_STARTE
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec.Dependency;
@@ -40,7 +41,7 @@ class DependencyGateTest {
 
   private static String gateReason(ClusterFixture fixture) {
     Service web = fixture.service("web");
-    return DependencyGate.of(fixture.state(), web, revision(fixture, web)).reason();
+    return DependencyGate.of(fixture.state(), web, revision(fixture, web)).message();
   }
 
   @ParameterizedTest(name = "{0}, {1}: {2}")
@@ -92,7 +93,7 @@ class DependencyGateTest {
                 container,
                 List.of(),
                 null,
-                false)));
+                null)));
 
     assertThat(gateReason(fixture)).isEmpty();
   }
@@ -135,7 +136,7 @@ class DependencyGateTest {
     ClusterFixture fixture = withDb(1).service("web", 1, dependsOnDb(SERVICE_HEALTHY));
     UpdateStatus paused =
         UpdateStatus.updating(fixture.service("db").revision(), fixture.now(), 1)
-            .paused("failure or early termination of task " + Samples.id("task"));
+            .paused(ReasonCode.TASK_FAILED.of(Samples.id("task"), ""));
     fixture.apply(new Mutation.ReportUpdate(Samples.id("db"), paused));
     assertThat(gateReason(fixture)).endsWith("healthy); " + paused.message());
   }
@@ -257,7 +258,9 @@ class DependencyGateTest {
         new Mutation.ReportUpdate(
             Samples.id("web"),
             UpdateStatus.rollingBack(
-                fixture.service("web").revision(), fixture.now(), "manually requested rollback")));
+                fixture.service("web").revision(),
+                fixture.now(),
+                ReasonCode.ROLLBACK_REQUESTED.of())));
     assertThat(gateReason(fixture)).isEmpty();
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
@@ -257,7 +258,9 @@ class ConstraintEnforcementControllerTest {
     Service web = fixture.service("web");
     fixture.apply(
         new Mutation.ReportUpdate(
-            web.id(), UpdateStatus.rollingBack(web.revision(), fixture.now(), "")));
+            web.id(),
+            UpdateStatus.rollingBack(
+                web.revision(), fixture.now(), ReasonCode.ROLLBACK_REQUESTED.of())));
     assertThat(enforce(fixture).tasks("web")).contains("1 running@a -> shutdown");
   }
 

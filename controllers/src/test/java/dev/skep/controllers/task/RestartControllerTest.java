@@ -119,10 +119,12 @@ class RestartControllerTest {
     }
     Task.Status rejected =
         new Task.Status(
-            TaskState.REJECTED, fixture.now(), "preparing", "no", null, List.of(), null, false);
+            TaskState.REJECTED, fixture.now(), "preparing", "no", null, List.of(), null, null);
     fixture.apply(
         new Mutation.ReportTask(
-            task.id(), fixture.newestTask("web", 1).node(), rejected.withMisconfigured(true)));
+            task.id(),
+            fixture.newestTask("web", 1).node(),
+            rejected.withCause(Task.StatusCause.MISCONFIGURED)));
     return fixture.newestTask("web", 1);
   }
 

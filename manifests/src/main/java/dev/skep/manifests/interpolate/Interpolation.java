@@ -17,8 +17,6 @@ import java.util.Set;
 
 /** Interpolates variables into the values of a Compose file. */
 public final class Interpolation {
-  /** The end of each warning that becomes an error when images are built. */
-  public static final String BUILD_NOTE = " (used only by 'build')";
 
   /**
    * Maximum total length of all interpolated values, in characters. The limit is needed because a
@@ -138,7 +136,7 @@ public final class Interpolation {
               name -> warnUnset(scalar, name));
     } catch (InvalidValueException e) {
       if (builds.contains(scalar.position())) {
-        problems.warning(scalar.position(), e.problem() + BUILD_NOTE);
+        problems.buildWarning(scalar.position(), e.problem() + " (used only by 'build')");
       } else {
         problems.error(scalar.position(), e.problem());
       }

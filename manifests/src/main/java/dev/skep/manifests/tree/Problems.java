@@ -28,16 +28,24 @@ public final class Problems {
   /** Adds an error, which causes the manifest to be rejected. */
   public void error(Position at, String message) {
     if (errorPositions.add(at)) {
-      add(Severity.ERROR, at, message);
+      add(new Problem(Severity.ERROR, at.file(), at.line(), at.column(), message));
     }
   }
 
   /** Adds a warning: the manifest is valid, but it may not do what the user intends. */
   public void warning(Position at, String message) {
+    addWarning(new Problem(Severity.WARNING, at.file(), at.line(), at.column(), message));
+  }
+
+  /** Adds a warning that becomes an error when images are built. */
+  public void buildWarning(Position at, String message) {
+    addWarning(new Problem(Severity.WARNING, at.file(), at.line(), at.column(), message, true));
+  }
+
+  private void addWarning(Problem warning) {
     // Several services can share a value, for example through a YAML alias.
-    if (!collected.contains(
-        new Problem(Severity.WARNING, at.file(), at.line(), at.column(), message))) {
-      add(Severity.WARNING, at, message);
+    if (!collected.contains(warning)) {
+      add(warning);
     }
   }
 
@@ -54,21 +62,21 @@ public final class Problems {
       Position at = new Position(problem.file(), problem.line(), problem.column());
       switch (problem.severity()) {
         case ERROR -> error(at, problem.message());
-        case WARNING -> warning(at, problem.message());
+        case WARNING -> addWarning(problem);
       }
     }
   }
 
-  private void add(Severity severity, Position at, String message) {
+  private void add(Problem problem) {
     if (collected.size() >= MAX_PROBLEMS) {
       overflowed = true;
       // Errors take priority over warnings, so that the user always sees why a manifest was
       // rejected.
-      if (severity == Severity.WARNING || !dropWarning()) {
+      if (problem.severity() == Severity.WARNING || !dropWarning()) {
         return;
       }
     }
-    collected.add(new Problem(severity, at.file(), at.line(), at.column(), message));
+    collected.add(problem);
   }
 
   private boolean dropWarning() {

@@ -34,7 +34,14 @@ final class DockerErrors {
       case COMPACTED -> new DockerException(500, rpc("OutOfRange", message));
       case BAD_TOKEN, CANNOT_SERVE, INTERNAL -> new DockerException(500, message);
       case UNSUPPORTED -> DockerException.unsupported(message);
-      case MEMBERSHIP, NOT_MANAGER, LOADING, LOCKED, LEAVE_REJECTED, TIMEOUT, NODE_UNREACHABLE ->
+      case MEMBERSHIP,
+          NOT_MANAGER,
+          MANAGER_UNAVAILABLE,
+          LOADING,
+          LOCKED,
+          LEAVE_REJECTED,
+          TIMEOUT,
+          NODE_UNREACHABLE ->
           new DockerException(503, message);
     };
   }

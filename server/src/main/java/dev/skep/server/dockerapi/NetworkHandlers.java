@@ -229,7 +229,8 @@ final class NetworkHandlers {
     } catch (RuntimeException e) {
       OperationException cause = OperationException.of(e);
       throw switch (cause.reason()) {
-        case NOT_MANAGER, LOADING, LOCKED -> new DockerException(403, cause.dockerMessage());
+        case NOT_MANAGER, MANAGER_UNAVAILABLE, LOADING, LOCKED ->
+            new DockerException(403, cause.dockerMessage());
         default -> cause;
       };
     }

@@ -185,7 +185,10 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
           case LOADING -> ErrorResponse.of(ErrorResponse.LOADING, "is loading the cluster state");
           case NO_QUORUM ->
               ErrorResponse.of(ErrorResponse.NO_QUORUM, "cannot reach a majority of the managers");
-          default -> ErrorResponse.of(ErrorResponse.NOT_MANAGER, "is not an active manager");
+          case NOT_MANAGER ->
+              ErrorResponse.of(ErrorResponse.NOT_MANAGER, "is not an active manager");
+          default ->
+              ErrorResponse.of(ErrorResponse.MANAGER_UNAVAILABLE, "is not an active manager");
         };
     String message =
         "this node cannot verify the token, because it "

@@ -204,10 +204,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
   private static List<String> problems(GitSource source, OperationException failure) {
     if (failure.reason() == OperationException.Reason.FORCE_REQUIRED) {
       return List.of(
-          failure
-                  .dockerMessage()
-                  .replace("--prune", "pruning")
-                  .replace("; check the files, -R and --set", "")
+          failure.dockerMessage()
               + "; to confirm, run 'skep git sync --force "
               + source.meta().name()
               + "'");

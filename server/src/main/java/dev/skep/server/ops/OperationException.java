@@ -44,6 +44,7 @@ public final class OperationException extends RuntimeException {
     COMPACTED,
     MEMBERSHIP,
     NOT_MANAGER,
+    MANAGER_UNAVAILABLE,
     LOADING,
     LOCKED,
     NOT_LOCKED,
@@ -190,6 +191,7 @@ public final class OperationException extends RuntimeException {
     return switch (failure.reason()) {
       case ALREADY_MEMBER, NOT_MEMBER -> Reason.MEMBERSHIP;
       case NOT_MANAGER -> Reason.NOT_MANAGER;
+      case MANAGER_UNAVAILABLE -> Reason.MANAGER_UNAVAILABLE;
       case LOADING -> Reason.LOADING;
       case LOCKED -> Reason.LOCKED;
       case NOT_LOCKED -> Reason.NOT_LOCKED;

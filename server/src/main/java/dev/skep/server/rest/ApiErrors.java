@@ -34,6 +34,7 @@ final class ApiErrors {
       case UNSUPPORTED -> error(501, ErrorResponse.UNSUPPORTED, cause);
       case NO_QUORUM -> error(503, ErrorResponse.NO_QUORUM, cause);
       case NOT_MANAGER -> error(503, ErrorResponse.NOT_MANAGER, cause);
+      case MANAGER_UNAVAILABLE -> error(503, ErrorResponse.MANAGER_UNAVAILABLE, cause);
       case LOADING -> error(503, ErrorResponse.LOADING, cause);
       case LOCKED -> error(503, ErrorResponse.LOCKED, cause);
       case NODE_UNREACHABLE -> error(503, ErrorResponse.NODE_UNREACHABLE, cause);

@@ -186,7 +186,7 @@ final class SimulatedFleetNode implements SessionAgent {
         new ContainerStatus(container, process, 0),
         List.of(),
         null,
-        false);
+        null);
   }
 
   @Override

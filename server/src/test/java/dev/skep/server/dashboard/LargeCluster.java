@@ -70,7 +70,7 @@ record LargeCluster(DashboardFixture bed, List<Task> tasks) {
               task.status().container(),
               List.of(),
               null,
-              false);
+              null);
       Mutation report = new Mutation.ReportTask(task.id(), task.node(), status);
       bed.manager().store().commit(Transaction.of(Id.random(RANDOM), List.of(report)));
       Duration ahead =

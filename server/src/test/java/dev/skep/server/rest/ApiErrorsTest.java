@@ -98,6 +98,7 @@ class ApiErrorsTest {
     ApiException response =
         ApiErrors.of(LifecycleException.managerNotOpen("manager stopped: no disk"));
     assertThat(response.status()).isEqualTo(503);
+    assertThat(response.body().code()).isEqualTo(ErrorResponse.MANAGER_UNAVAILABLE);
     assertThat(response.body().message())
         .isEqualTo("This node cannot run as a manager: manager stopped: no disk");
   }

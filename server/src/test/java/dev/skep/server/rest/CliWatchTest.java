@@ -1,8 +1,10 @@
 package dev.skep.server.rest;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Event;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
@@ -11,6 +13,9 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.EventStream;
 import dev.skep.cli.command.RootCommand;
@@ -149,6 +154,38 @@ class CliWatchTest {
         .singleElement()
         .asString()
         .containsPattern("\"count\":([3-9]|\\d\\d+),\"warning\":true");
+  }
+
+  @Test
+  void jsonOutputHasReasonCodesAndActors() throws IOException {
+    Files.writeString(
+        files.resolve("stack.yml"),
+        "services: {web: {image: web, deploy: {placement: {constraints: [node.labels.a==b]}}}}");
+    assertThat(skep("apply -f stack.yml -s shop")).as(text(err)).isZero();
+    runUntil(state -> state.events().anyMatch(event -> event.reason().equals("NoSuitableNode")));
+    markEnd("shop_web");
+
+    List<WatchEntry> entries =
+        watch("--all -o json --after " + start).stream()
+            .map(line -> RecordMapper.read(JsonReader.read(line), WatchEntry.class))
+            .toList();
+
+    assertThat(entries)
+        .filteredOn(entry -> entry.summary().equals("StackApplied"))
+        .singleElement()
+        .satisfies(entry -> {
+          assertThat(entry.actor()).isNotEmpty().isNotEqualTo(entry.source());
+          assertThat(entry.reason()).startsWith(entry.actor() + ": ");
+        });
+    assertThat(entries)
+        .filteredOn(entry -> entry.detail() != null)
+        .allMatch(entry -> requireNonNull(entry.detail()).has(ReasonCode.CONSTRAINT_MISMATCH))
+        .extracting(entry -> entry.op() + " " + requireNonNull(entry.detail()).code())
+        .containsExactlyInAnyOrder("event TasksPending", "waiting NoSuitableNode");
+    for (String command : List.of("service ps shop_web -o json", "get services -o json")) {
+      assertThat(skep(command)).as(text(err)).isZero();
+      assertThat(text(out)).contains("waitReason", "ConstraintMismatch", "\"constraint\"");
+    }
   }
 
   @Test

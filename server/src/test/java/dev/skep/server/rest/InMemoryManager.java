@@ -430,7 +430,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         task.id(),
         task.node(),
         new Task.Status(
-            state, Instant.EPOCH, message, error, container(task), List.of(), null, false));
+            state, Instant.EPOCH, message, error, container(task), List.of(), null, null));
   }
 
   /** Returns a container status that uses the task ID as the container ID. */

@@ -286,7 +286,7 @@ class NativeApiTest {
               task.status().container(),
               List.of(),
               null,
-              false);
+              null);
       manager.commit(new Mutation.ReportTask(task.id(), task.node(), again));
       Tree update =
           changes(watch, change -> change.at("fields").at("message").text().equals("again"))

@@ -6,6 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -165,12 +166,15 @@ class ViewsTest {
   @Test
   void pendingTaskShowsWaitReason() {
     commit(new Mutation.Put(Samples.task("web", 3)));
-    commit(new Mutation.SetWaitReason(Kind.TASK, Samples.id("web.3"), "no node has disk==ssd"));
+    commit(
+        new Mutation.SetWaitReason(
+            Kind.TASK, Samples.id("web.3"), ReasonCode.NO_SUITABLE_NODE.of("", "")));
     assertThat(tasks())
         .filteredOn(task -> task.name().equals("web.3"))
         .singleElement()
         .satisfies(task -> {
-          assertThat(task.waitingOn()).isEqualTo("no node has disk==ssd");
+          assertThat(task.waitingOn()).isEqualTo("no suitable node");
+          assertThat(task.waitReason()).hasFieldOrPropertyWithValue("code", "NoSuitableNode");
           assertThat(task.node()).isEmpty();
           assertThat(task.state()).isEqualTo("pending");
         });
@@ -184,10 +188,11 @@ class ViewsTest {
     commit(
         report("web.1", "node-1", TaskState.RUNNING),
         report("node-2", Node.State.DOWN, "heartbeat failure"),
-        new Mutation.SetWaitReason(Kind.SERVICE, Samples.id("web"), "no node is available"),
+        new Mutation.SetWaitReason(
+            Kind.SERVICE, Samples.id("web"), ReasonCode.NO_SUITABLE_NODE.of("", "")),
         new Mutation.Put(drained.withMeta(drained.meta().withLabels(Map.of("disk", "ssd")))));
     commit(
-        new Mutation.SetWaitReason(Kind.SERVICE, Samples.id("web"), ""),
+        new Mutation.SetWaitReason(Kind.SERVICE, Samples.id("web"), null),
         new Mutation.SetDesiredState(Samples.id("web.2"), TaskState.SHUTDOWN),
         new Mutation.Delete(Kind.TASK, Samples.id("web.1")));
     List<String> watchLines = new ArrayList<>();
@@ -200,7 +205,7 @@ class ViewsTest {
         .containsExactly(
             "updated task web.1: assigned → running (started)",
             "updated node node-2: ready → down (heartbeat failure)",
-            "waiting service web:  (no node is available)",
+            "waiting service web:  (no suitable node)",
             "updated node node-2: availability active → drain, labels ()",
             "waiting service web: no longer waiting ()",
             "updated task web.2: desired running → shutdown ()",
@@ -225,8 +230,7 @@ class ViewsTest {
     commit(new Mutation.ReportUpdate(web.id(), updating));
     commit(
         new Mutation.ReportUpdate(
-            web.id(),
-            updating.paused("failure or early termination of task " + Samples.id("web.1"))));
+            web.id(), updating.paused(ReasonCode.TASK_FAILED.of(Samples.id("web.1"), ""))));
     assertThat(watchLines(before))
         .containsExactly(
             "updated service web: update in progress ()",
@@ -239,7 +243,8 @@ class ViewsTest {
   @Test
   void watchReportsRollbackFailuresOnlyIfTasksFailed() {
     Service web = state().serviceByName("web").orElseThrow();
-    UpdateStatus rollback = UpdateStatus.rollingBack(web.revision(), Instant.EPOCH, "rolling back");
+    UpdateStatus rollback =
+        UpdateStatus.rollingBack(web.revision(), Instant.EPOCH, ReasonCode.ROLLBACK_REQUESTED.of());
     commit(new Mutation.ReportUpdate(web.id(), rollback));
     Revision before = state().revision();
     commit(new Mutation.ReportUpdate(web.id(), rollback.withSlots(2)));

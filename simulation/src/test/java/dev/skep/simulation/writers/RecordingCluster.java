@@ -128,8 +128,8 @@ final class RecordingCluster {
   private void commitPlan(Controller<?, ?> controller, Plan plan) {
     Stream<Mutation> waitReasons =
         plan.waitReasons().stream()
-            .filter(w -> !state.waitReason(w.object()).orElse("").equals(w.reason()))
-            .map(w -> new Mutation.SetWaitReason(w.kind(), w.object(), w.reason()));
+            .filter(w -> !state.waitReason(w.object()).equals(w.reason()))
+            .map(w -> new Mutation.SetWaitReason(w.kind(), w.object(), w.reason().orElse(null)));
     List<Mutation> mutations =
         new ArrayList<>(Stream.concat(plan.mutations().stream(), waitReasons).toList());
     String writer =

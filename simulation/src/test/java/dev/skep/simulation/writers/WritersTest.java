@@ -31,6 +31,7 @@ import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Route;
@@ -416,7 +417,8 @@ class WritersTest {
         (state, request) -> ServiceAdmission.create(state, request, Samples.spec("lone", 1)));
     Service lone = ObjectLookup.service(cluster.state(), "lone");
     UpdateStatus failed =
-        UpdateStatus.updating(lone.revision(), Instant.EPOCH, 1).awaitingRollback("a failure");
+        UpdateStatus.updating(lone.revision(), Instant.EPOCH, 1)
+            .awaitingRollback(ReasonCode.TASK_FAILED.of("task", ""));
     cluster.commit(List.of(new Mutation.ReportUpdate(lone.id(), failed)));
     cluster.settle();
     cluster.request((state, request) -> ServiceAdmission.remove(state, request, "lone"));

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceResponse {
   private static final VirtualAddress EMPTY_ADDRESS = new VirtualAddress("", "", "");
   private static final ServiceView.Update NO_UPDATE =
-      new ServiceView.Update("", Instant.EPOCH, null, "");
+      new ServiceView.Update("", Instant.EPOCH, null, "", null);
 
   private ServiceResponse() {}
 

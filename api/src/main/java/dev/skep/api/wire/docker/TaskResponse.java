@@ -51,7 +51,7 @@ public final class TaskResponse {
             .put("ServiceID", Tree.of(task.service().toString()))
             .putIfNotEmpty("Slot", Tree.of(task.slot()))
             .putIfNotEmpty("NodeID", Tree.of(task.node() == null ? "" : task.node().toString()))
-            .put("Status", status(task.status(), state.waitReason(task.id()).orElse("")))
+            .put("Status", status(task.status(), state.waitMessage(task.id())))
             .put("DesiredState", Tree.of(task.desired().wireName()))
             .putIfNotEmpty(
                 "NetworksAttachments",

@@ -62,6 +62,9 @@ public record ErrorResponse(String code, String message, List<ManifestProblem> p
   /** Error code returned when the request requires a manager and this node is not one. */
   public static final String NOT_MANAGER = "not-manager";
 
+  /** Error code returned when this node is a manager, but cannot serve as one. */
+  public static final String MANAGER_UNAVAILABLE = "manager-unavailable";
+
   /**
    * Error code returned while a manager is still loading the cluster state after startup. The
    * client should retry.

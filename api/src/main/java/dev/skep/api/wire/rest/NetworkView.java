@@ -5,6 +5,7 @@ import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The API representation of a network.
@@ -29,6 +30,7 @@ import java.util.Map;
  * @param capacity the total number of allocatable addresses
  * @param loadBalancers the address of each node's load balancer, by node ID
  * @param waitingOn the reason why allocation is incomplete, or empty if it is complete
+ * @param waitReason the code, arguments and remedies of {@code waitingOn}, or null if that is empty
  */
 public record NetworkView(
     String id,
@@ -50,7 +52,8 @@ public record NetworkView(
     int used,
     long capacity,
     Map<String, String> loadBalancers,
-    String waitingOn) {
+    String waitingOn,
+    @Nullable ReasonView waitReason) {
   public NetworkView {
     options = WireDefaults.map(options);
     subnets = Immutable.list(subnets);

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param monitorMillis how long a new task is monitored before it is considered stable, in
  *     milliseconds
  * @param waitingOn the reason why the service is not progressing, or empty if there is none
+ * @param waitReason the code, arguments and remedies of {@code waitingOn}, or null if that is empty
  * @param update the status of the latest update, or null if that update did not require new tasks
  * @param outcome the outcome of the change identified by the {@code change} query parameter, or
  *     null if the parameter is absent
@@ -58,6 +59,7 @@ public record ServiceView(
     long revision,
     long monitorMillis,
     String waitingOn,
+    @Nullable ReasonView waitReason,
     @Nullable Update update,
     @Nullable Outcome outcome,
     HealthView health,
@@ -112,9 +114,14 @@ public record ServiceView(
    * @param startedAt the time at which the update started
    * @param completedAt the time at which the update completed, or null if it has not completed
    * @param message a status message, for example {@code update completed}
+   * @param reason the code, arguments and causes of the message
    */
   public record Update(
-      String state, Instant startedAt, @Nullable Instant completedAt, String message) {}
+      String state,
+      Instant startedAt,
+      @Nullable Instant completedAt,
+      String message,
+      @Nullable ReasonView reason) {}
 
   /**
    * The outcome of a change to a service's spec. It remains available after later changes.
@@ -128,8 +135,10 @@ public record ServiceView(
    *     empty
    * @param replacesTasks whether the change requires replacing tasks; if false, existing tasks
    *     count as up to date regardless of their revision
+   * @param reason the reason for the failure if the state is paused or failed; otherwise null
    */
-  public record Outcome(String state, String message, boolean replacesTasks) {}
+  public record Outcome(
+      String state, String message, boolean replacesTasks, @Nullable ReasonView reason) {}
 
   /**
    * A request to create a service, equivalent to {@code service create}.

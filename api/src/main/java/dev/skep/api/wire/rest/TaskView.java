@@ -1,9 +1,10 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.value.Immutable;
-import dev.skep.api.value.TaskStatusMessages;
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The API representation of a task.
@@ -23,6 +24,7 @@ import java.util.List;
  * @param message the status message, for example {@code started}
  * @param error the error message, or empty if the task did not fail
  * @param waitingOn the reason why the task is not progressing, or empty if there is none
+ * @param waitReason the code, arguments and remedies of {@code waitingOn}, or null if that is empty
  * @param ports the host ports that forward to the task
  * @param containerId the engine's container ID, or empty if there is no container
  * @param exitCode the exit code of the container's last run
@@ -47,6 +49,7 @@ public record TaskView(
     String message,
     String error,
     String waitingOn,
+    @Nullable ReasonView waitReason,
     List<PortView> ports,
     String containerId,
     int exitCode,
@@ -67,6 +70,6 @@ public record TaskView(
 
   /** Returns whether the task has started but is slow to pass its first health check. */
   public boolean awaitsHealthCheck() {
-    return waitingOn.startsWith(TaskStatusMessages.WAITING_FOR_HEALTH_CHECK);
+    return waitReason != null && waitReason.is(ReasonCode.HEALTH_CHECK_PENDING);
   }
 }

@@ -1,6 +1,7 @@
 package dev.skep.api.wire.rest;
 
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One entry in a watch stream.
@@ -18,6 +19,9 @@ import java.time.Instant;
  * @param count the number of occurrences that this entry represents; 1 unless repeats of an event
  *     were folded, in which case the other components describe the latest occurrence
  * @param warning whether the entry is an event that reports a problem
+ * @param actor the user, token or component that caused the change (events only)
+ * @param detail the code, arguments and remedies of the wait reason or failure that the entry
+ *     reports, or null if it reports neither
  */
 public record WatchEntry(
     long revision,
@@ -30,4 +34,6 @@ public record WatchEntry(
     String reason,
     String source,
     int count,
-    boolean warning) {}
+    boolean warning,
+    String actor,
+    @Nullable ReasonView detail) {}

@@ -29,6 +29,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
@@ -143,7 +144,7 @@ class StoreCodecTest {
                 new Task.ContainerStatus("abc", 0, 3),
                 List.of(),
                 null,
-                false)));
+                null)));
     all.add(new Mutation.ReportNode(Samples.id("n"), new Node.Status(Node.State.DOWN, "m", "a")));
     all.add(new Mutation.DescribeNode(Samples.id("n"), Node.Description.unknown("n")));
     all.add(
@@ -193,7 +194,13 @@ class StoreCodecTest {
                         30_000,
                         ServiceSpec.PublishedPort.PublishMode.INGRESS)))));
     all.add(new Mutation.AllocateTask(Samples.id("t"), List.of(Ipv4.parse("255.1.1.3"))));
-    all.add(new Mutation.SetWaitReason(Kind.TASK, Samples.id("t"), "no suitable node"));
+    all.add(
+        new Mutation.SetWaitReason(
+            Kind.TASK,
+            Samples.id("t"),
+            ReasonCode.NO_SUITABLE_NODE
+                .of("1 node not available for new tasks", 1)
+                .causedBy(ReasonCode.NODE_DOWN.of(1))));
     all.add(
         new Mutation.EmitEvent(
             Event.of("test", Kind.TASK, Samples.id("t"), "web.1", "Tested", "because")));

@@ -4,6 +4,7 @@ import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.command.dashboard.SessionStore.Session;
 import io.vertx.core.MultiMap;
@@ -182,7 +183,7 @@ record BrowserRequestFilter(SessionStore sessions, String subdomain, String cook
       return signInForm(status, "Cannot sign in: " + body.at("message").text());
     }
     // A daemon that ignored the token would give the session the rights of the CLI's user.
-    return body.at("name").text().startsWith("token:")
+    return body.at("name").text().startsWith(AuditRecord.TOKEN_PREFIX)
         ? signedIn(cookie(sessions.signIn(token), SessionStore.SESSION_TTL))
         : signInForm(401, "Cannot sign in: the daemon did not verify the token");
   }

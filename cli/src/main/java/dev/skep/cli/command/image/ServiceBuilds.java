@@ -9,7 +9,6 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.input.Environment;
-import dev.skep.manifests.interpolate.Interpolation;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -39,7 +38,7 @@ public final class ServiceBuilds {
       ReadResult.Accepted manifests,
       Environment variables) {
     for (Problem problem : manifests.problems()) {
-      if (problem.message().endsWith(Interpolation.BUILD_NOTE)) {
+      if (problem.preventsBuild()) {
         throw CliException.failed(problem.toString());
       }
     }

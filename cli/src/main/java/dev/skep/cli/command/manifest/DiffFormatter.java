@@ -26,6 +26,10 @@ final class DiffFormatter {
 
   /** Returns the formatted diff, ending with a newline. */
   static String format(ChangeReport plan) {
+    return changes(plan) + summary(plan) + "\n";
+  }
+
+  private static String changes(ChangeReport plan) {
     StringBuilder out = new StringBuilder();
     for (ObjectChange change : plan.changes()) {
       if (!change.action().equals("unchanged")) {
@@ -38,7 +42,7 @@ final class DiffFormatter {
     if (plan.tasks() != null) {
       out.append(TaskPreviewFormatter.format(plan.tasks()));
     }
-    return out.append(summary(plan)).append('\n').toString();
+    return out.toString();
   }
 
   /** Returns the summary and the diff as Markdown, short enough for a pull request comment. */
@@ -51,10 +55,8 @@ final class DiffFormatter {
     if (isEmpty(plan) && warnings.isEmpty()) {
       return heading;
     }
-    String text = format(plan);
-    String body =
-        Strings.truncate(
-            warnings + text.substring(0, text.lastIndexOf(summary(plan))), MAX_MARKDOWN_LENGTH);
+
+    String body = Strings.truncate(warnings + changes(plan), MAX_MARKDOWN_LENGTH);
     // A value must not be able to close the code block.
     String fence = "```";
     while (body.contains(fence)) {

@@ -61,6 +61,8 @@ public final class LifecycleException extends RuntimeException {
     NOT_MEMBER,
     /** The request requires a manager, but the node is a worker (503). */
     NOT_MANAGER,
+    /** The node is a manager, but cannot open its store (503). */
+    MANAGER_UNAVAILABLE,
     /** The manager has not loaded the cluster state yet (503). */
     LOADING,
     /** The manager is locked and needs the unlock key (503). */
@@ -120,7 +122,8 @@ public final class LifecycleException extends RuntimeException {
     return error.isEmpty()
         ? new LifecycleException(
             Reason.LOADING, "This manager has not opened its store yet. Try again in a moment.")
-        : new LifecycleException(Reason.NOT_MANAGER, "This node cannot run as a manager: " + error);
+        : new LifecycleException(
+            Reason.MANAGER_UNAVAILABLE, "This node cannot run as a manager: " + error);
   }
 
   /**

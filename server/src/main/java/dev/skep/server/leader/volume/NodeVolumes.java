@@ -56,12 +56,15 @@ public final class NodeVolumes implements AutoCloseable {
     try {
       return query.apply(store);
     } catch (RuntimeFailure e) {
-      boolean unreachable =
-          e instanceof RuntimeFailure.Unavailable
-              || EngineApiException.statusOf(e) == HTTP_UNAVAILABLE;
+      int status = EngineApiException.statusOf(e);
+      if (status == HTTP_UNAVAILABLE) {
+        // The response is from this manager's end of the tunnel, and already names the node.
+        throw new VolumeException(EngineApiException.messageOf(e), true);
+      }
+      boolean unreachable = e instanceof RuntimeFailure.Unavailable;
       // The message of a connection failure names this manager's end of the tunnel.
       throw failure(
-          unreachable && EngineApiException.statusOf(e) == 0
+          unreachable && status == 0
               ? "its Docker Engine is unreachable or did not respond in time"
               : EngineApiException.messageOf(e),
           unreachable);
@@ -93,9 +96,7 @@ public final class NodeVolumes implements AutoCloseable {
 
   /** Returns an exception whose message names this node. */
   public VolumeException failure(String problem, boolean unreachable) {
-    String prefix = "node " + hostname + ": ";
-    return new VolumeException(
-        problem.startsWith(prefix) ? problem : prefix + problem, unreachable);
+    return new VolumeException("node " + hostname + ": " + problem, unreachable);
   }
 
   @Override

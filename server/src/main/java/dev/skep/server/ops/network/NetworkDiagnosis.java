@@ -76,7 +76,7 @@ final class NetworkDiagnosis {
 
   private static List<Finding> storedProblems(Node node, boolean probed) {
     List<Finding> problems = new ArrayList<>();
-    if (node.status().reportsClockSkew()) {
+    if (node.status().clockSkewed()) {
       problems.add(finding("clock-skew", node, node.status().message()));
     }
     for (Condition condition : node.networkConditions()) {

@@ -3,6 +3,7 @@ package dev.skep.server.ops.view;
 import dev.skep.admission.service.JobAdmission;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobSpec;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -88,6 +89,7 @@ public final class JobViews {
         .filter(Task::shouldRun)
         .flatMap(task -> state.waitReason(task.id()).stream())
         .findFirst()
+        .map(Reason::message)
         .orElse("");
   }
 }

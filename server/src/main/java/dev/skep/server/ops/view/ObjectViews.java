@@ -26,6 +26,7 @@ import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NotificationView;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.PolicyView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.server.cluster.store.ClusterAccess;
 import java.time.Duration;
@@ -122,7 +123,8 @@ public final class ObjectViews {
                 Collectors.toMap(
                     balancer -> balancer.node().toString(),
                     balancer -> balancer.address().toString())),
-        state.waitReason(network.id()).orElse(""));
+        state.waitMessage(network.id()),
+        state.waitReason(network.id()).map(ReasonView::of).orElse(null));
   }
 
   private static NetworkView.Pool pool(Network.Subnet subnet) {

@@ -3,6 +3,8 @@ package dev.skep.server.ops.view;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceRevision;
@@ -20,19 +22,19 @@ import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.docker.ServiceResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.rest.PortView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.RolloutAttempts;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -139,6 +141,13 @@ public final class ServiceViews {
     ServiceSpec spec = revision.spec();
     TaskCounts count = count(state, service, spec);
     TaskSpec.Amount reserved = spec.task().resources().reservations();
+    @Nullable ReasonView waitReason =
+        state
+            .waitReason(service.id())
+            .or(() -> taskWaitReason(state, service))
+            .or(() -> portConflict(state, service, spec))
+            .map(ReasonView::of)
+            .orElse(null);
     return new ServiceView(
         service.id().toString(),
         service.meta().name(),
@@ -156,11 +165,8 @@ public final class ServiceViews {
         service.meta().labels(),
         revision.number(),
         spec.update().monitor().toMillis(),
-        state
-            .waitReason(service.id())
-            .or(() -> taskWaitReason(state, service))
-            .or(() -> portConflict(state, service, spec))
-            .orElse(""),
+        waitReason == null ? "" : waitReason.message(),
+        waitReason,
         update(service.update()),
         outcome.apply(service).map(ServiceViews::outcome).orElse(null),
         health.of(service),
@@ -173,26 +179,25 @@ public final class ServiceViews {
   /**
    * Returns the most common wait reason among the service's tasks, or empty if no task is waiting.
    */
-  private static Optional<String> taskWaitReason(ClusterState state, Service service) {
-    SortedMap<String, Integer> reasons = new TreeMap<>();
+  private static Optional<Reason> taskWaitReason(ClusterState state, Service service) {
+    Map<Reason, Integer> reasons = new HashMap<>();
     state
         .tasksOfService(service.id())
         .filter(Task::shouldRun)
         .flatMap(task -> state.waitReason(task.id()).stream())
         .forEach(reason -> reasons.merge(reason, 1, Integer::sum));
     return reasons.entrySet().stream()
-        .max(Map.Entry.comparingByValue())
-        .map(mostCommon -> {
-          int tasks = mostCommon.getValue();
-          return tasks + (tasks == 1 ? " task: " : " tasks: ") + mostCommon.getKey();
-        });
+        .min(
+            Map.Entry.<Reason, Integer>comparingByValue(Comparator.reverseOrder())
+                .thenComparing(entry -> entry.getKey().message()))
+        .map(entry -> ReasonCode.TASKS_WAITING.of(entry.getValue()).causedBy(entry.getKey()));
   }
 
   /**
    * Returns a warning if a published port is unavailable on a node because another process is using
    * it.
    */
-  private static Optional<String> portConflict(
+  private static Optional<Reason> portConflict(
       ClusterState state, Service service, ServiceSpec spec) {
     Set<Node.Port> published =
         spec.endpoint().resolvePorts(service.allocatedEndpoint().ports()).stream()
@@ -206,16 +211,16 @@ public final class ServiceViews {
         state.nodes().filter(node -> node.status().state() == Node.State.READY).toList();
     return published.stream()
         .filter(port -> !nodes.isEmpty() && nodes.stream().allMatch(node -> isInUse(node, port)))
-        .map(port -> "port " + port + ServiceView.PORT_UNAVAILABLE)
-        .min(Comparator.naturalOrder())
+        .map(port -> ReasonCode.PORT_UNAVAILABLE.of(port))
+        .min(Comparator.comparing(Reason::message))
         .or(() ->
             nodes.stream()
                 .flatMap(node ->
                     published.stream()
                         .filter(port -> isInUse(node, port))
-                        .map(port -> "port " + port + " is unavailable on " + node.meta().name()))
-                .min(Comparator.naturalOrder()))
-        .map(problem -> problem + " because another process is using it");
+                        .map(port ->
+                            ReasonCode.PORT_UNAVAILABLE_ON_NODE.of(port, node.meta().name())))
+                .min(Comparator.comparing(Reason::message)));
   }
 
   private static boolean isInUse(Node node, Node.Port port) {
@@ -226,12 +231,19 @@ public final class ServiceViews {
     return update == null
         ? null
         : new ServiceView.Update(
-            update.state().wireName(), update.startedAt(), update.completedAt(), update.message());
+            update.state().wireName(),
+            update.startedAt(),
+            update.completedAt(),
+            update.message(),
+            ReasonView.of(update.reason()));
   }
 
   private static ServiceView.Outcome outcome(ChangeOutcome outcome) {
     return new ServiceView.Outcome(
-        outcome.state().wireName(), outcome.message(), outcome.replacesTasks());
+        outcome.state().wireName(),
+        outcome.message(),
+        outcome.replacesTasks(),
+        ReasonView.ofNullable(outcome.reason()));
   }
 
   public static String mode(Mode mode) {

@@ -1,14 +1,16 @@
 package dev.skep.server.ops.view;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
-import dev.skep.api.value.TaskStatusMessages;
 import dev.skep.api.wire.rest.PortView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.controllers.slots.RolloutAttempts;
 import java.util.Comparator;
@@ -53,6 +55,7 @@ public final class TaskViews {
     Optional<Service> service = state.service(task.service());
     Task.Status status = task.status();
     Task.@Nullable ContainerStatus container = status.container();
+    @Nullable ReasonView waitReason = waitReason(task).map(ReasonView::of).orElse(null);
     return new TaskView(
         task.id().toString(),
         name(state, task),
@@ -68,18 +71,23 @@ public final class TaskViews {
         status.at(),
         status.message(),
         status.error(),
-        state
-            .waitReason(task.id())
-            .orElse(
-                TaskStatusMessages.isWaitingForHealthCheck(task.state(), status.message())
-                    ? status.message()
-                    : ""),
+        waitReason == null ? "" : waitReason.message(),
+        waitReason,
         ports(status),
         container == null ? "" : container.id().toString(),
         container == null ? 0 : container.exitCode(),
         isUpToDate(task),
         task.meta().createdAt(),
         status.misconfigured());
+  }
+
+  private Optional<Reason> waitReason(Task task) {
+    return state
+        .waitReason(task.id())
+        .or(() ->
+            Optional.of(task.status())
+                .filter(Task.Status::awaitsHealthCheck)
+                .map(status -> ReasonCode.HEALTH_CHECK_PENDING.of(status.message())));
   }
 
   /** Returns whether a task matches the current spec of its service. */

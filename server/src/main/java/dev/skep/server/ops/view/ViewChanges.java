@@ -1,6 +1,7 @@
 package dev.skep.server.ops.view;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
@@ -10,14 +11,17 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.ViewChange;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.HealthChanges;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts object changes to incremental updates for clients that cache API views. Tasks change
@@ -75,16 +79,19 @@ public final class ViewChanges {
           isShown(before.kind())
               ? Optional.of(change("deleted", before, Map.of()))
               : Optional.empty();
-      case Change.WaitReasonChanged(Kind kind, var id, String reason) when isShown(kind) ->
+      case Change.WaitReasonChanged(Kind kind, var id, Reason reason) when isShown(kind) ->
           Optional.of(
-              new ViewChange(
-                  "updated",
-                  kind.displayName(),
-                  id.toString(),
-                  Tree.of(Map.of("waitingOn", Tree.of(reason)))));
+              new ViewChange("updated", kind.displayName(), id.toString(), waitFields(reason)));
       case Change.WaitReasonChanged _, Change.EventRecorded _, Change.TermStarted _ ->
           Optional.empty();
     };
+  }
+
+  private static Tree waitFields(@Nullable Reason reason) {
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    fields.put("waitingOn", reason == null ? "" : reason.message());
+    fields.put("waitReason", ReasonView.ofNullable(reason));
+    return tree(fields);
   }
 
   private static boolean isShown(Kind kind) {

@@ -11,9 +11,11 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.WatchEntry;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Converts commits to watch entries. */
 public final class WatchEntries {
@@ -63,15 +65,7 @@ public final class WatchEntries {
               WatchSummaries.updated(state, before, after),
               WatchSummaries.reason(before, after));
       case Change.Deleted(Resource before) -> changed(committed, "deleted", before, "", "");
-      case Change.WaitReasonChanged(Kind kind, Id id, String reason) ->
-          entry(
-              committed,
-              "waiting",
-              kind,
-              id.toString(),
-              state.resource(kind, id).map(r -> name(state, r)).orElse(id.toString()),
-              reason.isEmpty() ? "no longer waiting" : "",
-              reason);
+      case Change.WaitReasonChanged waiting -> waiting(committed, waiting);
       case Change.EventRecorded(HistoryEntry recorded) -> of(recorded);
       case Change.TermStarted(long term, Id leader) ->
           entry(
@@ -99,7 +93,29 @@ public final class WatchEntries {
         event.message(),
         event.source(),
         entry.count(),
-        EventReasons.isWarning(event.reason()));
+        EventReasons.isWarning(event.reason()),
+        event.actor(),
+        ReasonView.ofNullable(event.detail()));
+  }
+
+  private static WatchEntry waiting(CommitResult committed, Change.WaitReasonChanged change) {
+    ClusterState state = committed.state();
+    String id = change.id().toString();
+    @Nullable ReasonView reason = ReasonView.ofNullable(change.reason());
+    return new WatchEntry(
+        committed.revision().value(),
+        committed.at(),
+        "waiting",
+        change.kind().displayName(),
+        id,
+        state.resource(change.kind(), change.id()).map(found -> name(state, found)).orElse(id),
+        reason == null ? "no longer waiting" : "",
+        reason == null ? "" : reason.message(),
+        "",
+        1,
+        false,
+        "",
+        reason);
   }
 
   private static WatchEntry changed(
@@ -133,7 +149,9 @@ public final class WatchEntries {
         reason,
         "",
         1,
-        false);
+        false,
+        "",
+        null);
   }
 
   private static String name(ClusterState state, Resource resource) {

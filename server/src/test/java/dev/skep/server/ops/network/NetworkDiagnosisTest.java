@@ -112,8 +112,8 @@ class NetworkDiagnosisTest {
   void reportsClocksAndStoredConditionsThatProbesDoNotSupersede() {
     Condition stale = new Condition(Condition.Type.PEER_UNREACHABLE, "cannot reach d");
     nodes.put("a", node("a", stale, new Condition(Condition.Type.FIREWALL_BROKEN, "no rules")));
-    String skew = Node.Status.clockSkewMessage(-45);
-    nodes.put("b", node("b").withStatus(new Node.Status(Node.State.READY, skew, "")));
+
+    nodes.put("b", node("b").withStatus(Node.Status.ready("", -45)));
     nodes.put("c", node("c", stale));
     results.remove(Samples.id("c"));
     errors.put(Samples.id("c"), "timed out");

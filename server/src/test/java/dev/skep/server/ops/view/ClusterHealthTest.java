@@ -7,6 +7,8 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -34,9 +36,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the conditions against hand-written task histories and a manual clock. */
 class ClusterHealthTest {
@@ -289,7 +294,9 @@ class ClusterHealthTest {
     assertService("web", "Progressing Updating");
     commit(
         new Mutation.ReportUpdate(
-            id("web"), UpdateStatus.updating(id("web:2"), now, 1).paused("a failure")));
+            id("web"),
+            UpdateStatus.updating(id("web:2"), now, 1)
+                .paused(ReasonCode.TASK_FAILED.of("task", ""))));
     assertService("web", "Degraded UpdatePaused");
   }
 
@@ -299,12 +306,16 @@ class ClusterHealthTest {
     create(spec);
     start("web");
     elapse(60);
-    rollOut(nextRevision(spec, "web:1").withCause(ServiceRevision.Cause.failure("it failed")));
-    UpdateStatus rollback = UpdateStatus.rollingBack(id("web:1"), now, "");
+    Reason failure =
+        ReasonCode.UPDATE_ROLLED_BACK.of().causedBy(ReasonCode.TASK_FAILED.of("t1", ""));
+    rollOut(nextRevision(spec, "web:1").withCause(ServiceRevision.Cause.failure(failure)));
+    UpdateStatus rollback =
+        UpdateStatus.rollingBack(id("web:1"), now, ReasonCode.ROLLBACK_REQUESTED.of());
     commit(new Mutation.ReportUpdate(id("web"), rollback));
     assertService("web", "Progressing RollingBack");
     commit(new Mutation.ReportUpdate(id("web"), rollback.completed(now)));
-    assertThat(condition("web")).isEqualTo(HealthView.degraded("RolledBack", "it failed", now));
+    assertThat(condition("web"))
+        .isEqualTo(HealthView.degraded("RolledBack", failure.message(), now));
 
     Map<String, Id> applied = Map.of("web", id("web:1"));
     Stack.Revision reverted =
@@ -317,43 +328,71 @@ class ClusterHealthTest {
         .containsExactly("web", "shop");
   }
 
+  private static Reason noSuitableNode(Reason... causes) {
+    return ReasonCode.NO_SUITABLE_NODE.of("excluded", causes.length).causedBy(List.of(causes));
+  }
+
+  static Stream<Arguments> waitReasons() {
+    Reason connecting = ReasonCode.NODE_CONNECTING.of(1);
+    return Stream.of(
+        Arguments.of(
+            noSuitableNode(ReasonCode.INSUFFICIENT_RESOURCE.of(2, "CPU")),
+            "Degraded Unschedulable"),
+        Arguments.of(
+            noSuitableNode(ReasonCode.NODE_DRAINED.of(1), connecting),
+            "Progressing WaitingForNode"),
+        Arguments.of(
+            ReasonCode.VOLUME_NODE_UNSUITABLE.of("data", "a").causedBy(connecting),
+            "Progressing WaitingForNode"),
+        Arguments.of(ReasonCode.VOLUME_NODE_DOWN.of("data", "a"), "Degraded VolumeUnavailable"),
+        Arguments.of(ReasonCode.VOLUME_MOVING.of("data", "a"), "Progressing WaitingForVolume"),
+        // An argument that reads like another reason has no effect.
+        Arguments.of(
+            noSuitableNode(
+                ReasonCode.CONSTRAINT_MISMATCH.of(1, "node.labels.x == still connecting")),
+            "Degraded Unschedulable"));
+  }
+
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "no suitable node (insufficient resources on 2 nodes) | Degraded Unschedulable",
-        "no suitable node; 1 is drained, 1 is still connecting | Progressing WaitingForNode",
-        "waiting for volume data on node a, which is still connecting | Progressing WaitingForNode",
-        "waiting for volume data on node a, which is down | Degraded VolumeUnavailable",
-        "waiting for volume data, which is being moved from node a | Progressing WaitingForVolume"
-      })
-  void classifiesWaitReasons(String reason, String expected) {
+  @MethodSource("waitReasons")
+  void classifiesWaitReasons(Reason reason, String expected) {
     create(Samples.spec("web", 1));
     commit(new Mutation.SetWaitReason(Kind.TASK, pendingTask("web", TaskState.RUNNING), reason));
     assertService("web", expected);
   }
 
   @ParameterizedTest
-  @CsvSource({"drained, Degraded UpdateBlocked", "still connecting, Progressing Updating"})
-  void updateIsNotBlockedByANodeThatIsConnecting(String nodeState, String expected) {
+  @CsvSource({"NODE_DRAINED, Degraded UpdateBlocked", "NODE_CONNECTING, Progressing Updating"})
+  void updateIsNotBlockedByANodeThatIsConnecting(ReasonCode nodeState, String expected) {
     ServiceSpec spec = Samples.spec("web", 1);
     create(spec);
     start("web");
     elapse(60);
     rollOut(nextRevision(spec, "web:2"));
-    String reason = "update: 1 of 1 slots keep running an earlier revision: 1 is " + nodeState;
+    Reason reason =
+        ReasonCode.UPDATE_WAITING
+            .of()
+            .causedBy(
+                ReasonCode.REPLACEMENTS_UNSCHEDULABLE
+                    .of(1, 1)
+                    .causedBy(noSuitableNode(nodeState.of(1))));
     commit(new Mutation.SetWaitReason(Kind.SERVICE, id("web"), reason));
 
     assertService("web", expected);
   }
 
   @ParameterizedTest
-  @CsvSource({"failed to pull web:1: not found, ImageError", "no such user, TaskRejected"})
-  void rejectedTaskDegradesTheServiceAtOnce(String error, String reason) {
+  @CsvSource({
+    "failed to pull web:1: not found, IMAGE_UNAVAILABLE, ImageError",
+    "no such user, , TaskRejected"
+  })
+  void rejectedTaskDegradesTheServiceAtOnce(String error, Task.StatusCause cause, String reason) {
     create(Samples.spec("web", 1));
     Id task = pendingTask("web", TaskState.RUNNING);
+    Task.Status status = Task.Status.of(TaskState.REJECTED, "").withError(error).withCause(cause);
     commit(
-        new Mutation.AssignTask(task, NODE, "assigned"), report(task, TaskState.REJECTED, error));
+        new Mutation.AssignTask(task, NODE, "assigned"),
+        new Mutation.ReportTask(task, NODE, status));
     assertThat(condition("web")).isEqualTo(HealthView.degraded(reason, error, now));
   }
 
@@ -383,7 +422,11 @@ class ClusterHealthTest {
     String message = "waiting for the health check: its command exited with code 1";
     commit(
         new Mutation.AssignTask(task, NODE, "assigned"),
-        new Mutation.ReportTask(task, NODE, Task.Status.of(TaskState.STARTING, message)));
+        new Mutation.ReportTask(
+            task,
+            NODE,
+            Task.Status.of(TaskState.STARTING, message)
+                .withCause(Task.StatusCause.HEALTH_CHECK_PENDING)));
     assertThat(condition("web")).isEqualTo(HealthView.progressing("Starting", message, now));
     assertThat(new TaskViews(store.state()).of(store.state().task(task).orElseThrow()).waitingOn())
         .isEqualTo(message);

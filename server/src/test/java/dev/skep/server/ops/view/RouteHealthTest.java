@@ -14,6 +14,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
@@ -210,7 +211,11 @@ class RouteHealthTest {
     commit(new Mutation.Put(task));
     commit(
         new Mutation.SetWaitReason(
-            Kind.TASK, task.id(), "no suitable node; 1 is still connecting"));
+            Kind.TASK,
+            task.id(),
+            ReasonCode.NO_SUITABLE_NODE
+                .of("1 node not available for new tasks", 1)
+                .causedBy(ReasonCode.NODE_CONNECTING.of(1))));
 
     assertRoute("pending", "ProxyStarting", "still connecting");
   }

@@ -3,6 +3,8 @@ package dev.skep.server.ops.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Samples;
@@ -110,7 +112,8 @@ class ObjectFeedTest {
     }
   }
 
-  private void setWaitReason(String reason) {
+  private void setWaitReason(String marker) {
+    Reason reason = ReasonCode.NETWORK_MISSING.of(marker);
     Mutation mutation = new Mutation.SetWaitReason(Kind.NODE, InMemoryManager.SELF, reason);
     manager
         .store()

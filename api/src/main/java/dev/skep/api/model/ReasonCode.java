@@ -1,0 +1,487 @@
+package dev.skep.api.model;
+
+import static dev.skep.api.model.Remedy.destructive;
+import static dev.skep.api.model.Remedy.safe;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The catalog of {@linkplain Reason reasons}. Each constant declares its meaning, its parameters,
+ * the template of its message, and its remedies with the safe ones first. The reference page
+ * docs/reference/reasons.md is generated from it.
+ *
+ * <p>Templates of messages and remedies use this syntax:
+ *
+ * <ul>
+ *   <li>{@code {name}} is the value of a parameter.
+ *   <li>{@code {name|is|are}} is the first form if the value is 1 or empty, and otherwise the
+ *       second. With two empty forms, it only makes an optional section depend on the value.
+ *   <li>{@code {causes}} is the messages of the causes, separated by commas.
+ *   <li>{@code {remedy1}} is the command of the first remedy, and so on.
+ *   <li>{@code [text]} is omitted if a placeholder in it has an empty value.
+ * </ul>
+ *
+ * <p>Codes and parameter names are stored and are part of the API, so a released one must not be
+ * renamed. Messages and remedies may change.
+ */
+public enum ReasonCode {
+  // ---- scheduling
+
+  NO_SUITABLE_NODE(
+      "No node can run the task. `filters` is Swarm's summary, and the causes count the "
+          + "nodes that are excluded for each reason.",
+      "filters, nodes",
+      "no suitable node[ ({filters}); 0/{nodes} nodes are available: {causes}]"),
+
+  // ---- causes that exclude nodes; the count is omitted if the enclosing reason names the node
+
+  NODE_DRAINED("The node is drained.", "nodes", "[{nodes} ]{nodes|is|are} drained"),
+  NODE_PAUSED("The node is paused.", "nodes", "[{nodes} ]{nodes|is|are} paused"),
+  NODE_FLAPPING(
+      "The node keeps losing its connection to the managers.",
+      "nodes",
+      "[{nodes} ]{nodes|is|are} flapping"),
+  NODE_DOWN("The node is down.", "nodes", "[{nodes} ]{nodes|is|are} down"),
+  NODE_DISCONNECTED("The node is disconnected.", "nodes", "[{nodes} ]{nodes|is|are} disconnected"),
+  NODE_CONNECTING(
+      "The node might run the task, but has not connected to the current leader yet. It "
+          + "becomes ready or is marked down within its grace period, so the wait is not a "
+          + "failure.",
+      "nodes",
+      "[{nodes} ]{nodes|is|are} still connecting"),
+  NODE_STATE_UNKNOWN(
+      "The node has not connected to the current leader, and is not expected to run the "
+          + "task soon.",
+      "nodes",
+      "[{nodes} ]{nodes|is|are} in an unknown state"),
+  NODE_REMOVED(
+      "The node has left the cluster.", "nodes", "[{nodes} ]{nodes|has|have} left the cluster"),
+  INSUFFICIENT_RESOURCE(
+      "The node cannot reserve the CPU, memory, or generic resource that the task requests.",
+      "nodes, resource",
+      "[{nodes} ]{nodes|has|have} insufficient {resource}"),
+  PLUGIN_MISSING(
+      "The node does not have a plugin that the task needs.",
+      "nodes, plugin",
+      "[{nodes} ]{nodes|is|are} missing plugin {plugin}"),
+  CONSTRAINT_MISMATCH(
+      "The node does not satisfy a placement constraint.",
+      "nodes, constraint",
+      "[{nodes} ]{nodes|does|do} not match {constraint}"),
+  PLATFORM_MISMATCH(
+      "The image does not support the node's platform.",
+      "nodes, platform",
+      "[{nodes} ]{nodes|has|have} platform {platform}"),
+  ENGINE_TOO_OLD(
+      "The node's Docker Engine does not support a feature that the task uses.",
+      "nodes, requirement",
+      "[{nodes} ]{nodes|does|do} not have {requirement}"),
+  ENCRYPTION_UNSUPPORTED(
+      "The node cannot join encrypted networks.",
+      "nodes, error",
+      "[{nodes} ]{nodes|does|do} not support encrypted networks ({error})"),
+  HOST_PORT_IN_USE(
+      "Another task on the node publishes the same host-mode port.",
+      "nodes, port",
+      "[{nodes} ]{nodes|has|have} port {port} in use"),
+  REPLICA_LIMIT_REACHED(
+      "The node runs the maximum number of the service's replicas.",
+      "nodes, limit",
+      "[{nodes} ]{nodes|has|have} reached the per-node replica limit of {limit}"),
+  OTHER_NODES_EXCLUDED(
+      "The nodes are excluded for reasons that are too many to list.",
+      "nodes",
+      "[{nodes} ]{nodes|is|are} excluded for other reasons"),
+
+  // ---- volumes
+
+  VOLUME_NODE_DOWN(
+      Category.VOLUME_UNAVAILABLE,
+      "The node that has the task's volume is down. The task starts when the node returns.",
+      "volume, node",
+      "waiting for volume {volume} on node {node}, which is down; if the node is lost, run "
+          + "'{remedy1}' to continue without its data",
+      destructive("skep volume release {volume}", "continue without the volume's data")),
+  VOLUME_NODE_UNSUITABLE(
+      Category.VOLUME_UNAVAILABLE,
+      "The node that has the task's volume cannot run the task.",
+      "volume, node",
+      "waiting for volume {volume} on node {node}, which {causes}; to use another node, run"
+          + " '{remedy1}'",
+      safe("skep volume move {volume} NODE", "move the volume to another node")),
+  VOLUME_NODE_REMOVED(
+      Category.VOLUME_UNAVAILABLE,
+      "The node that has the task's volume has left the cluster.",
+      "volume, node",
+      "waiting for volume {volume} on node {node}, which left the cluster; join the host "
+          + "again, or run '{remedy1}' to continue without its data",
+      destructive("skep volume release {volume}", "continue without the volume's data")),
+  VOLUME_MISSING(
+      Category.VOLUME_UNAVAILABLE,
+      "The task's volume was deleted on its node.",
+      "volume, node",
+      "waiting for volume {volume}, which was deleted on node {node}; drain the node and "
+          + "restore it there, or run '{remedy1}' to continue without its data",
+      destructive("skep volume release {volume}", "continue without the volume's data")),
+  VOLUMES_ON_DIFFERENT_NODES(
+      Category.VOLUME_UNAVAILABLE,
+      "Two volumes of the task are on different nodes.",
+      "volume, node, otherVolume, otherNode",
+      "waiting for volume {volume} on node {node} and volume {otherVolume} on node "
+          + "{otherNode}, which must be on the same node; move one of them with 'skep volume "
+          + "move'",
+      safe("skep volume move {otherVolume} {node}", "move {otherVolume} to the node of {volume}")),
+  VOLUME_AMBIGUOUS(
+      Category.VOLUME_UNAVAILABLE,
+      "Several nodes have a volume with this name, and skep does not know which one has the"
+          + " data.",
+      "volume, nodes, releasedNodes",
+      "waiting for volume {volume}, which exists on nodes {nodes}[ (and as a released copy,"
+          + " which may be newer, on {releasedNodes})]; choose a copy with '{remedy1}' or with a "
+          + "placement constraint",
+      safe("skep volume move {volume} NODE", "use the copy on that node")),
+  VOLUME_NOT_LISTED(
+      Category.VOLUME_BUSY,
+      "A node that might have the task's volume has not reported its volumes yet.",
+      "volume, node",
+      "waiting for volume {volume}, which may exist on node {node}; the node has not listed"
+          + " its volumes"),
+  VOLUME_MOVING(
+      Category.VOLUME_BUSY,
+      "The task's volume is being moved.",
+      "volume, node",
+      "waiting for volume {volume}, which is being moved from node {node}"),
+  VOLUME_BACKING_UP(
+      Category.VOLUME_BUSY,
+      "A backup has stopped the tasks that use the volume.",
+      "volume",
+      "waiting for volume {volume}, which is being backed up"),
+  VOLUME_RESTORING(
+      Category.VOLUME_BUSY,
+      "The task's volume is being restored from a backup.",
+      "volume",
+      "waiting for volume {volume}, which is being restored"),
+  VOLUME_IN_USE(
+      "The previous task has not stopped using the volume yet.",
+      "volume, node",
+      "waiting for the previous task to stop using volume {volume} on node {node}"),
+
+  // ---- addresses and ports
+
+  NETWORK_MISSING(
+      "The service uses a network that does not exist.",
+      "network",
+      "network {network} does not exist; create it or remove it from the service"),
+  NETWORK_WITHOUT_SUBNET(
+      "The service uses a network that is waiting for a subnet.",
+      "network",
+      "network {network} has no subnet: {causes}"),
+  SUBNETS_EXHAUSTED(
+      "The cluster's address pools have no free subnet.",
+      "prefix, pools",
+      "no free /{prefix} subnet in address pool {pools}; remove a network or specify a "
+          + "subnet outside the pool"),
+  VNIS_EXHAUSTED(
+      "All VXLAN network identifiers are in use.",
+      "first, last",
+      "no free VNI in the range {first}-{last}; remove a network"),
+  ADDRESSES_EXHAUSTED(
+      "The network has no free IP address.",
+      "network, used, capacity",
+      "network {network} has no free IP addresses ({used} of {capacity} in use); remove or "
+          + "scale down a service on this network, or use a network with a larger subnet"),
+  INGRESS_ADDRESSES_EXHAUSTED(
+      "The ingress network has no free IP address.",
+      "network, used, capacity",
+      "network {network} has no free IP addresses ({used} of {capacity} in use); remove or "
+          + "scale down a service on this network, or "
+          + Network.LARGER_INGRESS_HINT),
+  LOAD_BALANCERS_PENDING(
+      "Some nodes have no load balancer address in the network.",
+      "nodes",
+      "{causes}; nodes without a load balancer address: {nodes}"),
+  ADDRESS_BLOCKS_EXHAUSTED(
+      "An attachable network is too small to give each node addresses for standalone "
+          + "containers.",
+      "network, addresses, nodes",
+      "network {network} cannot reserve {addresses} addresses for standalone containers on "
+          + "every node; use a network with a larger subnet; affected nodes: {nodes}"),
+  STATIC_ADDRESS_IN_USE(
+      "The service's static virtual IP has not been released yet.",
+      "address, network",
+      "address {address} in network {network} is still used by a container, a node or a "
+          + "service that is being removed; wait until it is released, or choose a different "
+          + "address"),
+  STATIC_ADDRESS_INVALID(
+      "The service's static virtual IP is not an assignable address of the network.",
+      "address, network",
+      "network {network} cannot assign address {address}; choose a different address"),
+  PORTS_EXHAUSTED(
+      "All ports in the range for automatically published ports are in use.",
+      "first, last",
+      "no free port in the range {first}-{last}; specify the published port, or remove a "
+          + "service that uses this range"),
+  PORT_UNAVAILABLE(
+      "Another process uses a published port of the service on every node.",
+      "port",
+      "port {port} is unavailable on every node because another process is using it"),
+  PORT_UNAVAILABLE_ON_NODE(
+      "Another process uses a published port of the service on at least one node.",
+      "port, node",
+      "port {port} is unavailable on {node} because another process is using it"),
+
+  // ---- dependencies
+
+  DEPENDENCIES_UNMET(
+      "A `depends_on` condition is not met. The cause describes the first such dependency.",
+      "others",
+      "waiting for service {causes}[; also waiting for {others} other "
+          + "{others|service|services}]"),
+  DEPENDENCY_MISSING(
+      "A required dependency does not exist.", "service", "{service}, which does not exist"),
+  DEPENDENCY_NOT_STARTED(
+      "The tasks of a dependency have not started.",
+      "service, met, required",
+      "{service} to start ({met}/{required} tasks started)[; {causes}]"),
+  DEPENDENCY_NOT_HEALTHY(
+      "The tasks of a dependency are not healthy.",
+      "service, met, required",
+      "{service} to become healthy ({met}/{required} tasks healthy)[; {causes}]"),
+  DEPENDENCY_NOT_COMPLETED(
+      "The tasks of a dependency have not completed successfully.",
+      "service, met, required",
+      "{service} to complete successfully ({met}/{required} tasks completed)[; {causes}]"),
+  TASK_NOT_RESTARTED(
+      "A task of a dependency has terminated, and its restart policy allows no further "
+          + "attempt.",
+      "task, state, error",
+      "task {task} terminated in state {state}[ ({error})] and will not be restarted[; "
+          + "{causes}]"),
+
+  // ---- starting and restarting tasks
+
+  TASKS_WAITING(
+      "Tasks of the service are waiting. The cause is their most common reason.",
+      "tasks",
+      "{tasks} {tasks|task|tasks}: {causes}"),
+  TASKS_PENDING(
+      "Tasks of the service cannot be assigned to a node.",
+      "tasks",
+      "{tasks} {tasks|task is|tasks are} pending: {causes}"),
+  HEALTH_CHECK_PENDING(
+      "The container is running, but is slow to pass its first health check. `status` is "
+          + "the node's report.",
+      "status",
+      "{status}"),
+  RESTART_BACKOFF(
+      Category.BACKOFF,
+      "The restart is delayed because the slot's tasks keep failing.",
+      "until, failures, error",
+      "back-off until {until} after {failures} consecutive failures[: {error}]"),
+  CONFIGURATION_REJECTED(
+      Category.BACKOFF,
+      "The restart is delayed because the Docker Engine rejected the service's " + "configuration.",
+      "until, error",
+      "back-off until {until} because the engine rejected the service's configuration: "
+          + "{error}"),
+  SINGLETON_RUNNING(
+      "Another task of the singleton service is still meant to run.",
+      "",
+      "singleton: waiting for another task of this service to be stopped"),
+  SINGLETON_LEASE_HELD(
+      "The previous task of the singleton service might still be running.",
+      "node, until",
+      "singleton: the previous task may still be running on node {node}; waiting until it "
+          + "is reported stopped or its lease expires at {until}"),
+  SINGLETON_NODE_REMOVED(
+      "The previous task of the singleton service might still be running on a node that has"
+          + " left the cluster.",
+      "until",
+      "singleton: the previous task may still be running on a node that left the cluster; "
+          + "waiting until it is reported stopped or its lease expires at {until}"),
+  CONSTRAINTS_NO_LONGER_MET(
+      "The task is being evicted because its node no longer satisfies its constraints or "
+          + "reservations.",
+      "",
+      "assigned node no longer meets constraints"),
+  ASSIGNED_NODE_DRAINED(
+      "The task is being evicted because its node is drained.", "", "assigned node is drained"),
+  START_DEADLINE_EXCEEDED(
+      "The task is being evicted because it stayed in one state for too long while " + "starting.",
+      "state, duration, node",
+      "start deadline exceeded: {state} for {duration} on node {node}"),
+  JOB_WAITING("The job cannot start until its cause has ended.", "", "job: {causes}"),
+  JOB_FAILED(
+      "Tasks of the job have failed, and the restart policy allows no further attempt.",
+      "slots",
+      "job: {slots} failed; the restart policy allows no further attempts"),
+  JOB_TASKS_STOPPING(
+      "The job cannot start tasks until earlier ones have stopped.",
+      "slots",
+      "job: waiting for the tasks of {slots} to stop"),
+
+  // ---- updates that are waiting
+
+  UPDATE_WAITING("The service's update is waiting for its cause to end.", "", "update: {causes}"),
+  IMAGE_PULLING(
+      "Nodes are pulling the new image before the first task is replaced.",
+      "image, nodes",
+      "pulling image {image} on {nodes}"),
+  BATCH_STARTING(
+      "The update continues when the current batch of tasks has started. `delay` is the update delay in ISO 8601 format.",
+      "outdated, total, slots, delay",
+      "{outdated} of {total} slots still run an earlier revision; waiting for {slots} to "
+          + "start[ and for the update delay to elapse{delay||}]"),
+  REPLACEMENTS_UNSCHEDULABLE(
+      "No node can run the replacements of the remaining tasks, so they keep running.",
+      "outdated, total",
+      "{outdated} of {total} slots keep running an earlier revision: {causes}"),
+  REPLACEMENTS_ABANDONED(
+      "A new task has failed and is not retried, so the previous task keeps running.",
+      "slots",
+      "an earlier revision is still running in {slots} because the new task failed and the "
+          + "restart policy allows no further attempts"),
+
+  // ---- update states, in Swarm's wording
+
+  UPDATE_IN_PROGRESS("The update is running.", "", "update in progress"),
+  UPDATE_COMPLETED("The update has completed.", "", "update completed"),
+  UPDATE_PAUSED(
+      "The update has exceeded its failure limit and is paused.",
+      "",
+      "update paused due to {causes}"),
+  UPDATE_ROLLED_BACK(
+      "The update has exceeded its failure limit and is being rolled back.",
+      "",
+      "update rolled back due to {causes}"),
+  ROLLBACK_REQUESTED("A user has requested a rollback.", "", "manually requested rollback"),
+  ROLLBACK_PAUSED(
+      "The rollback has exceeded its failure limit and is paused.",
+      "",
+      "rollback paused due to {causes}"),
+  ROLLBACK_COMPLETED("The rollback has completed.", "", "rollback completed"),
+
+  // ---- update failures
+
+  TASK_FAILED(
+      "A new task has terminated within the monitoring period. `task` is its ID.",
+      "task, error",
+      "failure or early termination of task {task}[: {error}]"),
+  IMAGE_PULL_FAILED(
+      "A node could not pull the new image.",
+      "node, error",
+      "failure to pull the image on node {node}: {error}"),
+  FAILURE_TOLERATED(
+      "The update policy allows the update to continue after a failure.",
+      "",
+      "continuing despite {causes}"),
+  PLACEMENT_UNSATISFIABLE(
+      "No node can ever satisfy the new spec.",
+      "",
+      "unsatisfiable placement requirements[: {causes}]");
+
+  /** A class of codes that health conditions and clients treat alike. */
+  public enum Category {
+    /** A task waits for a volume, and the wait ends without an operator. */
+    VOLUME_BUSY,
+    /** A task waits for a volume, and might need an operator. */
+    VOLUME_UNAVAILABLE,
+    /** A restart is delayed until the time in the argument {@code until}. */
+    BACKOFF,
+    /** Any other code. */
+    OTHER
+  }
+
+  private static final Map<String, ReasonCode> BY_NAME = new HashMap<>();
+
+  static {
+    for (ReasonCode code : values()) {
+      BY_NAME.put(code.wireName, code);
+    }
+  }
+
+  private final String wireName;
+  private final Category category;
+  private final String meaning;
+  private final String parameters;
+  private final String template;
+
+  @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
+  private final List<Remedy> remedies;
+
+  ReasonCode(String meaning, String parameters, String template, Remedy... remedies) {
+    this(Category.OTHER, meaning, parameters, template, remedies);
+  }
+
+  ReasonCode(
+      Category category, String meaning, String parameters, String template, Remedy... remedies) {
+    StringBuilder camelCase = new StringBuilder();
+    for (String word : name().split("_", -1)) {
+      camelCase.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
+    }
+    this.wireName = camelCase.toString();
+    this.category = category;
+    this.meaning = meaning;
+    this.parameters = parameters;
+    this.template = template;
+    this.remedies = List.of(remedies);
+  }
+
+  /** Returns the code with the given {@link #wireName}, or empty if this release has none. */
+  public static Optional<ReasonCode> named(String wireName) {
+    return Optional.ofNullable(BY_NAME.get(wireName));
+  }
+
+  /** Returns the category of the code with the given name. An unknown code has {@code OTHER}. */
+  public static Category categoryOf(String wireName) {
+    return named(wireName).map(code -> code.category).orElse(Category.OTHER);
+  }
+
+  /**
+   * Creates a reason with this code. Use {@link Reason#causedBy} to add causes.
+   *
+   * @param values the values of the parameters in their declared order, which are converted with
+   *     {@code toString}; an empty string omits an argument. They must not contain secrets.
+   * @throws IllegalArgumentException if there is not exactly one value for each parameter
+   */
+  public Reason of(Object... values) {
+    List<String> names = parameters();
+    if (values.length != names.size()) {
+      throw new IllegalArgumentException(
+          "reason %s has the parameters %s, but got %s values"
+              .formatted(wireName, names, values.length));
+    }
+    Map<String, String> arguments = new HashMap<>();
+    for (int i = 0; i < values.length; i++) {
+      arguments.put(names.get(i), values[i].toString());
+    }
+    return new Reason(wireName, arguments, List.of());
+  }
+
+  /** Returns the name that is stored and that the API shows, such as {@code VolumeNodeDown}. */
+  public String wireName() {
+    return wireName;
+  }
+
+  /** Returns the description of the code in the reference page, as Markdown. */
+  String meaning() {
+    return meaning;
+  }
+
+  List<String> parameters() {
+    return parameters.isEmpty() ? List.of() : List.of(parameters.replace(" ", "").split(","));
+  }
+
+  String template() {
+    return template;
+  }
+
+  /** Returns the templates of the remedies. */
+  List<Remedy> remedies() {
+    return remedies;
+  }
+}
