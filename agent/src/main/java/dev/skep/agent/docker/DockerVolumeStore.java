@@ -10,7 +10,7 @@ import com.github.dockerjava.api.model.MountType;
 import com.github.dockerjava.api.model.VolumeOptions;
 import dev.skep.agent.docker.EngineModel.CreateContainer;
 import dev.skep.agent.docker.VolumeListing.Entry;
-import dev.skep.agent.runtime.JobRunner;
+import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.model.Volume;
@@ -233,8 +233,8 @@ public final class DockerVolumeStore implements VolumeStore {
   }
 
   @Override
-  public JobRunner jobs() {
-    return new DockerJobRunner(engine);
+  public ContainerRunner containers() {
+    return new DockerContainerRunner(engine);
   }
 
   @Override

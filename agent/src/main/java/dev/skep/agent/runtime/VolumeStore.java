@@ -85,7 +85,7 @@ public interface VolumeStore extends AutoCloseable {
   void detach(String name) throws RuntimeFailure;
 
   /** Returns the runner for commands that work on these volumes. It shares this connection. */
-  JobRunner jobs() throws RuntimeFailure;
+  ContainerRunner containers() throws RuntimeFailure;
 
   /** Closes the connections to the engine. */
   @Override

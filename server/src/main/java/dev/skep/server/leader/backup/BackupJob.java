@@ -2,7 +2,7 @@ package dev.skep.server.leader.backup;
 
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.volume.BackupAdmission;
-import dev.skep.agent.runtime.JobRunner;
+import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.api.Id;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
@@ -155,13 +155,13 @@ final class BackupJob {
     int code =
         node.get(store ->
                 store
-                    .jobs()
+                    .containers()
                     .exec(
                         call.container().toString(), call.hook().command(), call.hook().timeout()))
             .code();
     if (code != 0) {
       String problem =
-          code == JobRunner.Exit.TIMED_OUT
+          code == ContainerRunner.Exit.TIMED_OUT
               ? "timed out; increase 'x-skep.backup.timeout'"
               : "exited with code %d; to see its output, run it with 'skep exec %s'"
                   .formatted(code, call.service());

@@ -1,6 +1,6 @@
 package dev.skep.server.leader.backup;
 
-import dev.skep.agent.runtime.JobRunner;
+import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
@@ -157,7 +157,7 @@ public record ResticClient(
           "the engine stores volume " + restore.volume() + " in an unknown layout", false);
     }
     String root = volume.mountpoint().substring(0, volume.mountpoint().length() - suffix.length());
-    JobRunner.Exit exit =
+    ContainerRunner.Exit exit =
         run(
             List.of(
                 "exchange",
@@ -172,7 +172,7 @@ public record ResticClient(
       // Higher codes mean that the script was interrupted, in which case it must be repeated.
       throw node.failure(
           "cannot exchange the data: " + exit.stderr().strip(),
-          exit.code() == JobRunner.Exit.TIMED_OUT || exit.code() > 128);
+          exit.code() == ContainerRunner.Exit.TIMED_OUT || exit.code() > 128);
     }
   }
 
@@ -192,7 +192,7 @@ public record ResticClient(
     if (repository.isDirectory()) {
       mounts.add(Mount.of(Mount.Type.BIND, repository.url(), REPOSITORY, false));
     }
-    JobRunner.Exit exit = run(arguments, environment, mounts, archive, timeout);
+    ContainerRunner.Exit exit = run(arguments, environment, mounts, archive, timeout);
     if (exit.code() != 0) {
       throw node.failure(ResticOutput.describeFailure(exit, secrets.values()), false);
     }
@@ -221,7 +221,7 @@ public record ResticClient(
     return variables;
   }
 
-  private JobRunner.Exit run(
+  private ContainerRunner.Exit run(
       List<String> arguments,
       Map<String, String> environment,
       List<Mount> mounts,
@@ -232,13 +232,13 @@ public record ResticClient(
         RegistryLogin.select(
                 image, List.of(), cluster.store().state().cluster().orElseThrow().logins())
             .map(it -> cluster.decrypt(it.credentials()));
-    node.run(store -> store.jobs().pullIfMissing(image, login));
+    node.run(store -> store.containers().pullIfMissing(image, login));
     List<String> command =
         Stream.concat(Stream.of("sh", "-c", SCRIPT, "sh"), arguments.stream()).toList();
-    JobRunner.Job job =
-        new JobRunner.Job(
+    ContainerRunner.Request request =
+        new ContainerRunner.Request(
             containerName(operation), image, command, environment, mounts, archive, timeout);
-    return node.get(store -> store.jobs().run(job));
+    return node.get(store -> store.containers().run(request));
   }
 
   static String containerName(Id operation) {

@@ -1,6 +1,6 @@
 package dev.skep.server.leader.backup;
 
-import dev.skep.agent.runtime.JobRunner;
+import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.json.JsonReader;
@@ -78,7 +78,7 @@ final class ResticOutput {
   }
 
   /** Explains a failure without quoting any of the secrets. */
-  static String describeFailure(JobRunner.Exit exit, Collection<String> secrets) {
+  static String describeFailure(ContainerRunner.Exit exit, Collection<String> secrets) {
     String output = exit.stderr();
     if (output.contains("wrong password or no key found")) {
       return "wrong repository password; set 'repository.secrets.password' to a secret that has the password with which the repository was created";
@@ -99,7 +99,7 @@ final class ResticOutput {
         : summary + ": " + Strings.storedLine(excerpt, MAX_ERROR_LENGTH);
   }
 
-  private static String summarize(JobRunner.Exit exit) {
+  private static String summarize(ContainerRunner.Exit exit) {
     if (exit.stderr().contains("repository is already locked")) {
       return "the repository is locked; a lock expires 30 minutes after its process has ended";
     } else if (exit.stderr().contains("Host key verification failed")) {
@@ -111,7 +111,7 @@ final class ResticOutput {
     return switch (exit.code()) {
       case INCOMPLETE ->
           "the snapshot is incomplete; if files changed while they were read, add them to 'exclude', or set 'x-skep.backup.stop' on the service";
-      case JobRunner.Exit.TIMED_OUT ->
+      case ContainerRunner.Exit.TIMED_OUT ->
           "restic timed out; check the repository's address and credentials, and the node's firewall";
       default -> "restic failed with exit code " + exit.code();
     };

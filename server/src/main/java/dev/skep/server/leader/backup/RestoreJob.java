@@ -157,7 +157,7 @@ final class RestoreJob {
 
   private static void deleteStagingVolume(NodeVolumes node, VolumeRestore restore) {
     node.run(volumes -> {
-      volumes.jobs().remove(ResticClient.containerName(restore.id()));
+      volumes.containers().remove(ResticClient.containerName(restore.id()));
       volumes.remove(restore.stagingVolume());
     });
   }

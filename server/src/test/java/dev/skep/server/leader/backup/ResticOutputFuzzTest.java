@@ -2,7 +2,7 @@ package dev.skep.server.leader.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.agent.runtime.JobRunner;
+import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.api.fuzz.FuzzTarget;
 import dev.skep.server.leader.volume.VolumeException;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +22,7 @@ class ResticOutputFuzzTest implements FuzzTarget {
   @Override
   public boolean check(byte[] input) {
     String text = new String(input, StandardCharsets.UTF_8);
-    assertThat(ResticOutput.describeFailure(new JobRunner.Exit(1, "", text), List.of()))
+    assertThat(ResticOutput.describeFailure(new ContainerRunner.Exit(1, "", text), List.of()))
         .doesNotContain("\n", "\033");
     try {
       assertThat(ResticOutput.snapshots(text).toString()).doesNotContain("\n", "\033");

@@ -3,7 +3,7 @@ package dev.skep.server.leader.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.agent.runtime.JobRunner;
+import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Instant;
@@ -35,7 +35,7 @@ class ResticOutputTest {
 
   @Test
   void errorsOmitSecretsAndControlCharacters() {
-    JobRunner.Exit exit = new JobRunner.Exit(1, "", "Fatal: invalid key hunter2 \033[2J\n");
+    ContainerRunner.Exit exit = new ContainerRunner.Exit(1, "", "Fatal: invalid key hunter2 \033[2J\n");
 
     assertThat(ResticOutput.describeFailure(exit, List.of("hunter2")))
         .contains("invalid key (hidden)")
@@ -46,7 +46,7 @@ class ResticOutputTest {
   void failedSshConnectionIsExplainedWithoutTheMessageOfSsh() {
     String error = "Fatal: unable to open repository: unable to start the sftp session, error: EOF";
 
-    assertThat(ResticOutput.describeFailure(new JobRunner.Exit(1, "", error), List.of()))
+    assertThat(ResticOutput.describeFailure(new ContainerRunner.Exit(1, "", error), List.of()))
         .contains("'repository.knownHosts'", "error: EOF");
   }
 }

@@ -1,6 +1,6 @@
 package dev.skep.server.leader.volume;
 
-import dev.skep.agent.runtime.JobRunner;
+import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
 import java.io.ByteArrayInputStream;
@@ -157,7 +157,7 @@ public final class FakeVolumeStore implements VolumeStore {
   }
 
   @Override
-  public JobRunner jobs() throws RuntimeFailure {
+  public ContainerRunner containers() throws RuntimeFailure {
     throw new RuntimeFailure.Rejected("this node runs no containers");
   }
 

@@ -7,8 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Runs commands in the containers of one engine. Calls block, and an interrupt cancels them. */
-public interface JobRunner {
+/**
+ * Runs commands on one engine, in one-off containers or in existing ones. Calls block, and an
+ * interrupt cancels them.
+ */
+public interface ContainerRunner {
   /**
    * A command that runs as root in a new container on the host's network. The container removes
    * itself after the command or the timeout, even if the caller has crashed. It has a tmpfs at
@@ -20,7 +23,7 @@ public interface JobRunner {
    * @param mounts the volumes and host directories
    * @param archive a tar archive to extract to the container's root, or empty
    */
-  record Job(
+  record Request(
       String name,
       String image,
       List<String> command,
@@ -44,10 +47,10 @@ public interface JobRunner {
   /** Pulls an image unless the engine has it. The credentials are an X-Registry-Auth header. */
   void pullIfMissing(String image, Optional<Bytes> credentials) throws RuntimeFailure;
 
-  /** Runs a job to completion. The image must exist, and must contain a POSIX shell. */
-  Exit run(Job job) throws RuntimeFailure;
+  /** Runs a one-off container to completion. The image must exist, and must contain a POSIX shell. */
+  Exit run(Request request) throws RuntimeFailure;
 
-  /** Stops and removes the container of a job, if it exists. */
+  /** Stops and removes a one-off container, if it exists. */
   void remove(String container) throws RuntimeFailure;
 
   /** Runs a command in an existing container. The engine cannot stop it after the timeout. */

@@ -11,7 +11,7 @@ import com.github.dockerjava.api.model.MountType;
 import com.github.dockerjava.api.model.StreamType;
 import com.github.dockerjava.api.model.VolumeOptions;
 import dev.skep.agent.docker.EngineModel.CreateContainer;
-import dev.skep.agent.runtime.JobRunner;
+import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec;
@@ -35,18 +35,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs jobs on a Docker Engine, which may be on another node. The engine writes a container's
+ * Runs one-off containers on a Docker Engine, which may be on another node. The engine writes a container's
  * environment to disk, but not that of an exec. The container's main process therefore only
  * enforces the timeout, and the command runs as an exec.
  */
-record DockerJobRunner(DockerEngine engine) implements JobRunner {
+record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
   /** Maximum retained output per stream, enough for a listing of about 10,000 snapshots. */
   private static final int MAX_OUTPUT_BYTES = 8 * 1024 * 1024;
 
   private static final int STOP_TIMEOUT_SECONDS = 15;
   private static final int MAX_POLLS = 300;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-  private static final Logger LOG = LoggerFactory.getLogger(DockerJobRunner.class);
+  private static final Logger LOG = LoggerFactory.getLogger(DockerContainerRunner.class);
 
   /** Waits for the timeout or SIGTERM, and gives the command ten seconds to clean up. */
   private static final String SUPERVISOR =
@@ -86,23 +86,23 @@ record DockerJobRunner(DockerEngine engine) implements JobRunner {
   }
 
   @Override
-  public Exit run(Job job) throws RuntimeFailure {
-    long deadline = System.nanoTime() + job.timeout().toNanos();
-    remove(job.name());
-    String container = engine.createContainer(request(job));
+  public Exit run(Request request) throws RuntimeFailure {
+    long deadline = System.nanoTime() + request.timeout().toNanos();
+    remove(request.name());
+    String container = engine.createContainer(createCommand(request));
     try {
       engine.run(docker -> docker.startContainerCmd(container));
-      if (job.archive().length() > 0) {
+      if (request.archive().length() > 0) {
         engine.run(docker ->
             docker
                 .copyArchiveToContainerCmd(container)
                 .withRemotePath("/")
-                .withTarInputStream(new ByteArrayInputStream(job.archive().toArray())));
+                .withTarInputStream(new ByteArrayInputStream(request.archive().toArray())));
       }
       return exec(
           container,
-          Stream.concat(Stream.of("sh", "-c", WRAPPER), job.command().stream()).toList(),
-          job.environment(),
+          Stream.concat(Stream.of("sh", "-c", WRAPPER), request.command().stream()).toList(),
+          request.environment(),
           deadline);
     } finally {
       // A separate thread completes the removal even if this one is interrupted.
@@ -110,23 +110,23 @@ record DockerJobRunner(DockerEngine engine) implements JobRunner {
     }
   }
 
-  private static CreateContainer request(Job job) {
-    CreateContainer command = new CreateContainer(job.image());
+  private static CreateContainer createCommand(Request request) {
+    CreateContainer command = new CreateContainer(request.image());
     command
-        .withName(job.name())
+        .withName(request.name())
         // restic deletes the locks of its hostname unless it can see their process, which it never
         // can across containers.
         .withHostName(UUID.randomUUID().toString())
         .withUser("0:0")
         .withEntrypoint("sh", "-c", SUPERVISOR)
-        .withCmd(String.valueOf(job.timeout().toSeconds() + 1))
+        .withCmd(String.valueOf(request.timeout().toSeconds() + 1))
         .withHostConfig(
             new HostConfig()
                 .withAutoRemove(true)
                 .withNetworkMode("host")
                 .withSecurityOpts(List.of("no-new-privileges", "label=disable"))
                 .withTmpFs(Map.of("/run/skep", "mode=700"))
-                .withMounts(job.mounts().stream().map(DockerJobRunner::mount).toList()));
+                .withMounts(request.mounts().stream().map(DockerContainerRunner::mount).toList()));
     return command;
   }
 
@@ -146,7 +146,7 @@ record DockerJobRunner(DockerEngine engine) implements JobRunner {
       remove(container);
     } catch (RuntimeFailure e) {
       LOG.warn(
-          "cannot remove job container {}; it will remove itself: {}", container, e.getMessage());
+          "cannot remove one-off container {}; it will remove itself: {}", container, e.getMessage());
     }
   }
 
