@@ -27,6 +27,7 @@ public final class FakeVolumeStore implements VolumeStore {
   private final Set<String> attached = ConcurrentHashMap.newKeySet();
   private final Consumer<List<String>> inventory;
   private volatile Disk disk = archive -> archive;
+  private volatile Optional<ContainerRunner> containers = Optional.empty();
 
   /** Decides what happens when an archive is written. */
   @FunctionalInterface
@@ -66,6 +67,10 @@ public final class FakeVolumeStore implements VolumeStore {
     disk = newDisk;
   }
 
+  public void setContainers(ContainerRunner runner) {
+    containers = Optional.of(runner);
+  }
+
   public void put(String name, byte[] archive) {
     archives.put(name, archive);
     report();
@@ -90,9 +95,10 @@ public final class FakeVolumeStore implements VolumeStore {
   @Override
   public Optional<StoredVolume> inspect(String name) {
     String copy = copies.getOrDefault(name, "");
+    String mountpoint = "/volumes/" + name + "/_data";
     return archives.containsKey(name)
         ? Optional.of(
-            new StoredVolume(name, Map.of(), Map.of(), true, copy, isIncomplete(name), ""))
+            new StoredVolume(name, Map.of(), Map.of(), true, copy, isIncomplete(name), mountpoint))
         : Optional.empty();
   }
 
@@ -158,7 +164,7 @@ public final class FakeVolumeStore implements VolumeStore {
 
   @Override
   public ContainerRunner containers() throws RuntimeFailure {
-    throw new RuntimeFailure.Rejected("this node runs no containers");
+    return containers.orElseThrow(() -> new RuntimeFailure.Rejected("this node runs no containers"));
   }
 
   @Override

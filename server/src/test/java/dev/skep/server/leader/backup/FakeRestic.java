@@ -1,0 +1,138 @@
+package dev.skep.server.leader.backup;
+
+import dev.skep.agent.runtime.ContainerRunner;
+import dev.skep.agent.runtime.ContainerRunner.Exit;
+import dev.skep.agent.runtime.ContainerRunner.Request;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Bytes;
+import dev.skep.server.leader.volume.FakeVolumeStore;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+
+/**
+ * Performs the commands of {@code restic.sh} on {@link FakeVolumeStore}s. All backups share one
+ * repository in memory. This class is thread-safe.
+ */
+public final class FakeRestic {
+  /** The number of arguments that precede the script's own. */
+  private static final int SHELL_ARGUMENTS = 4;
+
+  private final List<Snapshot> snapshots = new CopyOnWriteArrayList<>();
+  private final List<String> commands = new CopyOnWriteArrayList<>();
+  private final Map<String, Interceptor> interceptors = new ConcurrentHashMap<>();
+  private final Set<String> exchanged = ConcurrentHashMap.newKeySet();
+
+  private record Snapshot(String id, String host, String path, byte[] archive) {
+    String json() {
+      return """
+          {"short_id": "%s", "hostname": "%s", "paths": ["%s"], "tags": [], "time": "%s"}"""
+          .formatted(id, host, path, Instant.EPOCH.plusSeconds(Long.parseLong(id)));
+    }
+  }
+
+  /** Runs after a command has had its effect. It can block, or replace the result. */
+  @FunctionalInterface
+  public interface Interceptor {
+    Exit apply(Exit result) throws InterruptedException;
+  }
+
+  /** Intercepts the next call of a command, such as {@code open} or {@code exchange}. */
+  public void afterNext(String command, Interceptor interceptor) {
+    interceptors.put(command, interceptor);
+  }
+
+  /** Returns the commands since the last reset. A service's backup command is {@code exec}. */
+  public List<String> commands() {
+    return List.copyOf(commands);
+  }
+
+  /** Clears the recorded commands and the unused interceptors, but keeps the snapshots. */
+  public void reset() {
+    commands.clear();
+    interceptors.clear();
+  }
+
+  /** Returns the content of a volume's snapshots, oldest first. */
+  public List<byte[]> snapshotsOf(String volume) {
+    return snapshots.stream()
+        .filter(snapshot -> snapshot.path().equals(ResticOutput.pathOf(volume)))
+        .map(Snapshot::archive)
+        .toList();
+  }
+
+  /** Makes a node run its one-off containers through this object. */
+  public void install(FakeVolumeStore volumes) {
+    volumes.setContainers(
+        new ContainerRunner() {
+          @Override
+          public void pullIfMissing(String image, Optional<Bytes> credentials) {}
+
+          @Override
+          public Exit run(Request request) throws RuntimeFailure {
+            List<String> arguments = request.command().stream().skip(SHELL_ARGUMENTS).toList();
+            return finish(arguments.getFirst(), perform(volumes, request, arguments));
+          }
+
+          @Override
+          public void remove(String container) {}
+
+          @Override
+          public Exit exec(String container, List<String> command, Duration timeout)
+              throws RuntimeFailure {
+            return finish("exec", "");
+          }
+        });
+  }
+
+  private Exit finish(String command, String stdout) throws RuntimeFailure {
+    commands.add(command);
+    Exit result = new Exit(0, stdout, "");
+    try {
+      return Optional.ofNullable(interceptors.remove(command)).orElse(exit -> exit).apply(result);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new RuntimeFailure.Unavailable("interrupted", e);
+    }
+  }
+
+  /** Returns the command's standard output. */
+  private synchronized String perform(
+      FakeVolumeStore volumes, Request request, List<String> arguments) {
+    return switch (arguments.getFirst()) {
+      case "open", "prune" -> "";
+      case "snapshots" ->
+          snapshots.stream().map(Snapshot::json).collect(Collectors.joining(",", "[", "]"));
+      case "backup" -> {
+        String id = "%08d".formatted(snapshots.size());
+        String host = Objects.requireNonNull(request.environment().get("SNAPSHOT_HOST"));
+        byte[] archive = volumes.get(request.mounts().getFirst().source());
+        snapshots.add(new Snapshot(id, host, arguments.get(1), archive));
+        yield "snapshot " + id + " saved\n";
+      }
+      case "restore" -> {
+        Snapshot snapshot = snapshots.get(Integer.parseInt(arguments.get(1)));
+        volumes.put(request.mounts().getFirst().source(), snapshot.archive());
+        yield "";
+      }
+      case "exchange" -> {
+        if (exchanged.add(arguments.get(3))) {
+          String volume = arguments.get(1).replace("/engine/", "");
+          String staging = arguments.get(2).replace("/engine/", "");
+          byte[] previous = volumes.get(volume);
+          volumes.put(volume, volumes.get(staging));
+          volumes.put(staging, previous);
+        }
+        yield "";
+      }
+      default -> throw new AssertionError("unknown command " + arguments);
+    };
+  }
+}

@@ -1,0 +1,364 @@
+package dev.skep.server.rest;
+
+import static dev.skep.server.rest.InMemoryManager.OTHER;
+import static dev.skep.server.rest.InMemoryManager.SELF;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.agent.runtime.ContainerRunner.Exit;
+import dev.skep.agent.runtime.VolumeStore.VolumeSize;
+import dev.skep.api.Id;
+import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import dev.skep.server.leader.backup.BackupTask;
+import dev.skep.server.leader.backup.FakeRestic;
+import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.leader.volume.VolumeMoveTask;
+import dev.skep.server.rest.CliFixture.CliResult;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Runs backups and restores from the CLI to in-memory volumes and a fake restic. The tests share a
+ * cluster. Each has its own stack, backup and volume, which all have the same name. The volume is
+ * initially on node-1.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class CliVolumeBackupTest {
+  private static final byte[] SAVED = FakeVolumeStore.archive("saved rows", _ -> {});
+  private static final byte[] NEWER = FakeVolumeStore.archive("newer rows", _ -> {});
+  private static final String MANIFESTS =
+      """
+      name: NAME
+      volumes: {data: {name: NAME}}
+      services:
+        db:
+          image: db:1
+          volumes: ["data:/data"]
+          x-skep: {backup: HOOK}
+      ---
+      apiVersion: skep.dev/v1
+      kind: Backup
+      metadata: {name: NAME}
+      spec:
+        schedule: 30 2 29 2 *
+        repository: {url: "s3:host/NAME", secrets: {password: password}}
+        volumes: [NAME]
+        retention: {last: 3}
+      """;
+  private static final String COMMAND = "{command: dump}";
+  private static final String STOP = "{stop: true}";
+
+  private final FakeRestic restic = new FakeRestic();
+  private CliFixture cli;
+  private InMemoryManager manager;
+  private LeaderTaskRunner leader;
+  private int tests;
+  private String name = "";
+
+  @BeforeAll
+  void startCluster(@TempDir Path directory) throws IOException {
+    cli = new CliFixture(directory);
+    manager = cli.manager();
+    restic.install(manager.volumes(SELF));
+    restic.install(manager.volumes(OTHER));
+    cli.write("password", "hunter2");
+    cli.runOk("secret", "create", "password", "password");
+    startLeader();
+  }
+
+  private void startLeader() {
+    BackupTask.Manager self =
+        new BackupTask.Manager(
+            SELF, InstantSource.system(), _ -> manager.backup().toCompletableFuture().join());
+    leader =
+        new LeaderTaskRunner(
+            manager.cluster(),
+            List.of(new BackupTask(manager::volumes, self), new VolumeMoveTask(manager::volumes)),
+            new PrometheusRegistry());
+  }
+
+  @AfterAll
+  void stopCluster() {
+    leader.close();
+    cli.close();
+  }
+
+  @BeforeEach
+  void createVolume() {
+    name = "shop" + ++tests;
+    restic.reset();
+    manager.volumes(SELF).put(name, SAVED);
+    Polling.until(() -> state().node(SELF).orElseThrow().description().hasLocalVolume(name));
+  }
+
+  private void deploy(String hook) throws IOException {
+    cli.write("stack.yml", MANIFESTS.replace("NAME", name).replace("HOOK", hook));
+    cli.runOk("apply", "-f", "stack.yml");
+    awaitRunningOn(SELF);
+  }
+
+  /** Saves a snapshot, and then changes the volume. */
+  private void deployWithSnapshot() throws IOException {
+    deploy(COMMAND);
+    cli.runOk("backup", "run", name);
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    manager.volumes(SELF).put(name, NEWER);
+  }
+
+  private ClusterState state() {
+    return manager.store().state();
+  }
+
+  private ScheduledBackup backup() {
+    return state().idByName(Kind.BACKUP, name).flatMap(state()::backup).orElseThrow();
+  }
+
+  private JobHistory.Run awaitRun() {
+    Polling.until(() -> backup().history().runs().getLast().finishedAt() != null);
+    return backup().history().runs().getLast();
+  }
+
+  private VolumeRestore awaitRestore() {
+    Polling.until(() -> !backup().restores().getLast().isActive());
+    return backup().restores().getLast();
+  }
+
+  private List<Task> running() {
+    ClusterState state = state();
+    return state
+        .tasks()
+        .filter(task -> task.state() == TaskState.RUNNING && task.shouldRun())
+        .filter(task -> VolumeUse.of(state, task).getFirst().name().equals(name))
+        .toList();
+  }
+
+  private void awaitRunningOn(Id node) {
+    Polling.until(() -> running().stream().map(Task::node).toList().equals(List.of(node)));
+  }
+
+  /** Returns the test's volume and staging volumes that a node has. */
+  private List<VolumeSize> volumesOn(Id node) {
+    return manager.volumes(node).measure().stream()
+        .filter(volume -> volume.name().equals(name) || volume.name().startsWith(name + "-"))
+        .toList();
+  }
+
+  private String error(String... arguments) {
+    CliResult result = cli.skep(arguments);
+    assertThat(result.code()).as(result.out()).isEqualTo(1);
+    return result.err();
+  }
+
+  /** Runs a CLI command, and blocks the given command of restic until the latch is opened. */
+  private CountDownLatch runUntil(String resticCommand, String... arguments) {
+    CountDownLatch reached = new CountDownLatch(1);
+    CountDownLatch resume = new CountDownLatch(1);
+    restic.afterNext(
+        resticCommand,
+        result -> {
+          reached.countDown();
+          resume.await();
+          return result;
+        });
+    cli.runOk(arguments);
+    Polling.until(() -> reached.getCount() == 0);
+    return resume;
+  }
+
+  @Test
+  void backupRunsTheServiceCommandAndSavesTheVolumeWithoutARestart() throws IOException {
+    deploy(COMMAND);
+    Id task = running().getFirst().id();
+
+    assertThat(cli.runOk("backup", "run", "--wait", name)).contains("succeeded");
+
+    assertThat(restic.commands()).containsExactly("open", "exec", "backup", "prune");
+    assertThat(restic.snapshotsOf(name)).containsExactly(SAVED);
+    assertThat(running()).extracting(Task::id).containsExactly(task);
+    assertThat(cli.runOk("backup", "snapshots", name))
+        .contains(backup().results().getFirst().snapshot());
+  }
+
+  @Test
+  void serviceIsStoppedOnlyWhileItsVolumeIsSaved() throws IOException {
+    deploy(STOP);
+
+    CountDownLatch resume = runUntil("backup", "backup", "run", name);
+    assertThat(running()).isEmpty();
+    resume.countDown();
+
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    awaitRunningOn(SELF);
+  }
+
+  @Test
+  void unusableRepositoryFailsTheRunWithoutStoppingTheService() throws IOException {
+    deploy(STOP);
+    Id task = running().getFirst().id();
+    restic.afterNext("open", _ -> new Exit(1, "", "Fatal: access denied for hunter2"));
+
+    cli.runOk("backup", "run", name);
+
+    assertThat(awaitRun().message()).contains("access denied").doesNotContain("hunter2");
+    assertThat(restic.commands()).containsExactly("open");
+    assertThat(running()).extracting(Task::id).containsExactly(task);
+  }
+
+  @Test
+  void serviceStartsAgainIfTheSnapshotFails() throws IOException {
+    deploy(STOP);
+    restic.afterNext("backup", _ -> new Exit(1, "", "Fatal: no space left on device"));
+
+    assertThat(error("backup", "run", "--wait", name)).contains("no space left on device");
+
+    assertThat(restic.commands()).doesNotContain("prune");
+    awaitRunningOn(SELF);
+  }
+
+  @Test
+  void nextLeaderFinishesAnInterruptedBackup() throws IOException {
+    deploy(STOP);
+    runUntil("backup", "backup", "run", name);
+
+    leader.close();
+    startLeader();
+
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    awaitRunningOn(SELF);
+  }
+
+  @Test
+  void moveIsRejectedWhileABackupHoldsTheVolume() throws IOException {
+    deploy(STOP);
+    CountDownLatch resume = runUntil("backup", "backup", "run", name);
+
+    assertThat(error("volume", "move", name, "node-2")).contains("is being backed up");
+
+    resume.countDown();
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+  }
+
+  @Test
+  void backupWaitsForAMoveAndSavesTheVolumeOnItsNewNode() throws IOException {
+    deploy(STOP);
+    CountDownLatch resume = new CountDownLatch(1);
+    manager
+        .volumes(OTHER)
+        .setDisk(archive -> {
+          resume.await();
+          return archive;
+        });
+    cli.runOk("volume", "move", "--detach", name, "node-2");
+
+    cli.runOk("backup", "run", name);
+    Polling.until(() -> backup().running().isPresent());
+    assertThat(restic.commands()).isEmpty();
+    resume.countDown();
+
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    assertThat(backup().results().getFirst().node()).isEqualTo(OTHER);
+    assertThat(restic.snapshotsOf(name)).containsExactly(SAVED);
+    awaitRunningOn(OTHER);
+  }
+
+  @Test
+  void restoreInPlaceKeepsThePreviousDataInAnotherVolume() throws IOException {
+    deployWithSnapshot();
+    Id task = running().getFirst().id();
+
+    String output = cli.runOk("volume", "restore", name);
+
+    String previous = awaitRestore().stagingVolume();
+    assertThat(output).contains("previous data is in volume " + previous);
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(SAVED);
+    assertThat(manager.volumes(SELF).get(previous)).isEqualTo(NEWER);
+    assertThat(volumesOn(SELF)).hasSize(2).noneMatch(VolumeSize::incomplete);
+    awaitRunningOn(SELF);
+    assertThat(running()).extracting(Task::id).doesNotContain(task);
+  }
+
+  @Test
+  void restoreOnAnotherNodeMovesTheServiceAndKeepsTheOriginal() throws IOException {
+    deployWithSnapshot();
+
+    cli.runOk("volume", "restore", "--detach", "--node=node-2", name);
+
+    assertThat(awaitRestore().message()).contains("the copy on node node-1 is no longer used");
+    awaitRunningOn(OTHER);
+    assertThat(manager.volumes(OTHER).get(name)).isEqualTo(SAVED);
+    assertThat(volumesOn(OTHER)).hasSize(1).noneMatch(VolumeSize::incomplete);
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(NEWER);
+  }
+
+  @Test
+  void failedDownloadKeepsTheDataAndTheTask() throws IOException {
+    deployWithSnapshot();
+    Id task = running().getFirst().id();
+    restic.afterNext("restore", _ -> new Exit(1, "", "Fatal: no space left on device"));
+
+    assertThat(error("volume", "restore", name)).contains("is unchanged", "no space left");
+
+    Polling.until(() -> volumesOn(SELF).size() == 1);
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(NEWER);
+    assertThat(running()).extracting(Task::id).containsExactly(task);
+  }
+
+  @Test
+  void canceledRestoreDeletesItsDownload() throws IOException {
+    deployWithSnapshot();
+    runUntil("restore", "volume", "restore", "--detach", name);
+
+    cli.runOk("volume", "restore", "--cancel", name);
+
+    Polling.until(() -> volumesOn(SELF).size() == 1);
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(NEWER);
+  }
+
+  @Test
+  void failedExchangeKeepsThePreviousData() throws IOException {
+    deployWithSnapshot();
+    restic.afterNext("exchange", _ -> new Exit(1, "", "sync: input/output error"));
+
+    cli.runOk("volume", "restore", "--detach", name);
+
+    VolumeRestore restore = awaitRestore();
+    assertThat(restore.message()).contains("may have exchanged", restore.stagingVolume());
+    awaitRunningOn(SELF);
+    assertThat(manager.volumes(SELF).get(restore.stagingVolume())).isEqualTo(NEWER);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"restore", "exchange"})
+  void nextLeaderFinishesAnInterruptedRestore(String command) throws IOException {
+    deployWithSnapshot();
+    runUntil(command, "volume", "restore", "--detach", name);
+
+    leader.close();
+    startLeader();
+
+    VolumeRestore restore = awaitRestore();
+    assertThat(restore.phase()).isEqualTo(VolumeRestore.Phase.SUCCEEDED);
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(SAVED);
+    assertThat(manager.volumes(SELF).get(restore.stagingVolume())).isEqualTo(NEWER);
+    awaitRunningOn(SELF);
+  }
+}
