@@ -10,6 +10,7 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.RestorePhases;
 import dev.skep.controllers.backup.BackupPlanner;
 import dev.skep.controllers.backup.BackupStep;
 import java.util.List;
@@ -105,7 +106,7 @@ final class SimBackupWorker {
     if (!restore.isCancelable()) {
       // A switch has no deadline, so it relies on the timeout of the worker's command.
       process.schedule(stepTime(), () -> finishPhase(restore));
-    } else if (VolumeRestoreAdmission.canAdvance(state, restore)) {
+    } else if (RestorePhases.canAdvance(state, restore)) {
       work(() -> finishPhase(restore));
     } else {
       stepLater();

@@ -5,9 +5,9 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.admission.volume.VolumeAdmission;
-import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -66,8 +66,7 @@ final class VolumeOperations {
 
   private AdmittedRequest completeIfUnused(
       ClusterState state, Request request, Volume volume, Volume.Move move) {
-    if (!VolumeLookup.usersOn(state, Objects.requireNonNull(volume.node()), volume.name())
-        .isEmpty()) {
+    if (!VolumeUse.usersOn(state, Objects.requireNonNull(volume.node()), volume.name()).isEmpty()) {
       return new TransactionBuilder(request, MoveAdmission.OPERATION).build();
     }
     if (world

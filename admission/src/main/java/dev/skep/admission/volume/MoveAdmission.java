@@ -12,6 +12,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -97,7 +98,7 @@ public final class MoveAdmission {
     if (VolumeLookup.isDown(source)) {
       throw VolumeLookup.unreachable(name, source.meta().name());
     }
-    if (VolumeLookup.isMissing(source, name)) {
+    if (source.description().lacksLocalVolume(name)) {
       throw Rejection.failedPrecondition(
           "volume %s is bound to node %s, but does not exist there"
               .formatted(name, source.meta().name()),
@@ -122,8 +123,8 @@ public final class MoveAdmission {
 
   /** Rejects the request if a task that the controllers will not stop uses the volume on a node. */
   static void requireStoppable(ClusterState state, Node source, String name) {
-    for (Task task : VolumeLookup.usersOn(state, source.id(), name)) {
-      if (task.shouldRun() && !VolumeLookup.follows(state, task, name)) {
+    for (Task task : VolumeUse.usersOn(state, source.id(), name)) {
+      if (task.shouldRun() && !VolumeUse.follows(state, task, name)) {
         throw Rejection.failedPrecondition(
             "volume %s on node %s is in use by service %s, which is not pinned to it"
                 .formatted(name, source.meta().name(), VolumeLookup.serviceOf(state, task)),

@@ -10,6 +10,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -57,14 +58,14 @@ public final class VolumeAdmission {
     String host = node.meta().name();
     String hint =
         "Only a volume on a lost node can be released. Use 'skep volume move' or 'skep volume rm'.";
-    List<Task> users = VolumeLookup.usersOn(state, node.id(), name);
+    List<Task> users = VolumeUse.usersOn(state, node.id(), name);
     if (!users.isEmpty()) {
       throw Rejection.failedPrecondition(
           "volume %s on node %s is in use by service %s"
               .formatted(name, host, VolumeLookup.serviceOf(state, users.getFirst())),
           hint);
     }
-    if (!VolumeLookup.isMissing(node, name)) {
+    if (!node.description().lacksLocalVolume(name)) {
       throw Rejection.failedPrecondition(
           "volume %s is on node %s, which is not down".formatted(name, host), hint);
     }
@@ -143,7 +144,7 @@ public final class VolumeAdmission {
     // A task that was assigned in the meantime creates the volume again and needs the binding.
     if (node.id().equals(volume.node())
         && !volume.blocksTasks()
-        && VolumeLookup.usersOn(state, node.id(), name).isEmpty()) {
+        && VolumeUse.usersOn(state, node.id(), name).isEmpty()) {
       if (volume.releasedNodes().stream().noneMatch(id -> state.node(id).isPresent())) {
         tx.delete(volume);
       } else {

@@ -8,7 +8,6 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
-import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
@@ -17,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Finds the copies and the users of a volume in the cluster state. */
 public final class VolumeLookup {
@@ -35,37 +33,17 @@ public final class VolumeLookup {
         .toList();
   }
 
-  /** Returns whether a node's inventory is complete and lacks the volume. */
-  public static boolean isMissing(Node node, String name) {
-    @Nullable VolumeInventory inventory = node.description().volumes();
-    return inventory != null && !inventory.truncated() && !inventory.local().contains(name);
-  }
-
-  /** Returns the tasks on a node that mount a volume and have not terminated. */
-  public static List<Task> usersOn(ClusterState state, Id node, String name) {
-    return state
-        .tasksOnNode(node)
-        .filter(task -> !task.state().isTerminal())
-        .filter(task -> VolumeUse.of(state, task).stream().anyMatch(use -> use.name().equals(name)))
-        .toList();
-  }
-
   /** Returns the tasks, assigned or not, that should run and that follow a volume's binding. */
   public static Stream<Task> followers(ClusterState state, String name) {
     return state
         .tasks()
         .filter(task -> task.shouldRun() && !task.state().isTerminal())
-        .filter(task -> follows(state, task, name));
+        .filter(task -> VolumeUse.follows(state, task, name));
   }
 
   /** Returns the name of a task's service, or its ID if the service no longer exists. */
   public static String serviceOf(ClusterState state, Task task) {
     return state.spec(task.service()).map(ServiceSpec::name).orElse(task.service().toString());
-  }
-
-  static boolean follows(ClusterState state, Task task, String name) {
-    return VolumeUse.of(state, task).stream()
-        .anyMatch(use -> use.name().equals(name) && use.followsBinding());
   }
 
   /** Returns the stored volume, or an unbound one that is not stored yet. */
@@ -98,7 +76,7 @@ public final class VolumeLookup {
   }
 
   static void requireUnused(ClusterState state, Node node, String name) {
-    List<Task> users = usersOn(state, node.id(), name);
+    List<Task> users = VolumeUse.usersOn(state, node.id(), name);
     if (!users.isEmpty()) {
       throw Rejection.failedPrecondition(
           "volume %s on node %s is in use by service %s"

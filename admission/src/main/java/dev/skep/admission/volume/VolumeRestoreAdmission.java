@@ -11,8 +11,8 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
-import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.RestorePhases;
 import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.util.ArrayList;
@@ -135,31 +135,12 @@ public final class VolumeRestoreAdmission {
         .build();
   }
 
-  /** Returns whether nothing else uses the volume in a way that conflicts with the next phase. */
-  public static boolean canAdvance(ClusterState state, VolumeRestore restore) {
-    String name = restore.volume();
-    return switch (restore.phase()) {
-      case DOWNLOADING ->
-          state.volumeByName(name).filter(Volume::blocksTasks).isEmpty()
-              && state
-                  .backups()
-                  .noneMatch(backup -> BackupTargets.pending(state, backup).contains(name));
-      case STOPPING ->
-          state
-              .nodes()
-              .filter(node -> !node.isDown())
-              .flatMap(node -> VolumeLookup.usersOn(state, node.id(), name).stream())
-              .noneMatch(task -> VolumeLookup.follows(state, task, name));
-      case SWITCHING, SUCCEEDED, FAILED -> false;
-    };
-  }
-
-  /** Enters the next phase if the restore is unchanged and {@link #canAdvance}. */
+  /** Enters the next phase if the restore is unchanged and {@link RestorePhases#canAdvance}. */
   public static AdmittedRequest advance(
       ClusterState state, Request request, VolumeRestore restore) {
     TransactionBuilder tx = BackupAdmission.builder(request);
     ownerOf(state, restore)
-        .filter(_ -> canAdvance(state, restore))
+        .filter(_ -> RestorePhases.canAdvance(state, restore))
         .ifPresent(backup -> {
           boolean downloaded = restore.phase() == Phase.DOWNLOADING;
           tx.update(

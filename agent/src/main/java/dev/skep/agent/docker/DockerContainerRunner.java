@@ -35,9 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one-off containers on a Docker Engine, which may be on another node. The engine writes a container's
- * environment to disk, but not that of an exec. The container's main process therefore only
- * enforces the timeout, and the command runs as an exec.
+ * Runs one-off containers on a Docker Engine, which may be on another node. The engine writes a
+ * container's environment to disk, but not that of an exec. The container's main process therefore
+ * only enforces the timeout, and the command runs as an exec.
  */
 record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
   /** Maximum retained output per stream, enough for a listing of about 10,000 snapshots. */
@@ -146,7 +146,9 @@ record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
       remove(container);
     } catch (RuntimeFailure e) {
       LOG.warn(
-          "cannot remove one-off container {}; it will remove itself: {}", container, e.getMessage());
+          "cannot remove one-off container {}; it will remove itself: {}",
+          container,
+          e.getMessage());
     }
   }
 

@@ -14,6 +14,7 @@ import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.model.Volume;
+import dev.skep.api.value.StoredVolume;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;

@@ -47,7 +47,9 @@ public interface ContainerRunner {
   /** Pulls an image unless the engine has it. The credentials are an X-Registry-Auth header. */
   void pullIfMissing(String image, Optional<Bytes> credentials) throws RuntimeFailure;
 
-  /** Runs a one-off container to completion. The image must exist, and must contain a POSIX shell. */
+  /**
+   * Runs a one-off container to completion. The image must exist, and must contain a POSIX shell.
+   */
   Exit run(Request request) throws RuntimeFailure;
 
   /** Stops and removes a one-off container, if it exists. */

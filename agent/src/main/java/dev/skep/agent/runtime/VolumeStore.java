@@ -1,8 +1,8 @@
 package dev.skep.agent.runtime;
 
+import dev.skep.api.value.StoredVolume;
 import java.io.InputStream;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -13,26 +13,6 @@ import java.util.Optional;
  * crashes. The node neither reports an incomplete volume nor starts tasks on it.
  */
 public interface VolumeStore extends AutoCloseable {
-  /**
-   * A volume on the engine.
-   *
-   * @param name the volume's name
-   * @param labels the volume's labels
-   * @param options the options of the volume driver, which can contain passwords
-   * @param local whether the volume's data is stored on the node
-   * @param copy the ID of the copy that created the volume, or empty if it is not a copy
-   * @param incomplete whether the volume is an incomplete copy
-   * @param mountpoint the host directory that contains the data
-   */
-  record StoredVolume(
-      String name,
-      Map<String, String> labels,
-      Map<String, String> options,
-      boolean local,
-      String copy,
-      boolean incomplete,
-      String mountpoint) {}
-
   /**
    * The disk usage of a volume.
    *

@@ -333,6 +333,11 @@ public record Node(
     public boolean hasLocalVolume(String name) {
       return volumes != null && volumes.local().contains(name);
     }
+
+    /** Returns whether the node reported all of its local volumes, and none has this name. */
+    public boolean lacksLocalVolume(String name) {
+      return volumes != null && !volumes.truncated() && !volumes.local().contains(name);
+    }
   }
 
   /**

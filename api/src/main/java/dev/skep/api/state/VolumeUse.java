@@ -87,6 +87,22 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
     return List.copyOf(uses.values());
   }
 
+  /** Returns the tasks on a node that mount a volume and have not terminated. */
+  public static List<Task> usersOn(ClusterState state, Id node, String name) {
+    return state
+        .tasksOnNode(node)
+        .filter(task -> !task.state().isTerminal())
+        .filter(task -> of(state, task).stream().anyMatch(use -> use.name.equals(name)))
+        .toList();
+  }
+
+  /**
+   * Returns whether a task mounts a volume and {@linkplain #followsBinding follows its binding}.
+   */
+  public static boolean follows(ClusterState state, Task task, String name) {
+    return of(state, task).stream().anyMatch(use -> use.name.equals(name) && use.followsBinding());
+  }
+
   /** Returns the bound volumes that confine a task to a node. */
   public static List<Volume> bindings(ClusterState state, Task task) {
     return state.count(Kind.VOLUME) == 0

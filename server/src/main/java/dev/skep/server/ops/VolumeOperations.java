@@ -7,13 +7,13 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.admission.volume.VolumeAdmission;
 import dev.skep.admission.volume.VolumeLookup;
-import dev.skep.agent.runtime.VolumeStore.StoredVolume;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.store.Store;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.leader.volume.NodeVolumes;
@@ -63,7 +63,8 @@ public final class VolumeOperations {
     Store store = authorizer.cluster(Permission.CLUSTER_READ).store();
     return blocking(() -> {
       ClusterState state = fresh ? latest(store) : store.state();
-      VolumeView view = views(state, node -> sizes && !VolumeLookup.isMissing(node, name)).of(name);
+      VolumeView view =
+          views(state, node -> sizes && !node.description().lacksLocalVolume(name)).of(name);
       if (view.copies().isEmpty()) {
         throw VolumeLookup.notFound(name);
       }

@@ -1,7 +1,6 @@
 package dev.skep.server.leader.backup;
 
 import dev.skep.agent.runtime.ContainerRunner;
-import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
@@ -12,6 +11,7 @@ import dev.skep.api.state.Backup;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.RegistryLogin;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.store.SecretText;
@@ -150,7 +150,7 @@ public record ResticClient(
   }
 
   /** Exchanges the data of the volume and the staging volume, unless that has already happened. */
-  void exchange(VolumeRestore restore, VolumeStore.StoredVolume volume) {
+  void exchange(VolumeRestore restore, StoredVolume volume) {
     String suffix = "/" + restore.volume() + "/_data";
     if (!volume.mountpoint().endsWith(suffix)) {
       throw node.failure(

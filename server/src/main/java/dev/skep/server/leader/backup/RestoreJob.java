@@ -1,13 +1,13 @@
 package dev.skep.server.leader.backup;
 
 import dev.skep.admission.volume.BackupAdmission;
-import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.admission.volume.VolumeRestoreAdmission;
-import dev.skep.agent.runtime.VolumeStore.StoredVolume;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.RestorePhases;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Duration;
@@ -76,12 +76,12 @@ final class RestoreJob {
       restic.download(restore);
       downloaded = true;
     }
-    context.term().await(state -> VolumeRestoreAdmission.canAdvance(state, restore));
+    context.term().await(state -> RestorePhases.canAdvance(state, restore));
     context.commit((state, request) -> VolumeRestoreAdmission.advance(state, request, restore));
   }
 
   private void awaitStop(NodeVolumes node, VolumeRestore restore) throws InterruptedException {
-    context.term().await(state -> VolumeRestoreAdmission.canAdvance(state, restore));
+    context.term().await(state -> RestorePhases.canAdvance(state, restore));
     requireReplaceable(node, restore.volume());
     List<String> running = node.get(volumes -> volumes.runningContainers(restore.volume()));
     if (!running.isEmpty()) {
@@ -117,7 +117,10 @@ final class RestoreJob {
     });
     Predicate<ClusterState> isListed =
         state ->
-            state.node(restore.node()).filter(it -> VolumeLookup.isMissing(it, name)).isEmpty();
+            state
+                .node(restore.node())
+                .filter(it -> it.description().lacksLocalVolume(name))
+                .isEmpty();
     while (!context.term().await(isListed, VOLUME_CHECK_INTERVAL)) {
       if (node.get(volumes -> volumes.inspect(name)).isEmpty()) {
         throw node.failure("the restored data was deleted, for example by a prune", false);

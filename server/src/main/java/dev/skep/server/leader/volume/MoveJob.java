@@ -2,12 +2,13 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.admission.volume.VolumeLookup;
-import dev.skep.agent.runtime.VolumeStore.StoredVolume;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.server.leader.runtime.TermContext;
 import java.time.Duration;
 import java.util.Optional;
@@ -118,7 +119,7 @@ final class MoveJob {
   }
 
   private boolean copy() throws InterruptedException {
-    await("stopping the tasks", state -> VolumeLookup.usersOn(state, source, name).isEmpty());
+    await("stopping the tasks", state -> VolumeUse.usersOn(state, source, name).isEmpty());
     String id = move.attempt() + "-" + context.term();
     try (NodeVolumes from = connect(source);
         NodeVolumes to = connect(move.target())) {
@@ -130,7 +131,9 @@ final class MoveJob {
       await("waiting for the node's volume list", state -> !isListed(state));
       to.run(volumes -> volumes.markComplete(id));
     }
-    await("flushing the copy to disk", state -> !VolumeLookup.isMissing(node(move.target()), name));
+    await(
+        "flushing the copy to disk",
+        state -> !node(move.target()).description().lacksLocalVolume(name));
     return true;
   }
 

@@ -5,9 +5,9 @@ import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 import dev.skep.agent.docker.EngineApiException;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
-import dev.skep.agent.runtime.VolumeStore.StoredVolume;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 
 /**
@@ -84,7 +84,7 @@ public final class NodeVolumes implements AutoCloseable {
     StoredVolume volume =
         get(volumes -> volumes.inspect(name))
             .orElseThrow(() -> failure("volume " + name + " does not exist", false));
-    if (!volume.local() || volume.options().containsKey("device")) {
+    if (!volume.isMovable()) {
       throw failure(
           ("volume %s keeps its data outside of the Docker Engine; copy the data yourself, then"
                   + " remove the volume with 'skep volume rm'")

@@ -1,7 +1,7 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.agent.runtime.VolumeStore.Archive;
-import dev.skep.agent.runtime.VolumeStore.StoredVolume;
+import dev.skep.api.value.StoredVolume;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.util.List;

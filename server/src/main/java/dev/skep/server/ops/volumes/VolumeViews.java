@@ -186,7 +186,10 @@ public final class VolumeViews {
       boolean missing =
           size == null
               && !volume.get().provisional()
-              && state.node(node).filter(host -> VolumeLookup.isMissing(host, name)).isPresent();
+              && state
+                  .node(node)
+                  .filter(host -> host.description().lacksLocalVolume(name))
+                  .isPresent();
       return missing ? "missing" : "bound";
     }
     return volume.filter(found -> found.releasedNodes().contains(node)).isPresent()

@@ -33,7 +33,8 @@ public final class FakeRestic {
   private record Snapshot(String id, String host, String path, byte[] archive) {
     String json() {
       return """
-          {"short_id": "%s", "hostname": "%s", "paths": ["%s"], "tags": [], "time": "%s"}"""
+      {"short_id": "%s", "hostname": "%s", "paths": ["%s"], "tags": [], "time": "%s"}\
+      """
           .formatted(id, host, path, Instant.EPOCH.plusSeconds(Long.parseLong(id)));
     }
   }

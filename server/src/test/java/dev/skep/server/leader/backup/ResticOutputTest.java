@@ -35,7 +35,8 @@ class ResticOutputTest {
 
   @Test
   void errorsOmitSecretsAndControlCharacters() {
-    ContainerRunner.Exit exit = new ContainerRunner.Exit(1, "", "Fatal: invalid key hunter2 \033[2J\n");
+    ContainerRunner.Exit exit =
+        new ContainerRunner.Exit(1, "", "Fatal: invalid key hunter2 \033[2J\n");
 
     assertThat(ResticOutput.describeFailure(exit, List.of("hunter2")))
         .contains("invalid key (hidden)")

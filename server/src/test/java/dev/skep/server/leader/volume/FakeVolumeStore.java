@@ -3,6 +3,7 @@ package dev.skep.server.leader.volume;
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.api.value.StoredVolume;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -164,7 +165,8 @@ public final class FakeVolumeStore implements VolumeStore {
 
   @Override
   public ContainerRunner containers() throws RuntimeFailure {
-    return containers.orElseThrow(() -> new RuntimeFailure.Rejected("this node runs no containers"));
+    return containers.orElseThrow(
+        () -> new RuntimeFailure.Rejected("this node runs no containers"));
   }
 
   @Override
