@@ -2198,8 +2198,10 @@ paths:
       parameters:
         - name: kind
           in: query
-          description: The kind of the object to return events for. Requires `ref`.
-          schema: { type: string, enum: [service, stack, node, task, network, secret, config, set, gitsource, backup, ingress, cluster] }
+          description: >-
+            The kind of the object to return events for: a manifest kind in lowercase, `service`, `task`, `certificate`,
+            or `set`. Requires `ref`.
+          schema: { type: string }
         - name: ref
           in: query
           description: The ID, unique ID prefix, or name of the object to return events for. Requires `kind`.
@@ -2256,8 +2258,9 @@ paths:
         - name: ref
           in: query
           description: |
-            Send only the entries for this stack, service, or node, and for the objects that belong to it. The value is
-            a name or an ID, optionally preceded by `stack/`, `service/`, or `node/`. Has no effect with `objects`.
+            Send only the entries for this object, and for the objects that belong to it. The value is a name or an ID,
+            preceded by the kind, as in `network/shared`. The kind is optional for objects that have a health condition.
+            Has no effect with `objects`.
           schema: { type: string }
         - name: summary
           in: query
@@ -2803,7 +2806,7 @@ components:
       properties:
         heartbeatInterval:
           type: string
-          description: The interval between the leader's heartbeats, for example `0.15s`.
+          description: The interval between the leader's heartbeats, for example `150ms`.
         electionTimeout:
           type: string
           description: How long followers wait without a heartbeat before they start an election.
@@ -2981,7 +2984,9 @@ components:
       properties:
         kind:
           type: string
-          description: One of `cluster`, `node`, `certificate`, `disk`, `service`, `route`, `gitsource`, or `backup`.
+          description: >-
+            One of `cluster`, `node`, `certificate`, `disk`, `service`, or `route`, or another manifest kind that has a
+            health condition, such as `backup`.
         id:
           type: string
           description: The object's ID. For a certificate or disk, the ID of its node. For a route, its name.
@@ -3597,9 +3602,7 @@ components:
             files but was not deleted.
         kind:
           type: string
-          description: >-
-            The object's kind: `cluster`, `node`, `network`, `secret`, `config`, `policy`, `notification`,
-            `gitsource`, `backup`, `ingress`, or `service`.
+          description: The object's kind, which is `service` or a manifest kind other than `stack`, in lowercase.
         name:
           type: string
           description: The object's name.
@@ -3678,6 +3681,9 @@ components:
         manifest:
           type: string
           description: The most recently applied manifest.
+        spec:
+          type: [object, "null"]
+          description: The same manifest as an object, if the client may read it.
     StackViewRevision:
       description: A revision of a stack, which can be used as a rollback target.
       type: object
@@ -4543,6 +4549,7 @@ components:
         - conditions
         - address
         - labels
+        - spec
         - host
         - tasks
         - version
@@ -4590,6 +4597,9 @@ components:
           additionalProperties:
             type: string
           description: The node labels, which placement constraints can match.
+        spec:
+          type: object
+          description: The `spec` of the node's manifest.
         host:
           $ref: "#/components/schemas/HostView"
           description: The host's resources and software versions.
@@ -4697,9 +4707,7 @@ components:
       properties:
         kind:
           type: string
-          description: >-
-            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `backup`, `ingress`,
-            `node`, or `cluster`.
+          description: The manifest kind in lowercase, for example `stack`.
         name:
           type: string
           description: The object's name; a node can also be specified by ID.
@@ -4731,9 +4739,7 @@ components:
       properties:
         kind:
           type: string
-          description: >-
-            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `gitsource`, `backup`, `ingress`,
-            `node`, or `cluster`.
+          description: The manifest kind in lowercase, for example `stack`.
         name:
           type: string
           description: The object's name, or its ID if it has been deleted.
@@ -4748,7 +4754,7 @@ components:
     NetworkView:
       description: A network and its address allocation.
       type: object
-      required: [id, name, driver, attachable, internal, ipv6, encrypted, options, subnets, labels, stack, version, createdAt, updatedAt, vni, pools, used, capacity, loadBalancers, waitingOn]
+      required: [id, name, spec, driver, attachable, internal, ipv6, encrypted, options, subnets, labels, stack, version, createdAt, updatedAt, vni, pools, used, capacity, loadBalancers, waitingOn]
       properties:
         id:
           type: string
@@ -4786,6 +4792,9 @@ components:
           additionalProperties:
             type: string
           description: The network's labels.
+        spec:
+          type: object
+          description: The `spec` of the network's manifest.
         stack:
           type: string
           description: The stack that the network belongs to, or empty if none.
@@ -4886,7 +4895,7 @@ components:
     NotificationView:
       description: A webhook notification and its delivery status. Secrets appear only by name.
       type: object
-      required: [id, name, url, body, signingKey, ca, problem, version, createdAt, updatedAt]
+      required: [id, name, spec, problem, version, createdAt, updatedAt]
       properties:
         id:
           type: string
@@ -4898,36 +4907,11 @@ components:
           type: object
           additionalProperties: { type: string }
           description: The notification's labels.
-        url:
-          type: string
-          description: The webhook URL, with placeholders unexpanded.
-        kinds:
-          type: array
-          items: { type: string }
-          description: The object kinds to match; empty matches all.
-        names:
-          type: array
-          items: { type: string }
-          description: The object names to match; empty matches all.
-        reasons:
-          type: array
-          items: { type: string }
-          description: The event reasons to match; empty matches all.
-        body:
+        spec:
           type: object
-          description: The request body template.
-        headers:
-          type: object
-          additionalProperties: { type: string }
-          description: The request header templates.
-        signingKey:
-          type: string
-          description: The name of the secret used to sign requests, or empty if requests are not signed.
-        ca:
-          type: string
           description: >-
-            The PEM-encoded CA certificates used to verify the receiver, or empty to use each manager's default trust
-            store.
+            The `spec` of the notification's manifest. The URL, header values, and body are hidden unless the client is an
+            administrator.
         problem:
           type: string
           description: The reason why delivery is failing, or empty if it is healthy.
@@ -5409,7 +5393,7 @@ components:
     PolicyView:
       description: A policy and its current violations.
       type: object
-      required: [id, name, message, enforce, schema, version, createdAt, updatedAt]
+      required: [id, name, spec, version, createdAt, updatedAt]
       properties:
         id:
           type: string
@@ -5421,19 +5405,9 @@ components:
           type: object
           additionalProperties: { type: string }
           description: The policy's labels.
-        message:
-          type: string
-          description: The message shown to users whose service violates the policy.
-        enforce:
-          type: string
-          description: "The enforcement mode: `refuse` or `warn`."
-        appliesTo:
+        spec:
           type: object
-          additionalProperties: { type: string }
-          description: The labels that a service must have for the policy to apply; empty matches all services.
-        schema:
-          type: object
-          description: The JSON Schema that services must satisfy.
+          description: The `spec` of the policy's manifest.
         violations:
           type: array
           items: { $ref: "#/components/schemas/PolicyViewViolation" }
@@ -5482,6 +5456,9 @@ components:
           additionalProperties:
             type: string
           description: The object's labels.
+        spec:
+          type: [object, "null"]
+          description: The `spec` of a secret's manifest, without the content. For a config, see `PayloadViewConfig`.
         stack:
           type: string
           description: The stack that the object belongs to, or empty if none.
@@ -5540,6 +5517,9 @@ components:
         content:
           type: string
           description: The content, encoded in base64 (RFC 4648).
+        spec:
+          type: [object, "null"]
+          description: The `spec` of the config's manifest, if the client may read the content.
     ClusterVersionView:
       description: The feature level of the cluster and the versions of its nodes.
       type: object
@@ -5572,7 +5552,7 @@ components:
     ClusterView:
       description: The cluster's settings.
       type: object
-      required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptNetworks, autoRebalance, autolock, certificateExpiry, rootRotationInProgress, version, createdAt, updatedAt]
+      required: [id, name, spec, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptNetworks, autoRebalance, autolock, certificateExpiry, rootRotationInProgress, version, createdAt, updatedAt]
       properties:
         id:
           type: string
@@ -5585,6 +5565,9 @@ components:
           additionalProperties:
             type: string
           description: The cluster's labels.
+        spec:
+          type: object
+          description: The `spec` of the cluster's manifest.
         heartbeatPeriod:
           type: string
           description: The interval between agent heartbeats, for example `1s`.

@@ -4,11 +4,9 @@ import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.value.NameRules;
-import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
-import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.composespec.ComposeLoader;
 import dev.skep.manifests.composespec.JobSection;
 import dev.skep.manifests.composespec.PreStartJobs;
@@ -34,7 +32,6 @@ import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.ComposeVersion;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,9 +46,6 @@ public final class ManifestReader {
   static final int MAX_SOURCES = 50;
 
   private static final String NEWEST = "3." + ComposeVersion.LATEST_MINOR;
-
-  /** The Compose file version of the manifest that is stored with the stack. */
-  private static final Tree STORED_VERSION = Tree.of("3.13");
 
   private final List<InputFile> parts;
   private final ReadOptions options;
@@ -293,20 +287,10 @@ public final class ManifestReader {
   }
 
   /**
-   * Returns the manifest to store with the stack, in long syntax. It is written as JSON, which is
-   * much cheaper to produce than formatted YAML. Reading it again without any variables produces
-   * the same stack.
-   *
-   * <p>Env files are omitted because their values are already under {@code environment}. Top-level
-   * extension fields are omitted because they hold YAML anchors, which may contain secret data.
+   * Returns the manifest to store. The values of env files are already under {@code environment}.
    */
-  private static String storedManifest(Mapping file) {
-    LinkedHashMap<String, Entry> entries =
-        new LinkedHashMap<>(JobSection.fromServices(withoutServiceKey(file, "env_file")).entries());
-    entries
-        .keySet()
-        .removeIf(key -> key.startsWith("x-") || key.equals("version") || key.equals("name"));
-    entries.putFirst("version", new Entry(file.position(), STORED_VERSION));
-    return JsonWriter.compact(Interpolation.escaped(new Mapping(file.position(), entries)));
+  private String storedManifest(Mapping file) {
+    return StoredManifest.write(
+        JobSection.fromServices(withoutServiceKey(file, "env_file")), files);
   }
 }

@@ -8,6 +8,7 @@ import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.Source;
 import dev.skep.manifests.normalize.PrintedForm;
 import dev.skep.manifests.support.FeatureCheck;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -172,8 +173,14 @@ class ComposeOracleTest {
         assertThat(read(item, client.inputs(), options)).as(item.name()).isEqualTo(client);
         // Inline content is not stored with the manifest, so such a manifest cannot be read again.
         if (client instanceof ReadResult.Accepted accepted
-            && !accepted.stack().manifest().contains("(content of ")) {
-          Inputs filesOnly = new Inputs(Map.of(), item.inputs().files());
+            && !accepted.stack().manifest().contains("\"content\":\"\"")) {
+          // A variable is needed only if it is the source of a secret or config.
+          Map<String, String> sources = new HashMap<>(item.inputs().variables());
+          sources
+              .keySet()
+              .removeIf(name ->
+                  !accepted.stack().manifest().contains("\"environment\":\"" + name + "\""));
+          Inputs filesOnly = new Inputs(sources, item.inputs().files());
           ReadResult reread =
               ManifestReader.read(
                   List.of(new Source("kept", accepted.stack().manifest())),

@@ -74,7 +74,7 @@ public final class AccessReview {
     if (access.isAdmin()) {
       return;
     }
-    if (!desired.equals(DesiredObjects.of(desired.stacks().toArray(DesiredStack[]::new)))) {
+    if (!desired.objects().stream().allMatch(DesiredStack.class::isInstance)) {
       throw Rejection.denied("manifests of other kinds than Stack require the admin role");
     }
     for (DesiredStack stack : desired.stacks()) {

@@ -15,15 +15,20 @@ import dev.skep.admission.stack.StackAdmission;
 import dev.skep.admission.stack.StackTransition;
 import dev.skep.api.intent.DesiredBackup;
 import dev.skep.api.intent.DesiredCluster;
+import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.intent.DesiredIngress;
+import dev.skep.api.intent.DesiredNetwork;
+import dev.skep.api.intent.DesiredNode;
+import dev.skep.api.intent.DesiredNotification;
+import dev.skep.api.intent.DesiredObject;
 import dev.skep.api.intent.DesiredObjects;
-import dev.skep.api.intent.DesiredPayload;
+import dev.skep.api.intent.DesiredPolicy;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.ObjectName;
+import dev.skep.api.intent.StandalonePayload;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.GitSource;
-import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -32,14 +37,11 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ResourceReferences;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
-import dev.skep.api.value.PayloadVersion;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Admission rules for applying and deleting a set of manifests. Dependencies are applied first, so
@@ -112,35 +114,26 @@ public final class ApplySetAdmission {
   }
 
   private void applyObjects(DesiredObjects desired, StagedPayloads staged) {
-    @Nullable DesiredCluster settings = desired.cluster();
-    if (settings != null) {
-      attributeTo(Kind.CLUSTER, Cluster.NAME, () -> cluster.apply(state, settings));
-    }
-    desired.nodes().forEach(it -> attributeTo(Kind.NODE, it.node(), () -> nodes.apply(it)));
-    desired.networks().forEach(it -> attributeTo(Kind.NETWORK, it.name(), () -> objects.apply(it)));
-    applyPayloads(Kind.SECRET, desired.secrets(), staged.secrets());
-    applyPayloads(Kind.CONFIG, desired.configs(), staged.configs());
-    desired.policies().forEach(it -> attributeTo(Kind.POLICY, it.name(), () -> objects.apply(it)));
-    desired
-        .notifications()
-        .forEach(it -> attributeTo(Kind.NOTIFICATION, it.name(), () -> objects.apply(it)));
-    desired
-        .sources()
-        .forEach(it -> attributeTo(Kind.GITSOURCE, it.name(), () -> objects.apply(it)));
-    for (DesiredBackup backup : desired.backups()) {
-      attributeTo(
-          Kind.BACKUP, backup.name(), () -> members.claim(BackupRules.apply(state, tx, backup)));
-    }
-    @Nullable DesiredIngress ingress = desired.ingress();
-    if (ingress != null) {
-      attributeTo(Kind.INGRESS, Ingress.NAME, () -> objects.apply(ingress));
+    for (DesiredObject object : desired.objects()) {
+      attributeTo(object.kind().storedKind(), object.name(), () -> applyObject(object, staged));
     }
   }
 
-  private void applyPayloads(
-      Kind kind, List<DesiredPayload> desired, Map<String, PayloadVersion> staged) {
-    desired.forEach(
-        it -> attributeTo(kind, it.name(), () -> objects.apply(kind, it, staged.get(it.name()))));
+  private void applyObject(DesiredObject desired, StagedPayloads staged) {
+    switch (desired) {
+      case DesiredCluster settings -> cluster.apply(state, settings);
+      case DesiredNode node -> nodes.apply(node);
+      case DesiredNetwork network -> objects.apply(network);
+      case StandalonePayload payload -> objects.apply(payload, staged);
+      case DesiredPolicy policy -> objects.apply(policy);
+      case DesiredNotification notification -> objects.apply(notification);
+      case DesiredGitSource source -> objects.apply(source);
+      case DesiredBackup backup -> members.claim(BackupRules.apply(state, tx, backup));
+      case DesiredIngress ingress -> objects.apply(ingress);
+      case DesiredStack _ -> {
+        // The caller applies the stacks, because they do not require an apply set.
+      }
+    }
   }
 
   private void claimStack(String name) {

@@ -6,12 +6,14 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
+import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredNotification;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredPolicy;
+import dev.skep.api.intent.StandalonePayload;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Ingress;
@@ -130,22 +132,29 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
     }
   }
 
-  /**
-   * Creates or updates a secret or config.
-   *
-   * @param version the staged content, or null to keep the current content
-   */
-  void apply(Kind kind, DesiredPayload desired, @Nullable PayloadVersion version) {
+  /** Creates or updates a secret or config. Without staged content, it keeps its content. */
+  void apply(StandalonePayload object, StagedPayloads staged) {
+    Kind kind = object.kind().storedKind();
+    DesiredPayload desired = object.payload();
+    String driver = object.templateDriver();
+    @Nullable PayloadVersion version =
+        (kind == Kind.SECRET ? staged.secrets() : staged.configs()).get(desired.name());
     StackPayloads.checkName(kind, desired.name());
     Optional<Payload> existing =
         state.idByName(kind, desired.name()).flatMap(id -> state.payload(kind, id));
     if (existing.isPresent()) {
       checkNotOwnedByStack(existing.get());
+      if (!driver.isEmpty() && !driver.equals(existing.get().templateDriver())) {
+        throw Rejection.invalid(
+            "%s %s already exists without a template driver, which cannot be changed; use a different name or remove it first"
+                .formatted(kind.displayName(), desired.name()));
+      }
       members.claim(existing.get());
       PayloadVersion target = version == null ? existing.get().versions().getLast() : version;
       StackPayloads.update(tx, existing.get(), desired.labels(), target);
     } else if (version != null) {
-      members.claim(StackPayloads.create(tx, kind, desired.name(), desired.labels(), version));
+      members.claim(
+          StackPayloads.create(tx, kind, desired.name(), desired.labels(), version, driver));
     } else {
       throw Rejection.invalid(
           "%s %s does not exist, so its manifest must include the content"

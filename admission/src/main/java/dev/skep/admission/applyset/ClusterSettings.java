@@ -8,9 +8,9 @@ import dev.skep.admission.network.EncryptionRules;
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.compose.ComposeValues;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -78,13 +78,10 @@ final class ClusterSettings {
 
   private static void put(Map<String, String> fields, String field, @Nullable Object value) {
     if (value != null) {
-      fields.put(field, value instanceof Duration duration ? format(duration) : value.toString());
+      fields.put(
+          field,
+          value instanceof Duration duration ? ComposeValues.duration(duration) : value.toString());
     }
-  }
-
-  /** Formats a duration in manifest syntax, for example {@code 1m30s}. */
-  private static String format(Duration duration) {
-    return duration.toString().substring("PT".length()).toLowerCase(Locale.ROOT);
   }
 
   /**
@@ -130,7 +127,7 @@ final class ClusterSettings {
         cluster.meta().labels(),
         Map.of(
             "heartbeatPeriod",
-            format(spec.heartbeatPeriod()),
+            ComposeValues.duration(spec.heartbeatPeriod()),
             "missedHeartbeats",
             "" + spec.missedHeartbeats(),
             "taskHistoryLimit",
@@ -140,7 +137,7 @@ final class ClusterSettings {
             "subnetSize",
             "" + spec.subnetSize(),
             "certificateExpiry",
-            format(spec.certificateExpiry()),
+            ComposeValues.duration(spec.certificateExpiry()),
             "encryptNetworks",
             "" + spec.encryptNetworks(),
             "autoRebalance",

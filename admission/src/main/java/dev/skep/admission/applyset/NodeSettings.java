@@ -33,8 +33,8 @@ final class NodeSettings {
   /** Updates the settings and labels that differ from the manifest. */
   void apply(DesiredNode desired) {
     Node node =
-        ObjectLookup.findNodeForManifest(state, desired.node())
-            .orElseThrow(() -> ObjectLookup.notFound(Kind.NODE, desired.node()));
+        ObjectLookup.findNodeForManifest(state, desired.name())
+            .orElseThrow(() -> ObjectLookup.notFound(Kind.NODE, desired.name()));
     if (members.isProcessed(node)) {
       throw Rejection.invalid(
           "node " + node.id() + " is defined twice, once by ID and once by hostname");

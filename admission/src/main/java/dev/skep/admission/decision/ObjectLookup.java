@@ -4,8 +4,6 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
-import dev.skep.api.model.Notification;
-import dev.skep.api.model.Policy;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
@@ -120,16 +118,6 @@ public final class ObjectLookup {
   /** Returns the config with the given ID, name or unique ID prefix. */
   public static Config config(ClusterState state, String reference) {
     return named(state, Kind.CONFIG, Config.class, reference);
-  }
-
-  /** Returns the policy with the given ID, name or unique ID prefix. */
-  public static Policy policy(ClusterState state, String reference) {
-    return named(state, Kind.POLICY, Policy.class, reference);
-  }
-
-  /** Returns the notification with the given ID, name or unique ID prefix. */
-  public static Notification notification(ClusterState state, String reference) {
-    return named(state, Kind.NOTIFICATION, Notification.class, reference);
   }
 
   /**

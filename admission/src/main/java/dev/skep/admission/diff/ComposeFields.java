@@ -1,34 +1,23 @@
 package dev.skep.admission.diff;
 
-import dev.skep.api.model.GitSource;
-import dev.skep.api.model.Ingress;
 import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.Network;
-import dev.skep.api.model.Node;
-import dev.skep.api.model.Notification;
 import dev.skep.api.model.Payload;
-import dev.skep.api.model.Policy;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Route;
-import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.validation.rules.ComposePaths;
-import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.ApiCodec;
-import dev.skep.api.wire.compose.BackupSpecs;
 import dev.skep.api.wire.compose.ComposeRoutes;
 import dev.skep.api.wire.compose.ComposeValues;
-import dev.skep.api.wire.compose.GitSourceSpecs;
-import dev.skep.api.wire.compose.IngressSpecs;
+import dev.skep.api.wire.compose.ManifestSpecs;
 import dev.skep.api.wire.docker.ServiceCodec;
-import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -90,29 +79,17 @@ final class ComposeFields {
     return Collections.unmodifiableSortedMap(fields);
   }
 
-  /**
-   * Returns the flattened fields of a node, network, secret, config, policy, notification, source,
-   * backup or Ingress.
-   */
+  /** Returns the flattened labels and spec of an object that has its own manifest. */
   static SortedMap<String, String> of(Resource resource) {
     ComposeFields object = new ComposeFields();
-    switch (resource) {
-      case Network network -> object.addRecord("", "", ApiCodec.toTree(network.spec()));
-      case Payload payload ->
-          object.put("content", ComposeValues.digest(payload.versions().getLast().digest()));
-      case Policy policy -> object.addPolicy(policy);
-      case Notification notification -> object.addNotification(notification.spec());
-      case GitSource source ->
-          GitSourceSpecs.toTree(source.spec()).fields().forEach(object::addSchema);
-      case ScheduledBackup backup ->
-          BackupSpecs.toTree(backup.spec()).fields().forEach(object::addSchema);
-      case Ingress ingress ->
-          IngressSpecs.toTree(ingress.spec()).fields().forEach(object::addSchema);
-      case Node node -> {
-        object.put("availability", node.availability().name().toLowerCase(Locale.ROOT));
-        object.put("role", node.role().name().toLowerCase(Locale.ROOT));
-      }
-      default -> throw new IllegalArgumentException("cannot compare a " + resource.kind());
+    if (resource instanceof Network network) {
+      // A network can also be defined in a Compose file.
+      object.addRecord("", "", ApiCodec.toTree(network.spec()));
+    } else {
+      ManifestSpecs.of(resource).fields().forEach(object::addTree);
+    }
+    if (resource instanceof Payload payload) {
+      object.put("content", ComposeValues.digest(payload.versions().getLast().digest()));
     }
     resource
         .meta()
@@ -136,27 +113,9 @@ final class ComposeFields {
         .forEach((key, file) -> put(path + key + ".content", ComposeValues.digest(file.digest())));
   }
 
-  private void addPolicy(Policy policy) {
-    put("message", policy.message());
-    put("enforce", policy.enforce().wireName());
-    policy.appliesTo().forEach((name, value) -> put("appliesTo." + name, value));
-    addSchema("schema", JsonReader.read(policy.schema()));
-  }
-
-  private void addNotification(Notification.Spec spec) {
-    put("url", spec.url());
-    put("kinds", spec.kinds().stream().map(Kind::displayName).collect(Collectors.joining(", ")));
-    put("names", String.join(", ", spec.names()));
-    put("reasons", String.join(", ", spec.reasons()));
-    spec.headers().forEach((name, value) -> put("headers." + name, value));
-    put("signingKey", spec.signingKey());
-    put("ca", spec.ca());
-    addSchema("body", JsonReader.read(spec.body()));
-  }
-
-  private void addSchema(String path, Tree part) {
-    if (part instanceof Mapping keywords && keywords.isPresent()) {
-      keywords.fields().forEach((name, value) -> addSchema(path + "." + name, value));
+  private void addTree(String path, Tree part) {
+    if (part instanceof Mapping mapping && mapping.isPresent()) {
+      mapping.fields().forEach((name, value) -> addTree(path + "." + name, value));
     } else {
       put(path, part instanceof Scalar value ? value.text() : JsonWriter.compact(part));
     }

@@ -25,12 +25,12 @@ public final class FieldDiff {
         ComposeFields.defaults(), ComposeFields.of(desired), NO_ATTRIBUTION);
   }
 
-  /** Returns the fields of a new network, secret, config, policy or notification. */
+  /** Returns the fields of a new object that has its own manifest. */
   public static List<FieldChange> created(Resource desired) {
     return ComposeFields.between(Map.of(), ComposeFields.of(desired), NO_ATTRIBUTION);
   }
 
-  /** Returns the changed fields of a node, network, secret, config, policy or notification. */
+  /** Returns the changed fields of an object that has its own manifest. */
   public static List<FieldChange> changed(Resource before, Resource after) {
     return ComposeFields.between(ComposeFields.of(before), ComposeFields.of(after), NO_ATTRIBUTION);
   }

@@ -4,6 +4,7 @@ import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSource.Difference;
@@ -15,7 +16,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -27,9 +27,6 @@ public record DriftReport(ClusterState state, GitSource source) {
   private static final Pattern USER_EVENT =
       Pattern.compile(
           "(Service|Stack|Node|Cluster|Network|Secret|Config|Set|Source)(Created|Updated|Removed|Applied|RolledBack)");
-
-  /** The kinds with fields that can contain credentials. */
-  private static final Set<Kind> CONFIDENTIAL_KINDS = Set.of(Kind.SERVICE, Kind.NOTIFICATION);
 
   /**
    * Returns at most {@link GitSource#MAX_DRIFT} differences. Fields that an automatic rollback set
@@ -68,8 +65,10 @@ public record DriftReport(ClusterState state, GitSource source) {
   }
 
   private static Difference difference(ObjectChange change, FieldChange field, String author) {
+    boolean confidential =
+        ManifestKind.declaring(change.kind()).map(ManifestKind::isConfidential).orElse(true);
     String text =
-        field.isNonSensitive() || !CONFIDENTIAL_KINDS.contains(change.kind())
+        field.isNonSensitive() || !confidential
             ? FieldChange.orUnset(field.after()) + " → " + FieldChange.orUnset(field.before())
             : "changed";
     return new Difference(change.kind(), change.name(), field.path(), text, author);

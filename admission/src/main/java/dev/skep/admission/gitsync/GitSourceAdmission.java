@@ -54,7 +54,7 @@ public final class GitSourceAdmission {
                     + " already exists; remove it, or choose another name for the source");
           }
           StackPayloads.create(
-              tx, Kind.SECRET, name, Map.of(SOURCE_LABEL, desired.name()), version);
+              tx, Kind.SECRET, name, Map.of(SOURCE_LABEL, desired.name()), version, "");
         });
     SourceRules.create(tx, desired);
     SourceRules.check(state, tx);

@@ -9,13 +9,9 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.AddressBlock;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.Cidr;
-import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Validates the subnets of a new network, both on their own and against other networks. Swarm
@@ -35,13 +31,6 @@ final class SubnetRules {
     Rejection.check("network " + network, NetworkRules.check(spec));
     List<Cidr> blocks =
         spec.subnets().stream().flatMap(text -> Cidr.tryParse(text).stream()).toList();
-    @Nullable String problem = checkGateways(spec, blocks);
-    if (problem == null) {
-      problem = checkRanges(spec, blocks);
-    }
-    if (problem != null) {
-      throw Rejection.invalid("network " + network + ": " + problem);
-    }
     Rejection.check(
         blocks.stream()
             .flatMap(block ->
@@ -72,45 +61,6 @@ final class SubnetRules {
                 first.meta().name(),
                 affected.size() == 1 ? "" : " (and " + (affected.size() - 1) + " more)");
     tx.warn(new AdmissionWarning(message, false));
-  }
-
-  private static @Nullable String checkGateways(Network.Spec spec, List<Cidr> blocks) {
-    List<Cidr> seen = new ArrayList<>();
-    for (String text : spec.gateways()) {
-      Optional<Ipv4> gateway = Ipv4.tryParse(text);
-      Optional<Cidr> block =
-          gateway.flatMap(
-              address -> blocks.stream().filter(subnet -> subnet.contains(address)).findFirst());
-      if (block.isEmpty()) {
-        return "no matching subnet for gateway " + text;
-      }
-      if (seen.contains(block.get())) {
-        return "subnet " + block.get() + " has more than one gateway";
-      }
-      if (gateway.get().equals(block.get().first()) || gateway.get().equals(block.get().last())) {
-        return "gateway " + text + " is the first or last address of " + block.get();
-      }
-      seen.add(block.get());
-    }
-    return null;
-  }
-
-  private static @Nullable String checkRanges(Network.Spec spec, List<Cidr> blocks) {
-    List<Cidr> seen = new ArrayList<>();
-    for (String text : spec.ranges()) {
-      Optional<Cidr> range = Cidr.tryParse(text);
-      Optional<Cidr> block =
-          range.flatMap(
-              part -> blocks.stream().filter(subnet -> subnet.contains(part)).findFirst());
-      if (block.isEmpty()) {
-        return "no matching subnet for range " + text;
-      }
-      if (seen.contains(block.get())) {
-        return "subnet " + block.get() + " has more than one IP range";
-      }
-      seen.add(block.get());
-    }
-    return null;
   }
 
   /**

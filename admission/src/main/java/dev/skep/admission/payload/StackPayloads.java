@@ -113,7 +113,7 @@ public final class StackPayloads {
     Optional<Payload> existing = find(payload.name());
     if (existing.isEmpty()) {
       recordCurrent(
-          payload, create(tx, kind, payload.name(), payload.labels(), version).id(), version);
+          payload, create(tx, kind, payload.name(), payload.labels(), version, "").id(), version);
       return;
     }
     if (!stack.equals(existing.get().meta().labels().get(Stack.NAMESPACE_LABEL))) {
@@ -144,15 +144,21 @@ public final class StackPayloads {
         });
   }
 
-  /** Creates a secret or config from its definition in a file. */
+  /**
+   * Creates a secret or config from its definition in a file.
+   *
+   * @param templateDriver the template language, or empty if each reference specifies its own
+   */
   public static Resource create(
       TransactionBuilder tx,
       Kind kind,
       String name,
       Map<String, String> labels,
-      PayloadVersion version) {
+      PayloadVersion version,
+      String templateDriver) {
     checkContent(kind, name, version);
-    Payload payload = Payload.of(kind, tx.newMetadata(kind, name, labels), version, "");
+    Metadata meta = tx.newMetadata(kind, name, labels);
+    Payload payload = Payload.of(kind, meta, version, templateDriver);
     tx.create(payload, FieldDiff.created(payload));
     return payload;
   }
@@ -212,6 +218,7 @@ public final class StackPayloads {
   private boolean isTemplate(Id object) {
     return state
         .payload(kind, object)
+        .or(() -> tx.written(Payload.class).filter(it -> it.id().equals(object)).findFirst())
         .map(Payload::templateDriver)
         .filter(driver -> !driver.isEmpty())
         .isPresent();

@@ -14,10 +14,13 @@ import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredNode;
+import dev.skep.api.intent.DesiredObject;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.intent.ObjectName;
+import dev.skep.api.intent.StandalonePayload;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
@@ -39,6 +42,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -111,8 +115,15 @@ class ApplySetAdmissionTest {
 
   private DesiredObjects desiredObjects() {
     return new DesiredObjects(
-        cluster, nodes, networks, secrets, configs, List.of(), List.of(), List.of(), List.of(),
-        null, stacks);
+        Stream.of(
+                Stream.ofNullable(cluster),
+                nodes.stream(),
+                networks.stream(),
+                secrets.stream().map(it -> new StandalonePayload(ManifestKind.SECRET, it, "")),
+                configs.stream().map(it -> new StandalonePayload(ManifestKind.CONFIG, it, "")),
+                stacks.stream())
+            .<DesiredObject>flatMap(objects -> objects)
+            .toList());
   }
 
   private StagedPayloads staged() {
@@ -341,18 +352,8 @@ class ApplySetAdmissionTest {
             state,
             request,
             "other",
-            new DesiredObjects(
-                null,
-                List.of(new DesiredNode("host1", Map.of("zone", "1", "rack", "a"), null, null)),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                null,
-                List.of())));
+            DesiredObjects.of(
+                new DesiredNode("host1", Map.of("zone", "1", "rack", "a"), null, null))));
     nodes.clear();
     apply(true);
     assertThat(host("host1").meta().labels())
@@ -481,33 +482,11 @@ class ApplySetAdmissionTest {
   }
 
   private static DesiredObjects network() {
-    return new DesiredObjects(
-        null,
-        List.of(),
-        List.of(new DesiredNetwork("byhand", Map.of(), false, OVERLAY)),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        null,
-        List.of());
+    return DesiredObjects.of(new DesiredNetwork("byhand", Map.of(), false, OVERLAY));
   }
 
   private static DesiredObjects nodeWithDiskLabel(String disk) {
-    return new DesiredObjects(
-        null,
-        List.of(new DesiredNode("host1", Map.of("disk", disk), null, null)),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        null,
-        List.of());
+    return DesiredObjects.of(new DesiredNode("host1", Map.of("disk", disk), null, null));
   }
 
   @Test

@@ -31,7 +31,7 @@ class ApplySetIngressTest {
   private final AdmissionFixture fixture = AdmissionFixture.empty();
 
   private static Operation apply(String set, Ingress.Spec spec) {
-    return apply(set, DesiredObjects.of().withIngress(new DesiredIngress(Map.of(), spec)));
+    return apply(set, DesiredObjects.of(new DesiredIngress(Map.of(), spec)));
   }
 
   private static Operation apply(String set, DesiredObjects desired) {

@@ -40,19 +40,7 @@ class SetPortsTest {
 
   private static AdmissionFixture.Operation apply(
       List<DesiredNetwork> networks, DesiredStack... stacks) {
-    DesiredObjects desired =
-        new DesiredObjects(
-            null,
-            List.of(),
-            networks,
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            null,
-            List.of(stacks));
+    DesiredObjects desired = new DesiredObjects(List.copyOf(networks)).withStacks(List.of(stacks));
     return (state, request) ->
         ApplySetAdmission.apply(
             state,

@@ -77,7 +77,8 @@ class DriftReportTest {
   @Test
   void reportsChangedIngressField() {
     DesiredObjects inGit =
-        stacks("shop").withIngress(new DesiredIngress(Map.of(), Ingress.Spec.DEFAULTS));
+        DesiredObjects.of(new DesiredIngress(Map.of(), Ingress.Spec.DEFAULTS))
+            .withStacks(stacks("shop").stacks());
     sources.sync("prod", inGit, Set.of());
     assertThat(drift(inGit)).isEmpty();
 

@@ -47,7 +47,7 @@ record SourceFixture(AdmissionFixture cluster) {
     return DesiredObjects.of().withStacks(Stream.of(names).map(SourceFixture::stack).toList());
   }
 
-  private static DesiredStack stack(String name) {
+  static DesiredStack stack(String name) {
     ServiceSpec web =
         AdmissionFixture.withLabels(
             Samples.spec(name + "_web", 1), Map.of(Stack.NAMESPACE_LABEL, name));

@@ -9,7 +9,6 @@ import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.value.Kind;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -21,8 +20,7 @@ class SourceRulesTest {
   @Test
   void sourcesCannotShareNameOrSet() {
     cluster.request(SourceFixture.create("prod", "prod"));
-    DesiredObjects manifests =
-        stacks().withSources(List.of(SourceFixture.desired("other", "prod")));
+    DesiredObjects manifests = DesiredObjects.of(SourceFixture.desired("other", "prod"));
 
     assertThat(cluster.rejection(SourceFixture.create("prod", "other")).message())
         .contains("already exists");
@@ -58,7 +56,7 @@ class SourceRulesTest {
     DesiredGitSource own = SourceFixture.desired("prod", "prod");
     DesiredGitSource moved = new DesiredGitSource("prod", Map.of(), own.spec().withPath("eu"));
 
-    sources.add("prod", stacks("shop").withSources(List.of(moved)));
+    sources.add("prod", DesiredObjects.of(moved, SourceFixture.stack("shop")));
     sources.sync("prod", stacks("shop"), Set.of());
 
     assertThat(sources.source("prod").spec()).isEqualTo(moved.spec());
@@ -69,7 +67,9 @@ class SourceRulesTest {
 
   @Test
   void prunedSourceLeavesItsStacksRunning() {
-    sources.add("root", stacks("blog").withSources(List.of(SourceFixture.desired("team", "team"))));
+    sources.add(
+        "root",
+        DesiredObjects.of(SourceFixture.desired("team", "team"), SourceFixture.stack("blog")));
     sources.sync("team", stacks("shop"), Set.of());
 
     sources.sync("root", stacks("blog"), Set.of());

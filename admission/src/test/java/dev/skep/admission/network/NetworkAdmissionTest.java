@@ -131,19 +131,7 @@ class NetworkAdmissionTest {
   }
 
   private static AdmissionFixture.Operation applyInSet(DesiredNetwork network) {
-    DesiredObjects desired =
-        new DesiredObjects(
-            null,
-            List.of(),
-            List.of(network),
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            null,
-            List.of());
+    DesiredObjects desired = DesiredObjects.of(network);
     return (state, request) ->
         ApplySetAdmission.apply(
             state,

@@ -27,9 +27,7 @@ class NotificationAdmissionTest {
   private void apply(String url) {
     Notification.Spec spec =
         new Notification.Spec(url, List.of(), List.of(), List.of(), "{}", Map.of(), "", "");
-    DesiredObjects desired =
-        DesiredObjects.of()
-            .withNotifications(List.of(new DesiredNotification("chat", Map.of(), spec)));
+    DesiredObjects desired = DesiredObjects.of(new DesiredNotification("chat", Map.of(), spec));
     fixture.request((state, request) ->
         ApplySetAdmission.apply(
             state,

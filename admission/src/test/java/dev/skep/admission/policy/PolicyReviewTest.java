@@ -60,19 +60,7 @@ class PolicyReviewTest {
 
   private static AdmissionFixture.Operation applyOperation(
       List<DesiredPolicy> policies, DesiredStack... stacks) {
-    DesiredObjects desired =
-        new DesiredObjects(
-            null,
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            policies,
-            List.of(),
-            List.of(),
-            List.of(),
-            null,
-            List.of(stacks));
+    DesiredObjects desired = new DesiredObjects(List.copyOf(policies)).withStacks(List.of(stacks));
     ApplyOptions options = new ApplyOptions(Optional.of("all"), true, List.of());
     return (state, request) ->
         ApplySetAdmission.apply(state, request, desired, StagedPayloads.none(), options);

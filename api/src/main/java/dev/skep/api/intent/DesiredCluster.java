@@ -1,5 +1,6 @@
 package dev.skep.api.intent;
 
+import dev.skep.api.model.Cluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -7,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Cluster settings as declared in a manifest. A null component leaves the setting unchanged. See
- * {@link dev.skep.api.model.Cluster.Spec} for the meaning of each setting.
+ * {@link Cluster.Spec} for the meaning of each setting.
  *
  * @param labels the labels that the manifest owns; other labels are left unchanged
  */
@@ -20,8 +21,19 @@ public record DesiredCluster(
     @Nullable Integer subnetSize,
     @Nullable Duration certificateExpiry,
     @Nullable Boolean encryptNetworks,
-    @Nullable Boolean autoRebalance) {
+    @Nullable Boolean autoRebalance)
+    implements DesiredObject {
   public DesiredCluster {
     labels = Map.copyOf(labels);
+  }
+
+  @Override
+  public ManifestKind kind() {
+    return ManifestKind.CLUSTER;
+  }
+
+  @Override
+  public String name() {
+    return Cluster.NAME;
   }
 }

@@ -12,8 +12,14 @@ import java.util.Map;
  * @param spec the network spec, which is ignored for an external network
  */
 public record DesiredNetwork(
-    String name, Map<String, String> labels, boolean external, Network.Spec spec) {
+    String name, Map<String, String> labels, boolean external, Network.Spec spec)
+    implements DesiredObject {
   public DesiredNetwork {
     labels = Map.copyOf(labels);
+  }
+
+  @Override
+  public ManifestKind kind() {
+    return ManifestKind.NETWORK;
   }
 }

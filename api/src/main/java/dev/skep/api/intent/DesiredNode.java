@@ -9,17 +9,23 @@ import org.jspecify.annotations.Nullable;
  * A node as declared in a manifest. A manifest can only configure existing nodes. Nodes are added
  * and removed by joining and leaving the cluster.
  *
- * @param node the node's ID or hostname
+ * @param name the node's ID or hostname
  * @param labels the labels that the manifest owns; other labels are left unchanged
  * @param availability the desired availability, or null to leave it unchanged
  * @param role the desired role, or null to leave it unchanged
  */
 public record DesiredNode(
-    String node,
+    String name,
     Map<String, String> labels,
     @Nullable Availability availability,
-    @Nullable Role role) {
+    @Nullable Role role)
+    implements DesiredObject {
   public DesiredNode {
     labels = Map.copyOf(labels);
+  }
+
+  @Override
+  public ManifestKind kind() {
+    return ManifestKind.NODE;
   }
 }

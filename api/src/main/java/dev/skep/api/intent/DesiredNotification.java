@@ -4,8 +4,14 @@ import dev.skep.api.model.Notification;
 import java.util.Map;
 
 /** A notification as declared in a manifest. */
-public record DesiredNotification(String name, Map<String, String> labels, Notification.Spec spec) {
+public record DesiredNotification(String name, Map<String, String> labels, Notification.Spec spec)
+    implements DesiredObject {
   public DesiredNotification {
     labels = Map.copyOf(labels);
+  }
+
+  @Override
+  public ManifestKind kind() {
+    return ManifestKind.NOTIFICATION;
   }
 }

@@ -1,93 +1,85 @@
 package dev.skep.api.intent;
 
-import dev.skep.api.Withers;
-import dev.skep.api.model.Cluster;
-import dev.skep.api.model.Ingress;
-import dev.skep.api.value.Kind;
+import java.util.Comparator;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * All objects declared by the manifests of an apply set. They are applied atomically.
  *
- * @param cluster the cluster settings, or null if no manifest declares them
- * @param nodes the nodes, without duplicates
- * @param networks the networks that do not belong to a stack; none of them is external
- * @param secrets the secrets that do not belong to a stack; for an external secret, only the labels
- *     are updated
- * @param configs the configs that do not belong to a stack; for an external config, only the labels
- *     are updated
- * @param policies the policies, which also apply to the stacks in the same request
- * @param notifications the event notifications
- * @param sources the Git sources
- * @param backups the scheduled backups
- * @param ingress the proxy's settings, or null if no manifest declares them
- * @param stacks the stacks, without duplicates
+ * @param objects the objects, without duplicates and in the order of {@link ManifestKind}; objects
+ *     of one kind keep the given order
  */
-@Withers
-public record DesiredObjects(
-    @Nullable DesiredCluster cluster,
-    List<DesiredNode> nodes,
-    List<DesiredNetwork> networks,
-    List<DesiredPayload> secrets,
-    List<DesiredPayload> configs,
-    List<DesiredPolicy> policies,
-    List<DesiredNotification> notifications,
-    List<DesiredGitSource> sources,
-    List<DesiredBackup> backups,
-    @Nullable DesiredIngress ingress,
-    List<DesiredStack> stacks)
-    implements DesiredObjectsBuilder.With {
+public record DesiredObjects(List<DesiredObject> objects) {
   public DesiredObjects {
-    nodes = List.copyOf(nodes);
-    networks = List.copyOf(networks);
-    secrets = List.copyOf(secrets);
-    configs = List.copyOf(configs);
-    policies = List.copyOf(policies);
-    notifications = List.copyOf(notifications);
-    sources = List.copyOf(sources);
-    backups = List.copyOf(backups);
-    stacks = List.copyOf(stacks);
+    objects = objects.stream().sorted(Comparator.comparing(DesiredObject::kind)).toList();
+  }
+
+  /** Creates an instance that contains the given objects. */
+  public static DesiredObjects of(DesiredObject... objects) {
+    return new DesiredObjects(List.of(objects));
   }
 
   /** Returns the kind and name of each object, with dependencies first. */
   public List<ObjectName> names() {
-    return Stream.of(
-            Stream.ofNullable(cluster).map(_ -> new ObjectName(Kind.CLUSTER, Cluster.NAME)),
-            names(Kind.NODE, nodes, DesiredNode::node),
-            names(Kind.NETWORK, networks, DesiredNetwork::name),
-            names(Kind.SECRET, secrets, DesiredPayload::name),
-            names(Kind.CONFIG, configs, DesiredPayload::name),
-            names(Kind.POLICY, policies, DesiredPolicy::name),
-            names(Kind.NOTIFICATION, notifications, DesiredNotification::name),
-            names(Kind.GITSOURCE, sources, DesiredGitSource::name),
-            names(Kind.BACKUP, backups, DesiredBackup::name),
-            Stream.ofNullable(ingress).map(_ -> new ObjectName(Kind.INGRESS, Ingress.NAME)),
-            names(Kind.STACK, stacks, DesiredStack::name))
-        .flatMap(Function.identity())
+    return objects.stream()
+        .map(object -> new ObjectName(object.kind().storedKind(), object.name()))
         .toList();
   }
 
-  private static <T> Stream<ObjectName> names(
-      Kind kind, List<T> objects, Function<T, String> name) {
-    return objects.stream().map(object -> new ObjectName(kind, name.apply(object)));
+  /** Returns the objects of one type. */
+  public <T extends DesiredObject> List<T> all(Class<T> type) {
+    return objects.stream().filter(type::isInstance).map(type::cast).toList();
   }
 
-  /** Creates an instance that contains only the given stacks. */
-  public static DesiredObjects of(DesiredStack... stacks) {
-    return new DesiredObjects(
-        null,
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        null,
-        List.of(stacks));
+  /** Returns the stacks. */
+  public List<DesiredStack> stacks() {
+    return all(DesiredStack.class);
+  }
+
+  /** Returns the secrets that do not belong to a stack. */
+  public List<DesiredPayload> secrets() {
+    return payloads(ManifestKind.SECRET);
+  }
+
+  /** Returns the configs that do not belong to a stack. */
+  public List<DesiredPayload> configs() {
+    return payloads(ManifestKind.CONFIG);
+  }
+
+  private List<DesiredPayload> payloads(ManifestKind kind) {
+    return all(StandalonePayload.class).stream()
+        .filter(object -> object.kind() == kind)
+        .map(StandalonePayload::payload)
+        .toList();
+  }
+
+  /** Returns a copy in which the given stacks replace all stacks. */
+  public DesiredObjects withStacks(List<DesiredStack> stacks) {
+    Stream<DesiredObject> others = objects.stream().filter(it -> it.kind() != ManifestKind.STACK);
+    return new DesiredObjects(Stream.concat(others, stacks.stream()).toList());
+  }
+
+  /**
+   * Returns a copy in which every secret is replaced, including those of stacks.
+   *
+   * @param replacement receives the name of the secret's stack, or an empty string, and the secret
+   */
+  public DesiredObjects mapSecrets(BiFunction<String, DesiredPayload, DesiredPayload> replacement) {
+    return new DesiredObjects(objects.stream().map(it -> mapSecrets(it, replacement)).toList());
+  }
+
+  private static DesiredObject mapSecrets(
+      DesiredObject object, BiFunction<String, DesiredPayload, DesiredPayload> replacement) {
+    return switch (object) {
+      case StandalonePayload secret when secret.kind() == ManifestKind.SECRET ->
+          new StandalonePayload(
+              secret.kind(), replacement.apply("", secret.payload()), secret.templateDriver());
+      case DesiredStack stack ->
+          stack.withSecrets(
+              stack.secrets().stream().map(it -> replacement.apply(stack.name(), it)).toList());
+      default -> object;
+    };
   }
 }

@@ -16,9 +16,15 @@ public record DesiredPolicy(
     Tree schema,
     String message,
     Enforcement enforce,
-    Map<String, String> appliesTo) {
+    Map<String, String> appliesTo)
+    implements DesiredObject {
   public DesiredPolicy {
     labels = Map.copyOf(labels);
     appliesTo = Map.copyOf(appliesTo);
+  }
+
+  @Override
+  public ManifestKind kind() {
+    return ManifestKind.POLICY;
   }
 }

@@ -24,11 +24,16 @@ public record DesiredStack(
     List<DesiredNetwork> networks,
     List<DesiredPayload> secrets,
     List<DesiredPayload> configs)
-    implements DesiredStackBuilder.With {
+    implements DesiredObject, DesiredStackBuilder.With {
   public DesiredStack {
     services = List.copyOf(services);
     networks = List.copyOf(networks);
     secrets = List.copyOf(secrets);
     configs = List.copyOf(configs);
+  }
+
+  @Override
+  public ManifestKind kind() {
+    return ManifestKind.STACK;
   }
 }

@@ -41,7 +41,7 @@ public record ApplySet(Metadata meta, List<Member> members)
   /**
    * An object that an apply set owns.
    *
-   * @param kind the object's kind: stack, network, secret, config, node, or cluster
+   * @param kind the object's kind, which is the stored kind of a manifest kind
    * @param object the object's ID; the object may already have been deleted
    * @param fields the owned fields of a node or the cluster, each either {@code labels.KEY} or the
    *     name of a spec field; empty if the apply set owns the entire object

@@ -9,6 +9,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.OutputFormat;
+import dev.skep.cli.command.list.KindArgument;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.text.DescribeFormatter;
 import dev.skep.cli.text.FailureFormatter;
@@ -31,9 +32,6 @@ import picocli.CommandLine.Parameters;
     name = "describe",
     description = "Show details of an object, including its tasks, pending reasons and events")
 final class DescribeCommand extends ClientCommand {
-  private static final String KINDS =
-      "service, job, task, node, stack, network, secret, config, policy, notification, gitsource, backup, ingress, set or cluster";
-
   @Mixin private OutputFormat outputFormat = new OutputFormat();
 
   @Option(
@@ -41,7 +39,11 @@ final class DescribeCommand extends ClientCommand {
       description = "Read this manager's local state, even if it cannot reach the other managers")
   private boolean stale;
 
-  @Parameters(index = "0", paramLabel = "KIND", description = "Kind of object: " + KINDS)
+  @Parameters(
+      index = "0",
+      paramLabel = "KIND",
+      completionCandidates = KindArgument.Describable.class,
+      description = "Kind of object: ${COMPLETION-CANDIDATES}, or job")
   private String kind = "";
 
   @Parameters(
@@ -54,9 +56,7 @@ final class DescribeCommand extends ClientCommand {
   @Override
   public Integer call() {
     Listing<?> listing =
-        Listing.findByName(kind.equals("job") ? "service" : kind)
-            .filter(found -> !found.equals(Listing.ROUTES))
-            .orElseThrow(() -> CliException.usage("unknown kind '" + kind + "': use " + KINDS));
+        new KindArgument.Describable().parse(kind.equals("job") ? "service" : kind);
     String singular = listing.kind();
     if (name.isEmpty() && !listing.isSingleton()) {
       throw CliException.usage("specify the name or ID of the " + singular);

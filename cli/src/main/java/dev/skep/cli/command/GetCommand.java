@@ -1,8 +1,10 @@
 package dev.skep.cli.command;
 
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.list.KindArgument;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.list.ManifestExporter;
@@ -19,9 +21,8 @@ final class GetCommand extends ListCommand {
   @Parameters(
       index = "0",
       paramLabel = "KIND",
-      description =
-          "Kind of object: cluster, node, network, secret, config, policy, notification, gitsource, backup, ingress, stack,"
-              + " set, service, task, route or all")
+      completionCandidates = KindArgument.Listable.class,
+      description = "Kind of object: ${COMPLETION-CANDIDATES}, or all with -o yaml")
   private String kind = "";
 
   @Parameters(
@@ -34,23 +35,24 @@ final class GetCommand extends ListCommand {
   @Override
   public Integer call() {
     boolean yaml = format == Listing.Format.yaml;
-    List<Listing<?>> kinds =
-        yaml && kind.equals("all") ? Listing.MANIFEST_KINDS : List.of(listing());
-    Listing<?> first = kinds.getFirst();
-    if (yaml && Listing.MANIFEST_KINDS.contains(first)) {
-      ManifestExporter manifests = new ManifestExporter(this::read);
-      if (kinds.size() > 1 || (name.isEmpty() && !first.isSingleton())) {
-        kinds.forEach(manifests::addAll);
-      } else {
-        manifests.add(first, name);
+    if (kind.equals("all")) {
+      if (!yaml || !name.isEmpty()) {
+        throw CliException.usage(
+            "'all' requires -o yaml and takes no name; run 'skep get all -o yaml'");
       }
-      print(manifests.toString());
-    } else if (name.isEmpty() && !first.isSingleton()) {
-      print(first, read(first.path()));
-    } else if (first.equals(Listing.ROUTES)) {
-      printObject(first, route());
+      print(new ManifestExporter(this::read).exportAll(List.of(ManifestKind.values())));
+      return ok();
+    }
+    Listing<?> listing = new KindArgument.Listable().parse(kind);
+    boolean single = !name.isEmpty() || listing.isSingleton();
+    if (yaml && listing.manifestKind().isPresent()) {
+      ManifestKind exported = listing.manifestKind().orElseThrow();
+      ManifestExporter exporter = new ManifestExporter(this::read);
+      print(single ? exporter.export(exported, name) : exporter.exportAll(List.of(exported)));
+    } else if (!single) {
+      print(listing, read(listing.path()));
     } else {
-      printObject(first, read(first.path(name)));
+      printObject(listing, listing.equals(Listing.ROUTES) ? route() : read(listing.path(name)));
     }
     return ok();
   }
@@ -62,25 +64,12 @@ final class GetCommand extends ListCommand {
         .orElseThrow(() -> CliException.failed("no such route: " + name));
   }
 
-  private Listing<?> listing() {
-    return Listing.findByName(kind)
-        .orElseThrow(() ->
-            CliException.usage(
-                "unknown kind '"
-                    + kind
-                    + "': use cluster, node, network, secret, config, policy, notification, gitsource, backup, ingress, stack,"
-                    + " set, service, task or route, or 'all' with -o yaml"));
-  }
-
   /** Prints a single object: in full for JSON and YAML, otherwise as a table row. */
   private void printObject(Listing<?> listing, Tree detail) {
     switch (format) {
       case json -> println(JsonWriter.pretty(detail));
       case yaml -> print(YamlWriter.write(detail));
-      case table, wide, name -> {
-        Tree summary = detail.at(listing.kind());
-        print(listing, Tree.of(List.of(summary.isPresent() ? summary : detail)));
-      }
+      case table, wide, name -> print(listing, Tree.of(List.of(listing.summary(detail))));
     }
   }
 }

@@ -8,6 +8,7 @@ import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.git.SyncCheck;
+import dev.skep.cli.command.list.KindArgument;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.HealthFormatter;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Parameters;
 /** Implements {@code skep wait}, which polls objects until they all have a health state. */
 @Command(
     name = "wait",
-    description = "Wait until stacks, services, nodes or Git sources have a health state")
+    description = "Wait until stacks, services or other objects have a health state")
 final class WaitCommand extends ClientCommand {
   /** Maximum number of objects that an error message lists. */
   private static final int MAX_LISTED = 10;
@@ -56,8 +57,9 @@ final class WaitCommand extends ClientCommand {
 
   @Parameters(
       index = "0",
-      paramLabel = "stack|service|node|gitsource",
-      description = "Kind of object")
+      paramLabel = "KIND",
+      completionCandidates = KindArgument.WithHealth.class,
+      description = "Kind of object: ${COMPLETION-CANDIDATES}")
   private String kind = "";
 
   @Parameters(
@@ -75,14 +77,7 @@ final class WaitCommand extends ClientCommand {
 
   @Override
   public Integer call() {
-    Listing<?> listing =
-        Listing.findByName(kind)
-            .filter(
-                List.of(Listing.STACKS, Listing.SERVICES, Listing.NODES, Listing.GIT_SOURCES)
-                    ::contains)
-            .orElseThrow(() ->
-                CliException.usage(
-                    "cannot wait for kind '" + kind + "': use stack, service, node or gitsource"));
+    Listing<?> listing = new KindArgument.WithHealth().parse(kind);
     if (commit != null) {
       return awaitCommit(listing, commit);
     }
@@ -141,14 +136,12 @@ final class WaitCommand extends ClientCommand {
             ? clusterClient().get(listing.path() + "?fresh=true").items()
             : names.stream()
                 .map(name -> clusterClient().get(listing.path(name) + "?fresh=true"))
-                .map(detail ->
-                    listing.equals(Listing.GIT_SOURCES) ? detail : detail.at(listing.kind()))
+                .map(listing::summary)
                 .toList();
-    String nameField = listing.equals(Listing.NODES) ? "hostname" : "name";
     return objects.stream()
         .map(object ->
             new Condition(
-                listing.kind() + " " + object.at(nameField).text(),
+                listing.kind() + " " + listing.nameOf(object),
                 RecordMapper.read(object.at("health"), HealthView.class)))
         .toList();
   }

@@ -45,7 +45,8 @@ final class WatchCommand extends ClientCommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "STACK|SERVICE|NODE",
-      description = "Object to watch; write stack/NAME, service/NAME or node/NAME if names collide")
+      description =
+          "Object to watch; write KIND/NAME for another kind of object, or if names collide")
   private String target = "";
 
   @Option(

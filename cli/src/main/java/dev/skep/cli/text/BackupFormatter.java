@@ -3,7 +3,6 @@ package dev.skep.cli.text;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.HealthView;
-import dev.skep.manifests.yaml.YamlWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -67,15 +66,9 @@ public final class BackupFormatter {
         + (result.error().isEmpty() ? "" : ": " + result.error());
   }
 
-  static void describe(BackupView backup, Instant now, LineBuilder out) {
-    out.add("Name:\t\t" + backup.name());
-    out.add("ID:\t\t" + backup.id());
-    out.add("Created:\t" + HumanDuration.since(backup.createdAt(), now));
-    out.add("Health:\t\t" + HealthFormatter.describe(backup.health(), now));
+  static void describeStatus(BackupView backup, Instant now, LineBuilder out) {
+    out.add("\nLast success:\t" + lastSuccess(backup, now));
     out.addIf(!nextRun(backup).isEmpty(), "Next run:\t" + nextRun(backup));
-    out.add("Last success:\t" + lastSuccess(backup, now));
-    out.add("\nSpec:");
-    out.add(YamlWriter.write(backup.spec()).indent(2).stripTrailing());
     out.addIf(
         !backup.runs().isEmpty(),
         "\nRuns:\n" + JobTables.runs(backup.runs(), now).toString().stripTrailing());

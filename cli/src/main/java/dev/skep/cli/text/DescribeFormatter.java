@@ -13,7 +13,6 @@ import dev.skep.api.wire.rest.IngressView;
 import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
-import dev.skep.api.wire.rest.NotificationView;
 import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
@@ -25,12 +24,17 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Formats the output of {@code skep describe}: an object's details, its pending reasons and its
  * events.
  */
 public final class DescribeFormatter {
+  /** The fields of a view that are not specific to its kind. */
+  private static final Set<String> COMMON_FIELDS =
+      Set.of("id", "name", "labels", "spec", "health", "version", "createdAt", "updatedAt");
+
   private final Tree description;
   private final Instant now;
   private final LineBuilder out = new LineBuilder();
@@ -67,18 +71,25 @@ public final class DescribeFormatter {
       case "network" ->
           out.add(NetworkFormatter.pretty(RecordMapper.read(object, NetworkView.class)).strip());
       case "policy" -> policy(RecordMapper.read(object, PolicyView.class));
-      case "notification" -> notification(RecordMapper.read(object, NotificationView.class));
-      case "gitsource" ->
-          GitSourceFormatter.describe(RecordMapper.read(object, GitSourceView.class), now, out);
-      case "backup" ->
-          BackupFormatter.describe(RecordMapper.read(object, BackupView.class), now, out);
+
+      case "gitsource" -> {
+        manifest(object);
+        GitSourceFormatter.describeStatus(RecordMapper.read(object, GitSourceView.class), now, out);
+      }
+      case "backup" -> {
+        manifest(object);
+        BackupFormatter.describeStatus(RecordMapper.read(object, BackupView.class), now, out);
+      }
       case "ingress" ->
           IngressFormatter.describe(RecordMapper.read(object, IngressView.class), out);
       case "set" -> set(RecordMapper.read(object, ApplySetView.class));
       case "cluster" -> cluster(RecordMapper.read(object, ClusterView.class));
       case "secret" -> out.add(PayloadFormatter.pretty(object, true).strip());
       case "config" -> out.add(PayloadFormatter.pretty(object, false).strip());
-      default -> throw new IllegalArgumentException("unsupported object kind");
+      default -> {
+        manifest(object);
+        status(object);
+      }
     }
     health(object.at(description.at("kind").text()).at("health"));
     if (description.at("autoscale").isPresent()) {
@@ -129,15 +140,17 @@ public final class DescribeFormatter {
   }
 
   private void policy(PolicyView policy) {
+    Tree spec = policy.spec();
     out.add("Name:\t\t" + policy.name());
     out.add("ID:\t\t" + policy.id());
-    out.add("Enforce:\t" + policy.enforce());
+    out.add("Enforce:\t" + spec.at("enforce").text());
     out.addIf(
-        !policy.appliesTo().isEmpty(), "Applies to:\t" + ObjectTables.labels(policy.appliesTo()));
-    out.add("Message:\t" + policy.message());
+        spec.at("appliesTo").isPresent(),
+        "Applies to:\t" + ObjectTables.labels(spec.at("appliesTo").stringMap()));
+    out.add("Message:\t" + spec.at("message").text());
     out.add("Created:\t" + HumanDuration.since(policy.createdAt(), now));
     out.add("\nSchema:");
-    out.add(YamlWriter.write(policy.schema()).indent(2).stripTrailing());
+    out.add(YamlWriter.write(spec.at("schema")).indent(2).stripTrailing());
     if (policy.violations().isEmpty()) {
       out.add("\nViolations: none");
     } else {
@@ -151,16 +164,26 @@ public final class DescribeFormatter {
     }
   }
 
-  private void notification(NotificationView notification) {
-    out.add("Name:\t\t" + notification.name());
-    out.add("ID:\t\t" + notification.id());
-    out.add("URL:\t\t" + notification.url());
-    out.addIf(!notification.signingKey().isEmpty(), "Signing key:\t" + notification.signingKey());
-    out.addIf(!notification.ca().isEmpty(), "CA:\t\tcustom (set in the manifest)");
-    out.add("Status:\t\t" + (notification.problem().isEmpty() ? "ok" : notification.problem()));
-    out.add("Created:\t" + HumanDuration.since(notification.createdAt(), now));
-    out.add("\nBody:");
-    out.add(YamlWriter.write(notification.body()).indent(2).stripTrailing());
+  /** Adds the fields that the view of any manifest kind has. */
+  private void manifest(Tree object) {
+    out.add("Name:\t\t" + object.at("name").text());
+    out.add("ID:\t\t" + object.at("id").text());
+    out.addLabels("Labels:", object.at("labels").stringMap());
+    out.add("Created:\t" + HumanDuration.since(Instant.parse(object.at("createdAt").text()), now));
+    health(object.at("health"));
+    out.add("\nSpec:");
+    out.add(YamlWriter.write(object.at("spec")).indent(2).stripTrailing());
+  }
+
+  /** Adds the remaining fields of a view that are not empty. */
+  private void status(Tree object) {
+    Map<String, Tree> fields = new LinkedHashMap<>(object.fields());
+    fields.keySet().removeAll(COMMON_FIELDS);
+    fields.values().removeIf(value -> !value.isPresent());
+    if (!fields.isEmpty()) {
+      out.add("\nStatus:");
+      out.add(YamlWriter.write(Tree.of(fields)).indent(2).stripTrailing());
+    }
   }
 
   private void set(ApplySetView set) {

@@ -4,7 +4,6 @@ import dev.skep.api.model.GitCommit;
 import dev.skep.api.wire.rest.DecryptionKeyView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
-import dev.skep.manifests.yaml.YamlWriter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -63,13 +62,7 @@ public final class GitSourceFormatter {
         .collect(Collectors.joining("", heading, ""));
   }
 
-  static void describe(GitSourceView source, Instant now, LineBuilder out) {
-    out.add("Name:\t\t" + source.name());
-    out.add("ID:\t\t" + source.id());
-    out.add("Created:\t" + HumanDuration.since(source.createdAt(), now));
-    out.add("Health:\t\t" + HealthFormatter.describe(source.health(), now));
-    out.add("\nSpec:");
-    out.add(YamlWriter.write(source.spec()).indent(2).stripTrailing());
+  static void describeStatus(GitSourceView source, Instant now, LineBuilder out) {
     if (!source.drift().isEmpty()) {
       TextTable drift = TextTable.of("OBJECT", "FIELD", "CHANGE", "BY");
       source

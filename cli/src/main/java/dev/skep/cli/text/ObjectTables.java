@@ -27,11 +27,13 @@ public final class ObjectTables {
     policies.forEach(policy ->
         table.addRow(
             policy.name(),
-            policy.enforce(),
-            policy.appliesTo().isEmpty() ? "all services" : labels(policy.appliesTo()),
+            policy.spec().at("enforce").text(),
+            policy.spec().at("appliesTo").isPresent()
+                ? labels(policy.spec().at("appliesTo").stringMap())
+                : "all services",
             serviceCount(
                 policy.violations().stream().map(PolicyView.Violation::service).distinct().count()),
-            policy.message().lines().findFirst().orElse("")));
+            policy.spec().at("message").text().lines().findFirst().orElse("")));
     return table;
   }
 
@@ -41,9 +43,9 @@ public final class ObjectTables {
     notifications.forEach(notification ->
         table.addRow(
             notification.name(),
-            joinOrAll(notification.kinds()),
-            joinOrAll(notification.names()),
-            joinOrAll(notification.reasons()),
+            joinOrAll(notification.spec().at("kinds").strings()),
+            joinOrAll(notification.spec().at("names").strings()),
+            joinOrAll(notification.spec().at("reasons").strings()),
             notification.problem().isEmpty() ? "ok" : notification.problem()));
     return table;
   }

@@ -96,7 +96,7 @@ class RootCommandTest {
         "service scale web | use SERVICE=REPLICAS",
         "service scale web=many | use a non-negative integer",
         "get planets | unknown kind 'planets'",
-        "describe planets | unknown kind 'planets': use service, job, task,",
+        "describe planets | unknown kind 'planets': use one of cluster, node,",
         "describe networks | specify the name or ID of the network",
         "service ls --format {{.Name | template parsing error: at character 8: unclosed action",
         "service inspect --pretty --format {{.ID}} web | --format is incompatible with",

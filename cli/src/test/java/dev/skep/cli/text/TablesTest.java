@@ -3,6 +3,7 @@ package dev.skep.cli.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.HostView;
 import dev.skep.api.wire.rest.NodeView;
@@ -56,6 +57,7 @@ class TablesTest {
         "10.0.0.1",
         manager,
         Map.of("disk", "ssd"),
+        Tree.of(Map.of()),
         host,
         3,
         1,

@@ -1,8 +1,10 @@
 package dev.skep.controllers.health;
 
 import dev.skep.api.Id;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
@@ -107,6 +109,23 @@ public final class ClusterHealth {
   /** Returns the condition of a backup. */
   public HealthView of(ScheduledBackup backup) {
     return BackupHealth.of(state, backup);
+  }
+
+  /**
+   * Returns the condition of a service, or of an object whose {@linkplain ManifestKind#hasHealth
+   * kind has one}. The condition of a node does not include manager alarms.
+   *
+   * @throws IllegalArgumentException if the object has no condition
+   */
+  public HealthView ofObject(Resource object) {
+    return switch (object) {
+      case Service service -> of(service);
+      case Stack stack -> of(stack);
+      case Node node -> of(node, List.of());
+      case GitSource source -> of(source);
+      case ScheduledBackup backup -> of(backup);
+      default -> throw new IllegalArgumentException(object.kind() + " has no health condition");
+    };
   }
 
   /** Returns the services of a stack, excluding those that are being removed. */

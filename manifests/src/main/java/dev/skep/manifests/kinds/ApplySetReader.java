@@ -1,15 +1,8 @@
 package dev.skep.manifests.kinds;
 
-import dev.skep.api.intent.DesiredBackup;
-import dev.skep.api.intent.DesiredCluster;
-import dev.skep.api.intent.DesiredGitSource;
-import dev.skep.api.intent.DesiredIngress;
-import dev.skep.api.intent.DesiredNetwork;
-import dev.skep.api.intent.DesiredNode;
-import dev.skep.api.intent.DesiredNotification;
+import dev.skep.api.intent.DesiredObject;
 import dev.skep.api.intent.DesiredObjects;
-import dev.skep.api.intent.DesiredPayload;
-import dev.skep.api.intent.DesiredPolicy;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
@@ -36,8 +29,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,41 +54,18 @@ public final class ApplySetReader {
   private final Problems problems = new Problems();
   private final InputRecorder recorder;
   private final StackCollector stacks;
-
-  /** The conversion for each kind. It receives documents that match the schema of the kind. */
-  private final Map<String, Consumer<Document>> conversions = new HashMap<>();
-
+  private final ObjectDocuments objectDocuments;
   private final Map<String, Position> definitions = new HashMap<>();
 
-  private @Nullable DesiredCluster cluster;
-  private @Nullable DesiredIngress ingress;
-  private final List<DesiredNode> nodes = new ArrayList<>();
-  private final List<DesiredNetwork> networks = new ArrayList<>();
-  private final List<DesiredPayload> secrets = new ArrayList<>();
-  private final List<DesiredPayload> configs = new ArrayList<>();
-  private final List<DesiredPolicy> policies = new ArrayList<>();
-  private final List<DesiredNotification> notifications = new ArrayList<>();
-  private final List<DesiredGitSource> gitSources = new ArrayList<>();
-  private final List<DesiredBackup> backups = new ArrayList<>();
+  /** The objects other than stacks, which {@link #stacks} collects. */
+  private final List<DesiredObject> objects = new ArrayList<>();
 
   private ApplySetReader(
       List<ManifestFile> files, InputRecorder recorder, ReadOptions options, ReadScope scope) {
     this.files = files.stream().sorted(Comparator.comparing(file -> !file.explicit())).toList();
     this.recorder = recorder;
     stacks = new StackCollector(options, scope, recorder, problems, this::register);
-    ObjectDocuments objects = new ObjectDocuments(scope);
-    conversions.put("Cluster", document -> cluster = ClusterDocument.read(document));
-    conversions.put("Node", document -> nodes.add(objects.node(document)));
-    conversions.put("Network", document -> networks.add(objects.network(document)));
-    conversions.put("Secret", document -> secrets.add(objects.payload(document)));
-    conversions.put("Config", document -> configs.add(objects.payload(document)));
-    conversions.put("Policy", document -> policies.add(PolicyDocument.read(document)));
-    conversions.put(
-        "Notification", document -> notifications.add(NotificationDocument.read(document)));
-    conversions.put("GitSource", document -> gitSources.add(GitSourceDocument.read(document)));
-    conversions.put("Backup", document -> backups.add(BackupDocument.read(document)));
-    conversions.put("Ingress", document -> ingress = IngressDocument.read(document));
-    conversions.put(StackCollector.KIND, stacks::read);
+    objectDocuments = new ObjectDocuments(scope);
   }
 
   /**
@@ -170,17 +140,9 @@ public final class ApplySetReader {
 
   private DesiredObjects state() {
     return new DesiredObjects(
-        cluster,
-        nodes.stream().sorted(Comparator.comparing(DesiredNode::node)).toList(),
-        networks.stream().sorted(Comparator.comparing(DesiredNetwork::name)).toList(),
-        secrets.stream().sorted(Comparator.comparing(DesiredPayload::name)).toList(),
-        configs.stream().sorted(Comparator.comparing(DesiredPayload::name)).toList(),
-        policies.stream().sorted(Comparator.comparing(DesiredPolicy::name)).toList(),
-        notifications.stream().sorted(Comparator.comparing(DesiredNotification::name)).toList(),
-        gitSources.stream().sorted(Comparator.comparing(DesiredGitSource::name)).toList(),
-        backups.stream().sorted(Comparator.comparing(DesiredBackup::name)).toList(),
-        ingress,
-        stacks.read());
+        Stream.concat(objects.stream(), stacks.read().stream())
+            .sorted(Comparator.comparing(DesiredObject::name))
+            .toList());
   }
 
   private void readAll() {
@@ -225,34 +187,52 @@ public final class ApplySetReader {
       problems.error(tree.position(), "the document is missing 'kind', for example 'kind: Stack'");
       return;
     }
-    String kind = kindValue.text();
-    Consumer<Document> conversion = conversions.get(kind);
-    if (conversion == null) {
-      problems.error(kindValue.position(), "unknown kind '" + kind + "'" + unknownKindHint(kind));
+    String name = kindValue.text();
+    @Nullable ManifestKind kind = ManifestKind.byDocumentName(name).orElse(null);
+    if (kind == null) {
+      problems.error(kindValue.position(), "unknown kind '" + name + "'" + unknownKindHint(name));
       return;
     }
     Problems schemaProblems = new Problems();
     KindValidator.BUNDLED.validate(
-        kind,
-        kind.equals(StackCollector.KIND) ? StackCollector.envelope(tree) : tree,
-        schemaProblems);
+        name, kind == ManifestKind.STACK ? StackCollector.envelope(tree) : tree, schemaProblems);
     problems.addAll(schemaProblems.inSourceOrder(List.of(file.name())));
     if (!schemaProblems.hasErrors()) {
       FileContext context = new FileContext(file.directory(), recorder, recorder);
       Document document = new Document(kind, file, new Fields(tree, problems), context);
       register(kind, document.name(), document.namePosition());
-      conversion.accept(document);
+      convert(document).ifPresent(objects::add);
     }
   }
 
-  private String unknownKindHint(String kind) {
+  /** Converts a document that matches the schema of its kind. Returns empty for a stack. */
+  private Optional<DesiredObject> convert(Document document) {
+    return switch (document.kind()) {
+      case CLUSTER -> Optional.of(ClusterDocument.read(document));
+      case NODE -> Optional.of(objectDocuments.node(document));
+      case NETWORK -> Optional.of(objectDocuments.network(document));
+      case SECRET, CONFIG -> Optional.of(objectDocuments.payload(document));
+      case POLICY -> Optional.of(PolicyDocument.read(document));
+      case NOTIFICATION -> Optional.of(NotificationDocument.read(document));
+      case GITSOURCE -> Optional.of(GitSourceDocument.read(document));
+      case BACKUP -> Optional.of(BackupDocument.read(document));
+      case INGRESS -> Optional.of(IngressDocument.read(document));
+      case STACK -> {
+        stacks.read(document);
+        yield Optional.empty();
+      }
+    };
+  }
+
+  private static String unknownKindHint(String kind) {
     return switch (kind) {
       case "Deployment", "DaemonSet", "StatefulSet", "Service", "Pod", "Job", "CronJob" ->
           "; define services in a Stack";
       case "ConfigMap" -> "; use kind Config";
       case "Namespace" -> "; use a Stack to group related resources";
       default -> {
-        Set<String> kinds = new TreeSet<>(conversions.keySet());
+        Set<String> kinds =
+            new TreeSet<>(ManifestKind.all().map(ManifestKind::documentName).toList());
         String hint = SpellingSuggester.suggestion(kind, kinds);
         yield hint.isEmpty() ? "; valid kinds are " + String.join(", ", kinds) : hint;
       }
@@ -263,18 +243,19 @@ public final class ApplySetReader {
    * Registers a resource and returns whether it is new. A duplicate is an error because it is
    * unclear which definition should apply.
    */
-  private boolean register(String kind, String name, Position at) {
-    Position previous = definitions.putIfAbsent(ReadResult.Accepted.definitionKey(kind, name), at);
+  private boolean register(ManifestKind kind, String name, Position at) {
+    String key = ReadResult.Accepted.definitionKey(kind.displayName(), name);
+    Position previous = definitions.putIfAbsent(key, at);
     if (previous != null) {
       problems.error(
           at,
           "%s '%s' is already defined in %s%s%s"
               .formatted(
-                  kind,
+                  kind.documentName(),
                   name,
                   previous.file(),
                   previous.line() > 0 ? ":" + previous.line() : "",
-                  kind.equals(StackCollector.KIND) ? MERGE_HINT : ""));
+                  kind == ManifestKind.STACK ? MERGE_HINT : ""));
     }
     return previous == null;
   }

@@ -3,6 +3,7 @@ package dev.skep.manifests.kinds;
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.validation.rules.NetworkRules;
+import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.manifests.tree.Fields;
 import java.time.Duration;
 import java.util.List;
@@ -50,13 +51,16 @@ final class ClusterDocument {
   private static @Nullable Duration duration(Fields spec, String key, Duration min, Duration max) {
     Duration duration = spec.duration(key).orElse(null);
     if (duration != null && (duration.compareTo(min) < 0 || duration.compareTo(max) > 0)) {
-      spec.reject(key, "'" + key + "' must be between " + format(min) + " and " + format(max));
+      spec.reject(
+          key,
+          "'"
+              + key
+              + "' must be between "
+              + ComposeValues.duration(min)
+              + " and "
+              + ComposeValues.duration(max));
     }
     return duration;
-  }
-
-  private static String format(Duration duration) {
-    return duration.toString().substring("PT".length()).toLowerCase(java.util.Locale.ROOT);
   }
 
   private static @Nullable Integer number(Fields spec, String key) {

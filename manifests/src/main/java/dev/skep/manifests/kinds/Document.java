@@ -1,5 +1,6 @@
 package dev.skep.manifests.kinds;
 
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.input.FileContext;
@@ -10,12 +11,12 @@ import java.util.Map;
 /**
  * A native skep document that matches the schema of its kind.
  *
- * @param kind the kind of the document, such as {@code Node}
+ * @param kind the kind of the document
  * @param file the file that contains the document
  * @param fields the content of the document
  * @param context the variables and files that the document can reference
  */
-record Document(String kind, ManifestFile file, Fields fields, FileContext context) {
+record Document(ManifestKind kind, ManifestFile file, Fields fields, FileContext context) {
   String name() {
     return metadata().text("name");
   }

@@ -1,5 +1,6 @@
 package dev.skep.manifests.kinds;
 
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.yaml.YamlWriter;
 import dev.skep.schemas.Schemas;
@@ -16,11 +17,10 @@ public final class DocumentWriter {
   /**
    * Returns the YAML text of a document.
    *
-   * @param kind the kind of the document, such as {@code Node}
    * @param labels the labels; omitted from the output if there are none
    * @param spec the fields of the spec; omitted from the output if empty
    */
-  public static String write(String kind, Tree name, Tree labels, Map<String, Tree> spec) {
+  public static String write(ManifestKind kind, Tree name, Tree labels, Map<String, Tree> spec) {
     Map<String, Tree> metadata = new LinkedHashMap<>();
     metadata.put("name", name);
     if (labels.isPresent()) {
@@ -34,7 +34,7 @@ public final class DocumentWriter {
     return "apiVersion: "
         + Schemas.API_VERSION
         + "\nkind: "
-        + kind
+        + kind.documentName()
         + "\n"
         + YamlWriter.write(Tree.of(document));
   }

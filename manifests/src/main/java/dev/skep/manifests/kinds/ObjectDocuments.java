@@ -4,13 +4,14 @@ import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredNode;
 import dev.skep.api.intent.DesiredPayload;
+import dev.skep.api.intent.ManifestKind;
+import dev.skep.api.intent.StandalonePayload;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Stack;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.validation.rules.PayloadRules;
 import dev.skep.api.value.EncryptedFormat;
-import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import dev.skep.manifests.support.SourceLocator;
 import dev.skep.manifests.tree.Fields;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads Node, Network, Secret and Config documents. */
 record ObjectDocuments(ReadScope scope) {
+  private static final String TEMPLATE_DRIVER = "templateDriver";
+
   DesiredNode node(Document document) {
     return new DesiredNode(
         document.name(),
@@ -51,23 +54,30 @@ record ObjectDocuments(ReadScope scope) {
             spec.isSet("internal"),
             spec.isSet("ipv6"),
             spec.pairs("options"),
-            spec.texts("subnets"));
+            spec.texts("subnets"),
+            spec.texts("gateways"),
+            spec.texts("ranges"));
     new SourceLocator(document.namePosition(), spec.mapping())
         .report(NetworkRules.check(network), document.problems());
     return new DesiredNetwork(document.name(), document.labels(), false, network);
   }
 
-  DesiredPayload payload(Document document) {
+  StandalonePayload payload(Document document) {
+    return new StandalonePayload(
+        document.kind(), withContent(document), document.spec().text(TEMPLATE_DRIVER));
+  }
+
+  private DesiredPayload withContent(Document document) {
     checkName(document, NameRules.validateFileName(document.name()));
     if (scope == ReadScope.NAMES) {
       return new DesiredPayload(document.name(), document.labels(), true, Bytes.EMPTY);
     }
     Fields spec = document.spec();
-    // The schema allows at most one key, which selects the content source.
-    String source = spec.mapping().names().stream().findFirst().orElse("");
+    // The schema allows at most one other key, which selects the content source.
+    String source = spec.mapping().without(TEMPLATE_DRIVER).names().stream().findFirst().orElse("");
     Bytes content = source.isEmpty() ? null : content(document, source);
     if (content != null) {
-      PayloadRules.checkInManifest(kind(document), content.length())
+      PayloadRules.checkInManifest(document.kind().storedKind(), content.length())
           .forEach(violation -> spec.reject(source, violation.manifestMessage()));
     }
     return new DesiredPayload(
@@ -77,19 +87,11 @@ record ObjectDocuments(ReadScope scope) {
         content == null ? Bytes.EMPTY : content);
   }
 
-  private static Kind kind(Document document) {
-    return isSecret(document) ? Kind.SECRET : Kind.CONFIG;
-  }
-
-  private static String kindName(Document document) {
-    return document.kind().toLowerCase(Locale.ROOT);
-  }
-
   private static @Nullable Bytes content(Document document, String contentKey) {
     Fields spec = document.spec();
     String text = spec.text(contentKey);
     boolean inline = !contentKey.equals("file") && !contentKey.equals("environment");
-    if (inline && isSecret(document) && EncryptedFormat.of(text).isEmpty()) {
+    if (inline && document.kind() == ManifestKind.SECRET && EncryptedFormat.of(text).isEmpty()) {
       document
           .problems()
           .warning(
@@ -118,17 +120,13 @@ record ObjectDocuments(ReadScope scope) {
     };
   }
 
-  private static boolean isSecret(Document document) {
-    return document.kind().equals("Secret");
-  }
-
   private static @Nullable Bytes file(Document document, String declaredPath) {
     String path = document.context().absolute(declaredPath);
     try {
       return document
           .context()
           .files()
-          .read("the file", path, DesiredPayload.sizeLimit(kind(document)));
+          .read("the file", path, DesiredPayload.sizeLimit(document.kind().storedKind()));
     } catch (InvalidValueException e) {
       document.spec().reject("file", e.problem());
       return null;
@@ -136,7 +134,8 @@ record ObjectDocuments(ReadScope scope) {
   }
 
   static void checkName(Document document, Optional<String> problem) {
-    problem.ifPresent(text -> document.reject("invalid " + kindName(document) + ": " + text));
+    problem.ifPresent(
+        text -> document.reject("invalid " + document.kind().displayName() + ": " + text));
     if (document.labels().containsKey(Stack.NAMESPACE_LABEL)) {
       document
           .metadata()

@@ -2,6 +2,7 @@ package dev.skep.manifests.kinds;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
@@ -20,7 +21,6 @@ import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.yaml.Limits;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -35,7 +35,6 @@ import java.util.Set;
  * manifest itself.
  */
 final class StackCollector {
-  static final String KIND = "Stack";
 
   /** Top-level keys that identify a Compose file. A document must have at least one of them. */
   private static final Set<String> SECTIONS =
@@ -59,7 +58,7 @@ final class StackCollector {
    */
   @FunctionalInterface
   interface DefinitionRegistry {
-    boolean register(String kind, String name, Position at);
+    boolean register(ManifestKind kind, String name, Position at);
   }
 
   private record ComposeDocument(ManifestFile file, Mapping document, boolean onlyDocument) {
@@ -130,9 +129,9 @@ final class StackCollector {
     return definitions;
   }
 
-  /** Returns the stacks that were read, sorted by name. */
+  /** Returns the stacks that were read. */
   List<DesiredStack> read() {
-    return stacks.stream().sorted(Comparator.comparing(DesiredStack::name)).toList();
+    return stacks;
   }
 
   /** Returns a Stack document without its Compose content, which the manifest reader validates. */
@@ -312,7 +311,7 @@ final class StackCollector {
 
   private void readCompose(String name, List<ComposeDocument> files) {
     Position at = files.getFirst().document().position();
-    if (!registry.register(KIND, name, at)) {
+    if (!registry.register(ManifestKind.STACK, name, at)) {
       return;
     }
     if (scope == ReadScope.NAMES) {

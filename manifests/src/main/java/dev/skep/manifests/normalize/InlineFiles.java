@@ -3,6 +3,7 @@ package dev.skep.manifests.normalize;
 import dev.skep.api.Bytes;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
@@ -13,8 +14,7 @@ import java.util.Optional;
 
 /**
  * Provides access to both real files and content that is written inline in a manifest. Inline
- * content is assigned a synthetic path, so later stages deal only with files, and the stored
- * manifest can reference the content without including it.
+ * content is assigned a synthetic path, so later stages deal only with files.
  */
 public final class InlineFiles implements ReferencedFiles {
   /**
@@ -75,6 +75,22 @@ public final class InlineFiles implements ReferencedFiles {
   public Mapping restoreInlineContent(Mapping file) {
     return file.mapValues("secrets", (_, secret) -> payload(secret))
         .mapValues("configs", (_, config) -> payload(config));
+  }
+
+  /**
+   * Restores the inline declarations in a normalized file without revealing any content. Inline
+   * text becomes empty. A variable that is not set keeps its synthetic path, because its name may
+   * be a value that was interpolated by mistake.
+   */
+  public Mapping restoreInlineSources(Mapping file) {
+    return file.mapValues("secrets", (_, secret) -> source(secret))
+        .mapValues("configs", (_, config) -> source(config));
+  }
+
+  private Mapping source(Mapping payload) {
+    return missing(payload.text("file")).isPresent()
+        ? payload
+        : payload(payload).mapValue("content", _ -> Tree.of(""));
   }
 
   private Mapping payload(Mapping payload) {

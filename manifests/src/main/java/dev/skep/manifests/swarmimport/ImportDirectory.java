@@ -1,6 +1,7 @@
 package dev.skep.manifests.swarmimport;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.validation.rules.ConstraintSyntax;
 import dev.skep.api.value.ImageName;
@@ -131,7 +132,7 @@ public final class ImportDirectory {
         SwarmNetwork settings = SwarmNetwork.of(network, swarm.cluster(), report);
         documents.add(
             DocumentWriter.write(
-                "Network",
+                ManifestKind.NETWORK,
                 network.at("Name"),
                 Tree.ofSortedStringMap(settings.labels()),
                 settings.toDocumentSpec()));
@@ -157,7 +158,7 @@ public final class ImportDirectory {
       } else {
         documents.add(
             DocumentWriter.write(
-                "Config",
+                ManifestKind.CONFIG,
                 config.at("Name"),
                 Tree.ofSortedStringMap(SwarmSnapshot.labels(config)),
                 Map.of("file", Tree.of("./" + path))));
@@ -187,7 +188,7 @@ public final class ImportDirectory {
       }
       documents.add(
           DocumentWriter.write(
-              "Node",
+              ManifestKind.NODE,
               Tree.of(SwarmSnapshot.hostname(node)),
               Tree.ofSortedStringMap(SwarmSnapshot.labels(spec)),
               active ? Map.of() : Map.of("availability", availability)));

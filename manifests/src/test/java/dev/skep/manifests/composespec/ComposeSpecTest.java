@@ -411,7 +411,7 @@ class ComposeSpecTest {
     DesiredStack stack = stack(text);
     assertThat(stack.configs().getFirst().content()).isEqualTo(Bytes.utf8("plain value"));
     assertThat(stack.secrets().getFirst().content()).isEqualTo(Bytes.utf8("value"));
-    assertThat(stack.manifest()).doesNotContain("plain").contains("(content of the config c)");
+    assertThat(stack.manifest()).doesNotContain("plain").contains("\"content\":\"\"");
     assertThat(TestManifests.errors(TestManifests.read(text)))
         .containsExactly("3:28 variable SET is not set; it provides the content of secret 'e'");
   }
@@ -660,8 +660,8 @@ class ComposeSpecTest {
             FeatureCheck.SKIPPED);
     assertThat(TestManifests.stack(result).manifest())
         .doesNotContain("hunter2")
-        .contains("(content of the config c)")
-        .contains("(environment of the secret e)")
+        .contains("\"content\":\"\"")
+        .contains("\"environment\":\"PASSWORD\"")
         .contains("/w/key")
         .contains("\"x-note\":\"stays\"");
   }

@@ -75,7 +75,7 @@ class ApplySetReaderTest {
                 kind: Node
                 metadata: {name: host-2}
                 """);
-    assertThat(state.nodes())
+    assertThat(state.all(DesiredNode.class))
         .containsExactly(
             new DesiredNode(
                 "host-1.example",
@@ -103,7 +103,7 @@ class ApplySetReaderTest {
                   encryptNetworks: true
                   autoRebalance: true
                 """);
-    assertThat(state.cluster())
+    assertThat(state.all(DesiredCluster.class).getFirst())
         .isEqualTo(
             new DesiredCluster(
                 Map.of("site", "north"),
@@ -127,7 +127,7 @@ class ApplySetReaderTest {
                     metadata: {name: shared}
                     spec: {attachable: true, subnets: [10.9.0.0/24], options: {com.docker.network.driver.mtu: 1400}}
                     """)
-            .networks()
+            .all(DesiredNetwork.class)
             .getFirst();
     assertThat(network.external()).isFalse();
     assertThat(network.spec().driver()).isEqualTo("overlay");
@@ -302,7 +302,7 @@ class ApplySetReaderTest {
                     + HEADER
                     + "Node\nmetadata: {name: n}\n"));
     assertThat(state(result).stacks()).extracting(DesiredStack::name).containsExactly("shop", "y");
-    assertThat(state(result).nodes()).hasSize(1);
+    assertThat(state(result).all(DesiredNode.class)).hasSize(1);
     assertThat(state(result).stacks().getLast().services().getFirst().task().container().image())
         .isEqualTo("web:2");
   }

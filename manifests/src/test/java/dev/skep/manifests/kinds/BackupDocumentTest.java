@@ -2,6 +2,7 @@ package dev.skep.manifests.kinds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.intent.DesiredBackup;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
@@ -48,7 +49,12 @@ class BackupDocumentTest {
 
   @Test
   void omittedFieldsHaveTheirDefaults() {
-    assertThat(((ReadResult.Accepted) read(MANIFEST)).state().backups().getFirst().spec())
+    assertThat(
+            ((ReadResult.Accepted) read(MANIFEST))
+                .state()
+                .all(DesiredBackup.class)
+                .getFirst()
+                .spec())
         .isEqualTo(
             BackupSpec.of(BackupSpec.Repository.of("/backups", "pw")).withVolumes(List.of("data")));
   }

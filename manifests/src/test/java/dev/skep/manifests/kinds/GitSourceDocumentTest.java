@@ -2,6 +2,7 @@ package dev.skep.manifests.kinds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.wire.compose.GitSourceSpecs;
@@ -31,7 +32,8 @@ class GitSourceDocumentTest {
 
   private static GitSourceSpec spec(String spec) {
     return switch (read(spec)) {
-      case ReadResult.Accepted accepted -> accepted.state().sources().getFirst().spec();
+      case ReadResult.Accepted accepted ->
+          accepted.state().all(DesiredGitSource.class).getFirst().spec();
       case ReadResult.Rejected rejected -> throw new AssertionError(rejected.problems().toString());
     };
   }

@@ -2,6 +2,7 @@ package dev.skep.manifests.kinds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.validation.rules.RouteRules;
@@ -13,7 +14,6 @@ import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.support.FeatureCheck;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,7 +34,7 @@ class IngressDocumentTest {
   private static Ingress.Spec spec(String text) {
     return switch (read(text)) {
       case ReadResult.Accepted accepted ->
-          Objects.requireNonNull(accepted.state().ingress()).spec();
+          accepted.state().all(DesiredIngress.class).getFirst().spec();
       case ReadResult.Rejected rejected -> throw new AssertionError(rejected.problems().toString());
     };
   }

@@ -15,6 +15,7 @@ import dev.skep.admission.registry.StagedLogins;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.intent.DesiredPolicy;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.GitSourceSpec;
@@ -157,7 +158,7 @@ record ApplyOperation(
    * includes the JSON Schema library.
    */
   private static void checkPolicies(ReadResult.Accepted accepted) {
-    List<Problem> problems = PolicyProblems.of(accepted.state().policies());
+    List<Problem> problems = PolicyProblems.of(accepted.state().all(DesiredPolicy.class));
     if (!problems.isEmpty()) {
       throw OperationException.invalidManifest(
           Stream.concat(accepted.problems().stream(), problems.stream()).toList());

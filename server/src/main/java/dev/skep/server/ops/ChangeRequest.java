@@ -10,6 +10,7 @@ import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.policy.PolicyReview;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Metadata;
@@ -57,24 +58,6 @@ record ChangeRequest(
     UnaryOperator<AdmissionFunction> bookkeeping) {
   /** Maximum number of policy violations to report, so that the list fits on one screen. */
   private static final int MAX_VIOLATIONS = 20;
-
-  /**
-   * The object kinds included in the response, in the same order as in Docker's tools. Stacks are
-   * not listed themselves, only the objects that they contain.
-   */
-  private static final List<Kind> REPORTED_KINDS =
-      List.of(
-          Kind.CLUSTER,
-          Kind.NODE,
-          Kind.NETWORK,
-          Kind.SECRET,
-          Kind.CONFIG,
-          Kind.POLICY,
-          Kind.NOTIFICATION,
-          Kind.GITSOURCE,
-          Kind.BACKUP,
-          Kind.INGRESS,
-          Kind.SERVICE);
 
   /** Returns a copy of this request for a stack or an apply set. One of the names is empty. */
   ChangeRequest withTarget(String newStack, String newSet) {
@@ -234,10 +217,13 @@ record ChangeRequest(
       AdmittedRequest admitted,
       ClusterState state,
       List<Problem> warnings) {
+    // Like Docker's tools, the report lists the objects of a stack instead of the stack itself.
     List<ChangeReport.ObjectChange> changes =
         admitted.changes().stream()
-            .filter(change -> REPORTED_KINDS.contains(change.kind()))
-            .sorted(Comparator.comparingInt(change -> REPORTED_KINDS.indexOf(change.kind())))
+            .filter(change ->
+                change.kind() != Kind.STACK && ManifestKind.declaring(change.kind()).isPresent())
+            .sorted(
+                Comparator.comparing(change -> ManifestKind.declaring(change.kind()).orElseThrow()))
             .map(change -> toView(change, find(state, change)))
             .toList();
     Stream<Problem> consequences =

@@ -2,6 +2,7 @@ package dev.skep.server.ops;
 
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Policy;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
@@ -11,7 +12,9 @@ import dev.skep.api.store.Subscription;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.PolicyView;
+import dev.skep.api.wire.rest.StackView;
 import dev.skep.api.wire.rest.TaskFailureView;
+import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.LogQuery;
@@ -19,6 +22,7 @@ import dev.skep.server.ops.logs.LogSession;
 import dev.skep.server.ops.logs.LogSink;
 import dev.skep.server.ops.view.ObjectViews;
 import dev.skep.server.ops.view.Redaction;
+import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.watch.EventSink;
 import dev.skep.server.ops.watch.ObjectFeed;
 import java.util.Map;
@@ -71,7 +75,12 @@ public final class ClusterReader {
   public PayloadView.Config view(Config config) {
     return redaction.reveals(config.meta().labels())
         ? ObjectViews.of(config, cluster)
-        : new PayloadView.Config(ObjectViews.of(config), "");
+        : new PayloadView.Config(ObjectViews.of(config), "", null);
+  }
+
+  /** Returns the view of a stack, including its manifest if the principal manages it. */
+  public StackView.Detail view(ClusterHealth health, Stack stack) {
+    return StackViews.detail(health, stack, redaction, cluster::decrypt);
   }
 
   /** Returns the view of a policy, including the services that violate it. */

@@ -5,7 +5,6 @@ import dev.skep.admission.gitsync.GitSourceAdmission;
 import dev.skep.admission.gitsync.Handover;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredGitSource;
-import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.intent.Problem;
@@ -93,7 +92,7 @@ public final class GitSourceOperations {
   private GitSourceView.Created create(ChangeRequest change, GitSourceView.CreateRequest body)
       throws GitException, InterruptedException {
     ReadResult.Accepted manifest = parse(body.manifest());
-    DesiredGitSource declared = manifest.state().sources().getFirst();
+    DesiredGitSource declared = manifest.state().all(DesiredGitSource.class).getFirst();
     GitSourceSpec spec = declared.spec();
     GitSourceSpec.Credentials credentials = spec.credentials();
     if (!(spec.usesSsh() ? body.token() : body.sshKey()).isEmpty()) {
@@ -147,7 +146,8 @@ public final class GitSourceOperations {
             ReadOptions.of("", ""));
     if (!(result instanceof ReadResult.Accepted accepted)) {
       throw Rejection.invalid(result.problems().getFirst().message());
-    } else if (accepted.state().sources().size() != 1 || accepted.state().names().size() != 1) {
+    } else if (accepted.state().all(DesiredGitSource.class).size() != 1
+        || accepted.state().names().size() != 1) {
       throw Rejection.invalid("'manifest' must contain exactly one GitSource");
     }
     return accepted;
@@ -266,22 +266,13 @@ public final class GitSourceOperations {
   private static ReadResult.Accepted maskSecrets(
       ReadResult.Accepted decrypted, Set<String> edited) {
     Bytes mask = Bytes.utf8(randomSecret());
-    UnaryOperator<List<DesiredPayload>> masked =
-        secrets ->
-            secrets.stream()
-                .map(secret ->
-                    secret.external() || !edited.contains(secret.name())
-                        ? secret
-                        : new DesiredPayload(secret.name(), secret.labels(), false, mask))
-                .toList();
-    DesiredObjects objects = decrypted.state();
     return decrypted.withState(
-        objects
-            .withSecrets(masked.apply(objects.secrets()))
-            .withStacks(
-                objects.stacks().stream()
-                    .map(stack -> stack.withSecrets(masked.apply(stack.secrets())))
-                    .toList()));
+        decrypted
+            .state()
+            .mapSecrets((_, secret) ->
+                secret.external() || !edited.contains(secret.name())
+                    ? secret
+                    : new DesiredPayload(secret.name(), secret.labels(), false, mask)));
   }
 
   /** Returns the content of each secret by name. A duplicate name gets random content. */

@@ -3,6 +3,7 @@ package dev.skep.server.ops;
 import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.stack.StackAdmission;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ApplyRequest;
@@ -88,15 +89,15 @@ public final class StackOperations {
   }
 
   private static Kind kind(String name) {
-    return ObjectName.KINDS.stream()
-        .filter(kind -> kind.displayName().equals(name))
-        .findFirst()
+    return ManifestKind.byDisplayName(name)
+        .map(ManifestKind::storedKind)
         .orElseThrow(() ->
             Rejection.invalid(
                 "unknown kind '"
                     + name
                     + "': an apply set can contain "
                     + String.join(
-                        ", ", ObjectName.KINDS.stream().map(Kind::displayName).sorted().toList())));
+                        ", ",
+                        ManifestKind.all().map(ManifestKind::displayName).sorted().toList())));
   }
 }

@@ -2,8 +2,8 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
-import dev.skep.api.model.GitSource;
-import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.intent.ManifestKind;
+import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.EventScope;
 import dev.skep.api.state.HistoryEntry;
@@ -81,27 +81,27 @@ final class EventViews {
       case "stack" -> within(WatchTargets.stack(ObjectLookup.stack(state, ref).meta().name()));
       case "node" -> within(WatchTargets.node(NodeRoutes.node(state, context, ref).id()));
       case "task" -> of(ServiceRoutes.task(state, ref).id());
-      case "network" -> of(ObjectLookup.network(state, ref).id());
-      case "secret" -> of(ObjectLookup.secret(state, ref).id());
-      case "config" -> of(ObjectLookup.config(state, ref).id());
-      case "policy" -> of(ObjectLookup.policy(state, ref).id());
-      case "notification" -> of(ObjectLookup.notification(state, ref).id());
-      case "gitsource" -> of(ObjectLookup.named(state, Kind.GITSOURCE, GitSource.class, ref).id());
-      case "backup" -> of(ObjectLookup.named(state, Kind.BACKUP, ScheduledBackup.class, ref).id());
+      // The Ingress can be described even if it does not exist.
       case "ingress" -> entry -> entry.event().kind() == Kind.INGRESS;
       case "certificate" -> within(WatchTargets.resolve(state, "certificate/" + ref));
       case "set" -> of(idByName(state, Kind.SET, ref));
-      case "cluster" -> of(idByName(state, Kind.CLUSTER, ref));
-      default ->
-          throw ApiException.invalid(
-              "invalid kind '"
-                  + kind
-                  + "': must be service, stack, node, task, network, secret, config, policy,"
-                  + " notification, gitsource, backup, ingress, certificate, set or cluster");
+      default -> of(ObjectLookup.named(state, storedKind(kind), Resource.class, ref).id());
     };
   }
 
-  /** Returns the ID of an apply set or of the cluster. Both can be referenced only by name. */
+  private static Kind storedKind(String name) {
+    return ManifestKind.byDisplayName(name)
+        .map(ManifestKind::storedKind)
+        .orElseThrow(() ->
+            ApiException.invalid(
+                "invalid kind '%s': must be %s, service, task, certificate or set"
+                    .formatted(
+                        name,
+                        String.join(
+                            ", ", ManifestKind.all().map(ManifestKind::displayName).toList()))));
+  }
+
+  /** Returns the ID of an object that can be referenced only by name. */
   private static Id idByName(ClusterState state, Kind kind, String name) {
     return state.idByName(kind, name).orElseThrow(() -> ObjectLookup.notFound(kind, name));
   }

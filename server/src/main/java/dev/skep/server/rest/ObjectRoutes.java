@@ -62,7 +62,11 @@ final class ObjectRoutes {
         new Read(
             "/policies/{ref}",
             (state, context) ->
-                context.reader().view(state, ObjectLookup.policy(state, context.ref()))),
+                context
+                    .reader()
+                    .view(
+                        state,
+                        ObjectLookup.named(state, Kind.POLICY, Policy.class, context.ref()))),
         new Read(
             "/notifications",
             (state, context) ->
@@ -75,7 +79,8 @@ final class ObjectRoutes {
             "/notifications/{ref}",
             (state, context) ->
                 ObjectViews.of(
-                    ObjectLookup.notification(state, context.ref()), context.redaction())),
+                    ObjectLookup.named(state, Kind.NOTIFICATION, Notification.class, context.ref()),
+                    context.redaction())),
         new Read("/ingress", (state, context) -> ObjectViews.ingress(state)),
         new Read("/registries", (state, context) -> ObjectViews.logins(state)),
         new Command(

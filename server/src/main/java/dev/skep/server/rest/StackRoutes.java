@@ -34,8 +34,7 @@ final class StackRoutes {
         new Read(
             "/stacks/{name}",
             (state, context) ->
-                StackViews.detail(
-                    context.health(state), stack(state, context), context.redaction())),
+                context.reader().view(context.health(state), stack(state, context))),
         new Command(
             POST,
             "/stacks/{name}",

@@ -2,6 +2,7 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.EventScope;
 import dev.skep.api.state.HistoryEntry;
@@ -11,11 +12,17 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Resolves the name of the stack, service or node to watch. */
+/** Resolves the name of the object to watch. */
 final class WatchTargets {
-  /** The kinds that can be watched, in order of precedence. */
-  private static final List<Kind> KINDS =
-      List.of(Kind.STACK, Kind.SERVICE, Kind.NODE, Kind.GITSOURCE, Kind.BACKUP, Kind.CERTIFICATE);
+  /** The kinds that a name without a kind can refer to, in order of precedence. */
+  private static final List<Kind> IMPLICIT_KINDS =
+      Stream.of(
+              Stream.of(Kind.STACK, Kind.SERVICE),
+              ManifestKind.all().filter(ManifestKind::hasHealth).map(ManifestKind::storedKind),
+              Stream.of(Kind.CERTIFICATE))
+          .flatMap(kinds -> kinds)
+          .distinct()
+          .toList();
 
   private WatchTargets() {}
 
@@ -29,8 +36,10 @@ final class WatchTargets {
    */
   static Predicate<EventScope> resolve(ClusterState state, String target) {
     Optional<Kind> explicit =
-        KINDS.stream().filter(kind -> target.startsWith(kind.displayName() + "/")).findFirst();
-    List<Kind> kinds = explicit.map(List::of).orElse(KINDS);
+        Stream.concat(IMPLICIT_KINDS.stream(), ManifestKind.all().map(ManifestKind::storedKind))
+            .filter(kind -> target.startsWith(kind.displayName() + "/"))
+            .findFirst();
+    List<Kind> kinds = explicit.map(List::of).orElse(IMPLICIT_KINDS);
     String ref = explicit.isPresent() ? target.substring(target.indexOf('/') + 1) : target;
     return candidates(state, kinds)
         .filter(candidate -> candidate.name().equals(ref))
@@ -84,13 +93,14 @@ final class WatchTargets {
     return switch (candidate.kind()) {
       case STACK -> stack(candidate.name());
       case SERVICE -> service(candidate.name());
-      case GITSOURCE, BACKUP, CERTIFICATE -> EventScope.standalone(candidate.id())::equals;
+
       // Hostnames are not unique, so the lookup selects the current node or rejects the name.
-      default ->
+      case NODE ->
           node(
               candidate.exists()
                   ? ObjectLookup.node(state, candidate.name()).id()
                   : candidate.id());
+      default -> scope -> scope.owner().equals(candidate.id());
     };
   }
 

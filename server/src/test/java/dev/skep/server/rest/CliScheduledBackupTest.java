@@ -112,6 +112,19 @@ class CliScheduledBackupTest {
   }
 
   @Test
+  void waitReportsTheConditionOfABackup() throws IOException {
+    CliFixture.CliResult degraded = cli.skep("wait", "backup", "nightly", "--timeout", "0s");
+    assertThat(degraded.code()).isEqualTo(3);
+    assertThat(degraded.err()).contains("backup nightly is Degraded (SecretNotFound)");
+
+    cli.write("pw.txt", "password");
+    cli.runOk("secret", "create", "pw", "pw.txt");
+    assertThat(apply(MANIFEST.replace("volumes: [\"*_data\"]", "")).code()).isZero();
+
+    assertThat(cli.runOk("wait", "backup", "nightly")).contains("backup nightly is Healthy");
+  }
+
+  @Test
   void exportedManifestAppliesWithoutAChange() throws IOException {
     ScheduledBackup before = backup();
     assertThat(apply(cli.runOk("get", "backup", "nightly", "-o", "yaml")).code()).isZero();

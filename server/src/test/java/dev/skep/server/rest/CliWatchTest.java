@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Network;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
@@ -224,6 +225,18 @@ class CliWatchTest {
     runUntil(state -> state.tasks().findAny().isPresent());
     markEnd("shop_web");
     assertThat(watch("shop --since 1h")).anyMatch(line -> line.contains("ScaledUp"));
+  }
+
+  @Test
+  void objectOfAnyManifestKindCanBeWatched() {
+    deploy("shop", "web:1");
+    Network network = manager.store().state().networkByName("shop_default").orElseThrow();
+    manager.commit(new Mutation.EmitEvent(Event.of("test", network, "NoSuitableNode", END)));
+
+    assertThat(watch("network/shop_default --after " + start))
+        .singleElement()
+        .asString()
+        .contains("network shop_default: NetworkAllocated");
   }
 
   @Test

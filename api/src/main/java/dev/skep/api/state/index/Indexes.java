@@ -63,29 +63,12 @@ public record Indexes(
    */
   public static @Nullable NameKey nameOf(Resource resource) {
     return switch (resource.kind()) {
-      case NETWORK,
-          SECRET,
-          CONFIG,
-          POLICY,
-          STACK,
-          REMOVED_STACK,
-          CLUSTER,
-          SET,
-          NOTIFICATION,
-          VOLUME,
-          TOKEN,
-          GITSOURCE,
-          BACKUP,
-          DECRYPTION_KEY,
-          INGRESS,
-          CERTIFICATE,
-          ACME_ACCOUNT ->
-          new NameKey(resource.kind(), resource.meta().name());
       case SERVICE ->
           ((Service) resource).isRemoving()
               ? null
               : new NameKey(Kind.SERVICE, resource.meta().name());
       case NODE, SERVICE_REVISION, TASK, BLOB -> null;
+      default -> new NameKey(resource.kind(), resource.meta().name());
     };
   }
 

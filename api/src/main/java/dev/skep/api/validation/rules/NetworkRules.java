@@ -3,10 +3,13 @@ package dev.skep.api.validation.rules;
 import dev.skep.api.model.Network;
 import dev.skep.api.validation.engine.OverlayOptions;
 import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Ipv4;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Validates a network spec or address pool on its own, without regard to other networks. */
 public final class NetworkRules {
@@ -49,7 +52,45 @@ public final class NetworkRules {
         violations.add("subnets[" + i + "]", Rule.SUBNET_TOO_SMALL, text, MAX_PREFIX_LENGTH);
       }
     }
+    List<Cidr> blocks =
+        spec.subnets().stream().flatMap(text -> Cidr.tryParse(text).stream()).toList();
+    checkGateways(violations, spec.gateways(), blocks);
+    checkRanges(violations, spec.ranges(), blocks);
     return violations.toList();
+  }
+
+  private static void checkGateways(
+      Violations violations, List<String> gateways, List<Cidr> blocks) {
+    Set<Cidr> seen = new HashSet<>();
+    for (int i = 0; i < gateways.size(); i++) {
+      String path = "gateways[" + i + "]";
+      Optional<Ipv4> gateway = Ipv4.tryParse(gateways.get(i));
+      Optional<Cidr> block =
+          gateway.flatMap(
+              address -> blocks.stream().filter(it -> it.contains(address)).findFirst());
+      if (block.isEmpty()) {
+        violations.add(path, Rule.GATEWAY_WITHOUT_SUBNET, gateways.get(i));
+      } else if (!seen.add(block.get())) {
+        violations.add(path, Rule.MULTIPLE_GATEWAYS, block.get());
+      } else if (List.of(block.get().first(), block.get().last()).contains(gateway.get())) {
+        violations.add(path, Rule.GATEWAY_RESERVED, gateways.get(i), block.get());
+      }
+    }
+  }
+
+  private static void checkRanges(Violations violations, List<String> ranges, List<Cidr> blocks) {
+    Set<Cidr> seen = new HashSet<>();
+    for (int i = 0; i < ranges.size(); i++) {
+      String path = "ranges[" + i + "]";
+      Optional<Cidr> block =
+          Cidr.tryParse(ranges.get(i))
+              .flatMap(range -> blocks.stream().filter(it -> it.contains(range)).findFirst());
+      if (block.isEmpty()) {
+        violations.add(path, Rule.RANGE_WITHOUT_SUBNET, ranges.get(i));
+      } else if (!seen.add(block.get())) {
+        violations.add(path, Rule.MULTIPLE_RANGES, block.get());
+      }
+    }
   }
 
   private static void checkOption(Violations violations, String name, String value) {

@@ -92,7 +92,8 @@ public final class ComposeValues {
     return amount + (unit == 0 ? "" : String.valueOf(units.charAt(unit)));
   }
 
-  static String duration(Duration duration) {
+  /** Formats a duration in manifest syntax, for example {@code 1m30s}. */
+  public static String duration(Duration duration) {
     if (duration.isZero()) {
       return "0s";
     }

@@ -7,7 +7,6 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.Map;
 
 /** Converts the spec of a Git source to the {@code spec} of its manifest. */
@@ -42,7 +41,7 @@ public final class GitSourceSpecs {
   }
 
   private static Tree duration(Duration duration) {
-    return Tree.of(duration.toString().substring("PT".length()).toLowerCase(Locale.ROOT));
+    return Tree.of(ComposeValues.duration(duration));
   }
 
   private static Tree ref(String ref) {

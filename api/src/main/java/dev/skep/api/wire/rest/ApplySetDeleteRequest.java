@@ -18,9 +18,7 @@ public record ApplySetDeleteRequest(List<Item> objects, boolean dryRun) {
   /**
    * A reference to an object to delete.
    *
-   * @param kind {@code stack}, {@code network}, {@code secret}, {@code config}, {@code policy},
-   *     {@code notification}, {@code gitsource}, {@code backup}, {@code ingress}, {@code node}, or
-   *     {@code cluster}
+   * @param kind the manifest kind in lowercase, for example {@code stack}
    * @param name the object's name; a node can also be specified by ID
    */
   public record Item(String kind, String name) {

@@ -22,9 +22,7 @@ public record ApplySetView(
   /**
    * An object that an apply set owns.
    *
-   * @param kind {@code stack}, {@code network}, {@code secret}, {@code config}, {@code policy},
-   *     {@code notification}, {@code gitsource}, {@code backup}, {@code ingress}, {@code node}, or
-   *     {@code cluster}
+   * @param kind the manifest kind in lowercase, for example {@code stack}
    * @param name the object's name, or its ID if it has been deleted
    * @param fields the owned fields of a node or the cluster; empty if the apply set owns the entire
    *     object

@@ -36,9 +36,7 @@ public record ChangeReport(
    *
    * @param action {@code created}, {@code updated}, {@code unchanged}, {@code removed}, or {@code
    *     kept} for an object that is no longer in the files but was not deleted
-   * @param kind {@code cluster}, {@code node}, {@code network}, {@code secret}, {@code config},
-   *     {@code policy}, {@code notification}, {@code gitsource}, {@code backup}, {@code ingress},
-   *     or {@code service}
+   * @param kind {@code service}, or a manifest kind other than {@code stack}, in lowercase
    * @param name the object's name
    * @param id the object's ID, or empty if it does not exist yet
    * @param stack the stack that the object belongs to, or empty if it has none or does not exist

@@ -1,6 +1,7 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
+import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +12,7 @@ import java.util.Map;
  * @param id the cluster ID
  * @param name the cluster name, which is always {@code default}
  * @param labels the cluster's labels
+ * @param spec the {@code spec} of the cluster's manifest
  * @param heartbeatPeriod the interval between agent heartbeats, for example {@code 1s}
  * @param missedHeartbeats the number of missed heartbeats after which a node is marked down
  * @param taskHistoryLimit the number of tasks retained per slot; a negative value retains all tasks
@@ -30,6 +32,7 @@ public record ClusterView(
     String id,
     String name,
     Map<String, String> labels,
+    Tree spec,
     String heartbeatPeriod,
     int missedHeartbeats,
     int taskHistoryLimit,

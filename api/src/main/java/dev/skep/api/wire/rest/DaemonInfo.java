@@ -67,7 +67,7 @@ public record DaemonInfo(
    * Raft timing settings.
    *
    * @param heartbeatInterval the interval between the leader's heartbeats, for example {@code
-   *     0.15s}
+   *     150ms}
    * @param electionTimeout how long followers wait without a heartbeat before they start an
    *     election
    */

@@ -2,6 +2,7 @@ package dev.skep.api.wire.rest;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.skep.api.value.Immutable;
+import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param options the driver options
  * @param subnets the user-specified subnets, or empty if the subnet is allocated automatically
  * @param labels the network's labels
+ * @param spec the {@code spec} of the network's manifest
  * @param stack the stack that the network belongs to, or empty if none
  * @param version the revision at which the spec was last written
  * @param createdAt the commit time of the network's creation
@@ -43,6 +45,7 @@ public record NetworkView(
     Map<String, String> options,
     List<String> subnets,
     Map<String, String> labels,
+    Tree spec,
     String stack,
     long version,
     Instant createdAt,

@@ -1,6 +1,7 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
+import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param address the source address of the node's session
  * @param manager the manager status, or null for a worker
  * @param labels the node labels, which placement constraints can match
+ * @param spec the {@code spec} of the node's manifest
  * @param host the host's resources and software versions
  * @param tasks the number of tasks that are assigned to the node and are not being shut down
  * @param version the revision at which the spec was last written
@@ -42,6 +44,7 @@ public record NodeView(
     String address,
     @Nullable ManagerStatus manager,
     Map<String, String> labels,
+    Tree spec,
     HostView host,
     int tasks,
     long version,

@@ -1,8 +1,10 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
+import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The API representation of a secret or config, without its content.
@@ -10,6 +12,8 @@ import java.util.Map;
  * @param id the object's ID
  * @param name the object's name
  * @param labels the object's labels
+ * @param spec the {@code spec} of a secret's manifest, which never includes the content; null for a
+ *     config, whose spec is in {@link Config}
  * @param stack the stack that the object belongs to, or empty if none
  * @param digest the keyed digest of the current content; within a cluster, equal content has the
  *     same digest
@@ -25,6 +29,7 @@ public record PayloadView(
     String id,
     String name,
     Map<String, String> labels,
+    @Nullable Tree spec,
     String stack,
     String digest,
     long sizeBytes,
@@ -66,8 +71,10 @@ public record PayloadView(
    *
    * @param config the config summary
    * @param content the content, encoded in base64 (RFC 4648)
+   * @param spec the {@code spec} of the config's manifest, or null if the client may not read the
+   *     content
    */
-  public record Config(PayloadView config, String content) {
+  public record Config(PayloadView config, String content, @Nullable Tree spec) {
     /** Returns a string representation that omits the content, which may be sensitive. */
     @Override
     public String toString() {

@@ -12,11 +12,7 @@ import java.util.Map;
  * @param id the policy ID
  * @param name the policy name
  * @param labels the policy's labels
- * @param message the message shown to users whose service violates the policy
- * @param enforce the enforcement mode: {@code refuse} or {@code warn}
- * @param appliesTo the labels that a service must have for the policy to apply; empty matches all
- *     services
- * @param schema the JSON Schema that services must satisfy
+ * @param spec the {@code spec} of the policy's manifest
  * @param violations the violations in existing services, at most {@link #MAX_VIOLATIONS}
  * @param version the revision of the last update
  * @param createdAt the commit time of the policy's creation
@@ -26,10 +22,7 @@ public record PolicyView(
     String id,
     String name,
     Map<String, String> labels,
-    String message,
-    String enforce,
-    Map<String, String> appliesTo,
-    Tree schema,
+    Tree spec,
     List<Violation> violations,
     long version,
     Instant createdAt,
@@ -39,7 +32,7 @@ public record PolicyView(
 
   public PolicyView {
     labels = WireDefaults.map(labels);
-    appliesTo = WireDefaults.map(appliesTo);
+
     violations = Immutable.list(violations);
   }
 

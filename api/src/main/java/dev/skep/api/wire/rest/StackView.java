@@ -1,8 +1,10 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
+import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The API representation of a stack.
@@ -27,9 +29,10 @@ public record StackView(
    * A stack together with its manifest.
    *
    * @param stack the stack summary
-   * @param manifest the most recently applied manifest
+   * @param manifest the most recently applied manifest, as YAML
+   * @param spec the same manifest as an object, or null if the client may not read it
    */
-  public record Detail(StackView stack, String manifest) {}
+  public record Detail(StackView stack, String manifest, @Nullable Tree spec) {}
 
   /**
    * A revision of a stack, which can be used as a rollback target.

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.git;
 
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.RecordMapper;
@@ -145,7 +146,7 @@ final class GitAddCommand extends ClientCommand {
   public Integer call() {
     GitSourceView.CreateRequest request =
         new GitSourceView.CreateRequest(
-            DocumentWriter.write("GitSource", Tree.of(name), Scalar.NULL_VALUE, spec()),
+            DocumentWriter.write(ManifestKind.GITSOURCE, Tree.of(name), Scalar.NULL_VALUE, spec()),
             read("--token-file", tokenFile),
             read("--ssh-key", sshKey),
             webhook);

@@ -7,6 +7,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ConnectionOptions;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.list.KindArgument;
 import dev.skep.cli.command.list.Listing;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,6 +20,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
@@ -154,6 +156,9 @@ public final class Completer {
       return Arrays.stream(constants)
           .map(constant -> constant.toString().toLowerCase(Locale.ROOT).replace('_', '-'));
     }
+    if (argument.completionCandidates() instanceof KindArgument kinds) {
+      return StreamSupport.stream(kinds.spliterator(), false);
+    }
     String label = argument.paramLabel();
     if (label.matches("[a-z|-]+")) {
       return Arrays.stream(label.split("\\|"));
@@ -163,7 +168,6 @@ public final class Completer {
 
   private Stream<String> values(String label, ArgSpec argument) {
     return switch (label) {
-      case "KIND" -> Listing.kindNames().stream();
       case "NAME" -> names(kindOfName(argument));
       case "NODE", "SERVICE", "STACK", "NETWORK", "SECRET", "CONFIG", "VOLUME", "BACKUP" ->
           names(label.toLowerCase(Locale.ROOT));

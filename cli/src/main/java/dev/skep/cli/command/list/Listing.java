@@ -1,6 +1,8 @@
 package dev.skep.cli.command.list;
 
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
@@ -287,28 +289,47 @@ public record Listing<T extends Record>(
     return new Listing<>(kind, type, UnaryOperator.identity(), table, fields, name, id);
   }
 
-  /** The object kinds that can appear in manifests, in dependency order. */
-  public static final List<Listing<?>> MANIFEST_KINDS =
-      List.of(
-          CLUSTERS,
-          NODES,
-          NETWORKS,
-          SECRETS,
-          CONFIGS,
-          POLICIES,
-          NOTIFICATIONS,
-          GIT_SOURCES,
-          BACKUPS,
-          INGRESS,
-          STACKS);
+  /** Returns the listing of a manifest kind. */
+  public static Listing<?> of(ManifestKind kind) {
+    return switch (kind) {
+      case CLUSTER -> CLUSTERS;
+      case NODE -> NODES;
+      case NETWORK -> NETWORKS;
+      case SECRET -> SECRETS;
+      case CONFIG -> CONFIGS;
+      case POLICY -> POLICIES;
+      case NOTIFICATION -> NOTIFICATIONS;
+      case GITSOURCE -> GIT_SOURCES;
+      case BACKUP -> BACKUPS;
+      case INGRESS -> INGRESS;
+      case STACK -> STACKS;
+    };
+  }
 
-  /** All object kinds that commands accept as an argument. */
-  private static final List<Listing<?>> ALL =
-      Stream.concat(MANIFEST_KINDS.stream(), Stream.of(SETS, SERVICES, TASKS, ROUTES)).toList();
+  /** Returns the listings of all kinds that commands accept as an argument. */
+  static Stream<Listing<?>> all() {
+    return Stream.concat(
+        ManifestKind.all().map(Listing::of), Stream.of(SETS, SERVICES, TASKS, ROUTES));
+  }
 
-  /** Returns the singular names of all object kinds that commands accept as an argument. */
-  public static List<String> kindNames() {
-    return ALL.stream().map(Listing::kind).toList();
+  /** Returns the manifest kind of the listed objects, or empty if they have no manifest. */
+  public Optional<ManifestKind> manifestKind() {
+    return ManifestKind.byDisplayName(kind).filter(found -> of(found).equals(this));
+  }
+
+  /** Returns whether the view of each object has a {@code health} condition. */
+  public boolean hasHealth() {
+    return equals(SERVICES) || manifestKind().filter(ManifestKind::hasHealth).isPresent();
+  }
+
+  /** Returns the part of the response for one object that has the same form as a list item. */
+  public Tree summary(Tree detail) {
+    return detail.at(kind) instanceof Mapping summary ? summary : detail;
+  }
+
+  /** Returns the name of the object that a list item describes. */
+  public String nameOf(Tree item) {
+    return name.apply(RecordMapper.read(item, type));
   }
 
   /**
@@ -322,14 +343,14 @@ public record Listing<T extends Record>(
 
   /** Returns the listing for a singular or plural kind name. */
   public static Optional<Listing<?>> findByName(String kindName) {
-    return ALL.stream()
+    return all()
         .filter(listing -> listing.kind.equals(kindName) || listing.path().equals("/" + kindName))
         .findFirst();
   }
 
   /** Returns whether a cluster has only one object of this kind, so that it needs no name. */
   public boolean isSingleton() {
-    return equals(CLUSTERS) || equals(INGRESS);
+    return manifestKind().filter(ManifestKind::isSingleton).isPresent();
   }
 
   /** Returns the API path of one object. The name is ignored for a singleton. */

@@ -3,15 +3,15 @@ package dev.skep.server.leader.git;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.gitsync.StatusAdmission;
 import dev.skep.api.Id;
-import dev.skep.api.intent.ObjectName;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.intent.SyncAttempt;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Resource;
-import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.compose.ManifestSpecs;
 import dev.skep.controllers.gitsync.SyncPlanner;
 import dev.skep.controllers.gitsync.SyncPlanner.Step;
 import dev.skep.server.cluster.store.AdmissionFunction;
@@ -70,15 +70,10 @@ public final class GitSyncTask implements LeaderTask<Id> {
     return new SourceActivity(source, context);
   }
 
-  /** Status reports keep an object's version, so they are not considered. */
   private static boolean mayBeDrift(Change change) {
     return switch (change) {
-      case Change.Updated(GitSource before, GitSource after) -> !before.spec().equals(after.spec());
-      case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
-          !before.spec().equals(after.spec())
-              || !before.meta().labels().equals(after.meta().labels());
       case Change.Updated(Resource before, Resource after) ->
-          isManaged(after) && before.meta().version() != after.meta().version();
+          ManifestSpecs.mayDiffer(before, after);
       case Change.Created(Resource after) -> isManaged(after);
       case Change.Deleted(Resource before) -> isManaged(before);
       default -> false;
@@ -86,7 +81,7 @@ public final class GitSyncTask implements LeaderTask<Id> {
   }
 
   private static boolean isManaged(Resource resource) {
-    return resource.kind() == Kind.SERVICE || ObjectName.KINDS.contains(resource.kind());
+    return ManifestKind.declaring(resource.kind()).isPresent();
   }
 
   private final class SourceActivity implements Activity {

@@ -45,12 +45,8 @@ public record SecretDecryptor(ClusterState state, Function<SealedValue, String> 
         && encrypted(objects, objects.secrets(), DesiredStack::secrets).findAny().isEmpty()) {
       return manifests;
     }
-    List<DesiredStack> stacks =
-        objects.stacks().stream()
-            .map(stack -> stack.withSecrets(decryptAll(stack.name(), stack.secrets())))
-            .toList();
     return new ReadResult.Accepted(
-        objects.withSecrets(decryptAll("", objects.secrets())).withStacks(stacks),
+        objects.mapSecrets(this::decryptSecret),
         manifests.services(),
         manifests.definitions(),
         Stream.concat(manifests.problems().stream(), warnings.stream())
@@ -84,16 +80,14 @@ public record SecretDecryptor(ClusterState state, Function<SealedValue, String> 
             .formatted(config.name()));
   }
 
-  private List<DesiredPayload> decryptAll(String stack, List<DesiredPayload> secrets) {
-    List<DesiredPayload> decrypted = new ArrayList<>();
-    for (DesiredPayload secret : secrets) {
-      RejectedException.attributeTo(
-          Kind.SECRET, secret.name(), () -> decrypted.add(decryptSecret(stack, secret)));
-    }
-    return decrypted;
+  private DesiredPayload decryptSecret(String stack, DesiredPayload secret) {
+    List<DesiredPayload> result = new ArrayList<>();
+    RejectedException.attributeTo(
+        Kind.SECRET, secret.name(), () -> result.add(decryptContent(stack, secret)));
+    return result.getFirst();
   }
 
-  private DesiredPayload decryptSecret(String stack, DesiredPayload secret) {
+  private DesiredPayload decryptContent(String stack, DesiredPayload secret) {
     Optional<EncryptedFormat> format = formatOf(secret);
     if (format.isEmpty()) {
       return secret;

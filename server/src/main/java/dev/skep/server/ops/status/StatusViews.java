@@ -1,5 +1,6 @@
 package dev.skep.server.ops.status;
 
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
@@ -28,9 +29,20 @@ import java.util.stream.Stream;
 
 /** Builds the API view of the cluster's status. */
 public final class StatusViews {
+  /** The manifest kinds that have a condition, except nodes and stacks. */
+  private static final List<Kind> OTHER_KINDS =
+      ManifestKind.all()
+          .filter(
+              kind -> kind.hasHealth() && kind != ManifestKind.NODE && kind != ManifestKind.STACK)
+          .map(ManifestKind::storedKind)
+          .toList();
+
   /** The kinds of problems, ordered so that causes come before their effects. */
   private static final List<String> KINDS =
-      List.of("cluster", "node", "certificate", "disk", "service", "route", "gitsource", "backup");
+      Stream.concat(
+              Stream.of("cluster", "node", "certificate", "disk", "service", "route"),
+              OTHER_KINDS.stream().map(Kind::displayName))
+          .toList();
 
   private static final Comparator<Problem> WORST_FIRST =
       Comparator.comparing(Problem::health, HealthView.WORST_FIRST)
@@ -73,8 +85,10 @@ public final class StatusViews {
                 nodes,
                 checks.problems(),
                 RotationProblems.of(state),
-                state.gitSources().map(source -> entry(source, health.of(source))).toList(),
-                state.backups().map(backup -> entry(backup, health.of(backup))).toList(),
+                OTHER_KINDS.stream()
+                    .flatMap(state::resources)
+                    .map(object -> entry(object, health.ofObject(object)))
+                    .toList(),
                 services,
                 routeProblems(routes))
             .flatMap(List::stream)

@@ -6,7 +6,7 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
-import dev.skep.api.wire.compose.BackupSpecs;
+import dev.skep.api.wire.compose.ManifestSpecs;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.controllers.health.ClusterHealth;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class BackupViews {
         backup.id().toString(),
         backup.meta().name(),
         backup.meta().labels(),
-        BackupSpecs.toTree(backup.spec()),
+        ManifestSpecs.of(backup),
         health.of(backup),
         JobViews.nextRun(backup.spec().job(), backup.history()),
         backup.lastSuccess(),

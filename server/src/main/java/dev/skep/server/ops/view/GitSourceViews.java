@@ -2,15 +2,17 @@ package dev.skep.server.ops.view;
 
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.gitsync.GitSourceAdmission;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.DecryptionKey;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
-import dev.skep.api.wire.compose.GitSourceSpecs;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.compose.ManifestSpecs;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.DecryptionKeyView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.controllers.health.ClusterHealth;
-import java.util.List;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
@@ -28,7 +30,7 @@ public final class GitSourceViews {
         source.id().toString(),
         source.meta().name(),
         source.meta().labels(),
-        GitSourceSpecs.toTree(source.spec()),
+        ManifestSpecs.of(source),
         health.of(source),
         source.generation(),
         Math.max(
@@ -77,8 +79,7 @@ public final class GitSourceViews {
         plan.dryRun(),
         plan.changes().stream()
             .map(change ->
-                redaction.access().manages(change.stack())
-                        || !List.of("service", "notification").contains(change.kind())
+                redaction.access().manages(change.stack()) || !isConfidential(change.kind())
                     ? change
                     : new ChangeReport.ObjectChange(
                         change.action(),
@@ -91,6 +92,13 @@ public final class GitSourceViews {
             .toList(),
         plan.warnings(),
         plan.tasks());
+  }
+
+  private static boolean isConfidential(String kind) {
+    return Arrays.stream(Kind.values())
+        .filter(stored -> stored.displayName().equals(kind))
+        .flatMap(stored -> ManifestKind.declaring(stored).stream())
+        .anyMatch(ManifestKind::isConfidential);
   }
 
   private static ChangeReport.FieldChange hide(ChangeReport.FieldChange field) {

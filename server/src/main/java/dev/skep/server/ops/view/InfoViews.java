@@ -6,6 +6,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.api.wire.rest.ClusterVersionView;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.server.cluster.membership.NodeInfo;
@@ -17,8 +18,8 @@ import java.util.Optional;
 public final class InfoViews {
   private static final DaemonInfo.Raft RAFT =
       new DaemonInfo.Raft(
-          ObjectViews.formatDuration(RaftSettings.HEARTBEAT_INTERVAL),
-          ObjectViews.formatDuration(RaftSettings.ELECTION_TIMEOUT));
+          ComposeValues.duration(RaftSettings.HEARTBEAT_INTERVAL),
+          ComposeValues.duration(RaftSettings.ELECTION_TIMEOUT));
 
   private InfoViews() {}
 

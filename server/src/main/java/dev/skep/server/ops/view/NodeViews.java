@@ -6,6 +6,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.pki.ClusterRoots;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.ManagerAlarm;
+import dev.skep.api.wire.compose.ManifestSpecs;
 import dev.skep.api.wire.rest.HostView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.controllers.health.ClusterHealth;
@@ -73,6 +74,7 @@ public final class NodeViews {
         node.status().address(),
         manager(state, node, alarms),
         node.meta().labels(),
+        ManifestSpecs.of(node),
         host(node.description()),
         state.reservations(node.id()).activeTasks(),
         node.meta().version(),

@@ -17,8 +17,10 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.api.wire.compose.IngressSpecs;
-import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.compose.ManifestSpecs;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.IngressView;
@@ -29,11 +31,11 @@ import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.server.cluster.store.ClusterAccess;
-import java.time.Duration;
+import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -109,6 +111,7 @@ public final class ObjectViews {
         spec.options(),
         spec.subnets(),
         network.meta().labels(),
+        ManifestSpecs.of(network),
         stackOf(network),
         network.meta().version(),
         network.meta().createdAt(),
@@ -138,6 +141,7 @@ public final class ObjectViews {
         payload.id().toString(),
         payload.meta().name(),
         payload.meta().labels(),
+        payload instanceof Config ? null : ManifestSpecs.of(payload),
         stackOf(payload),
         current.digest(),
         current.sizeBytes(),
@@ -151,7 +155,23 @@ public final class ObjectViews {
   /** Returns the view of a config, including its content. */
   public static PayloadView.Config of(Config config, ClusterAccess cluster) {
     byte[] content = cluster.decrypt(config.versions().getLast()).toArray();
-    return new PayloadView.Config(of(config), Base64.getEncoder().encodeToString(content));
+    String base64 = Base64.getEncoder().encodeToString(content);
+    // Invalid UTF-8 is decoded to U+FFFD, which is not a plain character.
+    String text = new String(content, StandardCharsets.UTF_8);
+    Map<String, Tree> spec = new LinkedHashMap<>(ManifestSpecs.of(config).fields());
+    if (text.chars().allMatch(ObjectViews::isPlain)) {
+      spec.put("content", Tree.of(text));
+    } else {
+      spec.put("base64", Tree.of(base64));
+    }
+    return new PayloadView.Config(of(config), base64, Tree.of(spec));
+  }
+
+  private static boolean isPlain(int character) {
+    return character == '\t'
+        || character == '\n'
+        || (character >= ' ' && character <= '~')
+        || (character >= '\u00A0' && character <= '\uD7FF');
   }
 
   /** Returns the view of the Ingress, or of the default settings if the cluster has none. */
@@ -166,19 +186,12 @@ public final class ObjectViews {
 
   /** Returns the view of a notification, including its delivery status. */
   public static NotificationView of(Notification notification, Redaction redaction) {
-    Notification.Spec spec = redaction.of(notification.spec());
+
     return new NotificationView(
         notification.id().toString(),
         notification.meta().name(),
         notification.meta().labels(),
-        spec.url(),
-        spec.kinds().stream().map(Kind::displayName).toList(),
-        spec.names(),
-        spec.reasons(),
-        JsonReader.read(spec.body()),
-        spec.headers(),
-        spec.signingKey(),
-        spec.ca(),
+        ManifestSpecs.of(notification.withSpec(redaction.of(notification.spec()))),
         notification.problem(),
         notification.meta().version(),
         notification.meta().createdAt(),
@@ -191,10 +204,7 @@ public final class ObjectViews {
         policy.id().toString(),
         policy.meta().name(),
         policy.meta().labels(),
-        policy.message(),
-        policy.enforce().wireName(),
-        policy.appliesTo(),
-        JsonReader.read(policy.schema()),
+        ManifestSpecs.of(policy),
         PolicyReview.of(state, policy, schemas).stream()
             .limit(PolicyView.MAX_VIOLATIONS)
             .map(violation ->
@@ -212,7 +222,8 @@ public final class ObjectViews {
         cluster.id().toString(),
         cluster.meta().name(),
         cluster.meta().labels(),
-        formatDuration(spec.heartbeatPeriod()),
+        ManifestSpecs.of(cluster),
+        ComposeValues.duration(spec.heartbeatPeriod()),
         spec.missedHeartbeats(),
         spec.taskHistoryLimit(),
         spec.addressPools(),
@@ -221,16 +232,11 @@ public final class ObjectViews {
         spec.encryptNetworks(),
         spec.autoRebalance(),
         cluster.unlockKey() != null,
-        formatDuration(spec.certificateExpiry()),
+        ComposeValues.duration(spec.certificateExpiry()),
         cluster.trust().rotation() != null,
         cluster.meta().version(),
         cluster.meta().createdAt(),
         cluster.meta().updatedAt());
-  }
-
-  /** Formats a duration in manifest syntax, for example {@code 1m30s}. */
-  public static String formatDuration(Duration duration) {
-    return duration.toString().substring("PT".length()).toLowerCase(Locale.ROOT);
   }
 
   public static ApplySetView of(ClusterState state, ApplySet set) {

@@ -1,19 +1,25 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.api.Bytes;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
-import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.manifests.StoredManifest;
 import dev.skep.manifests.yaml.YamlWriter;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -51,13 +57,43 @@ public final class StackViews {
         .toList();
   }
 
-  /** Returns a stack with its manifest, in which any value can come from a variable. */
-  public static StackView.Detail detail(ClusterHealth health, Stack stack, Redaction redaction) {
-    String manifest =
-        redaction.access().manages(stack.meta().name())
-            ? YamlWriter.write(JsonReader.read(stack.manifest()))
-            : "# Only administrators and the deployers of this stack can read its manifest.\n";
-    return new StackView.Detail(of(health, stack), manifest);
+  /**
+   * Returns a stack with its manifest, in which any value can come from a variable.
+   *
+   * @param decrypt returns the content of a config version
+   */
+  public static StackView.Detail detail(
+      ClusterHealth health,
+      Stack stack,
+      Redaction redaction,
+      Function<PayloadVersion, Bytes> decrypt) {
+    if (!redaction.access().manages(stack.meta().name())) {
+      String note =
+          "# Only administrators and the deployers of this stack can read its manifest.\n";
+      return new StackView.Detail(of(health, stack), note, null);
+    }
+    Tree spec =
+        StoredManifest.read(
+            stack,
+            name ->
+                appliedVersion(health.state(), stack, name)
+                    .map(version ->
+                        new String(decrypt.apply(version).toArray(), StandardCharsets.UTF_8)));
+    return new StackView.Detail(of(health, stack), YamlWriter.write(spec), spec);
+  }
+
+  /** Returns the version of one of a stack's own configs that the stack's last apply declared. */
+  private static Optional<PayloadVersion> appliedVersion(
+      ClusterState state, Stack stack, String config) {
+    return stack.current().stream()
+        .flatMap(revision -> revision.configs().stream())
+        .filter(entry -> entry.name().equals(config))
+        .findFirst()
+        .flatMap(entry ->
+            state
+                .config(entry.object())
+                .filter(stack::owns)
+                .flatMap(it -> it.version(entry.digest())));
   }
 
   /** Returns a stack's revision history, oldest first. */

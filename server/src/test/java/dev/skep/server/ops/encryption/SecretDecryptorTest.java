@@ -13,6 +13,8 @@ import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.intent.ManifestKind;
+import dev.skep.api.intent.StandalonePayload;
 import dev.skep.api.model.DecryptionKey;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.state.ClusterState;
@@ -60,8 +62,7 @@ class SecretDecryptorTest {
   @Test
   void standaloneSecretNeedsAKeyForAllStacks() throws Exception {
     addKey(KEY, "shop");
-    DesiredObjects objects =
-        DesiredObjects.of().withSecrets(payloads(encrypt(PASSWORD, KEY, other)));
+    DesiredObjects objects = standalone(ManifestKind.SECRET, encrypt(PASSWORD, KEY, other));
     assertRejected(objects, "--stack '*'");
 
     addKey(other, "*");
@@ -78,7 +79,7 @@ class SecretDecryptorTest {
   @Test
   void warnsAboutAnEncryptedConfigAndKeepsIt() throws Exception {
     addKey(KEY, "*");
-    DesiredObjects objects = DesiredObjects.of().withConfigs(payloads(encrypt(PASSWORD, KEY)));
+    DesiredObjects objects = standalone(ManifestKind.CONFIG, encrypt(PASSWORD, KEY));
 
     ReadResult.Accepted result = decrypt(manifests(objects));
 
@@ -123,6 +124,10 @@ class SecretDecryptorTest {
 
   private static List<DesiredPayload> payloads(byte[] content) {
     return List.of(new DesiredPayload("db", Map.of("team", "a"), false, Bytes.of(content)));
+  }
+
+  private static DesiredObjects standalone(ManifestKind kind, byte[] content) {
+    return DesiredObjects.of(new StandalonePayload(kind, payloads(content).getFirst(), ""));
   }
 
   private static DesiredObjects stack(String name, byte[] secret) {

@@ -1,0 +1,20 @@
+package dev.skep.api.intent;
+
+/** An object as declared by one manifest. */
+public sealed interface DesiredObject
+    permits DesiredCluster,
+        DesiredNode,
+        DesiredNetwork,
+        StandalonePayload,
+        DesiredPolicy,
+        DesiredNotification,
+        DesiredGitSource,
+        DesiredBackup,
+        DesiredIngress,
+        DesiredStack {
+  /** Returns the kind of the manifest. */
+  ManifestKind kind();
+
+  /** Returns the name in the manifest. */
+  String name();
+}

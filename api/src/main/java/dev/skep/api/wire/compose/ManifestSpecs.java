@@ -1,0 +1,125 @@
+package dev.skep.api.wire.compose;
+
+import dev.skep.api.intent.ManifestKind;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.Ingress;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Notification;
+import dev.skep.api.model.Payload;
+import dev.skep.api.model.Policy;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import java.util.Locale;
+
+/**
+ * Converts stored objects to the {@code spec} of their manifests. Views, exports and diffs all use
+ * these specs. Applying an object's spec must leave the object unchanged.
+ *
+ * <p>Nothing is redacted here. The content of secrets and configs is never included, because it is
+ * stored separately.
+ */
+public final class ManifestSpecs {
+  private ManifestSpecs() {}
+
+  /**
+   * Returns the {@code spec} of an object's manifest.
+   *
+   * @throws IllegalArgumentException if the object's kind is not a manifest kind
+   */
+  public static Tree of(Resource object) {
+    ManifestKind kind =
+        ManifestKind.declaring(object.kind())
+            .filter(found -> found.storedKind() == object.kind())
+            .orElseThrow(
+                () -> new IllegalArgumentException(object.kind() + " is not a manifest kind"));
+    return switch (kind) {
+      case CLUSTER -> cluster(((Cluster) object).spec());
+      case NODE -> node((Node) object);
+      case NETWORK -> RecordMapper.writeSparse(((Network) object).spec());
+      case SECRET, CONFIG -> payload((Payload) object);
+      case POLICY -> policy((Policy) object);
+      case NOTIFICATION -> notification(((Notification) object).spec());
+      case GITSOURCE -> GitSourceSpecs.toTree(((GitSource) object).spec());
+      case BACKUP -> BackupSpecs.toTree(((ScheduledBackup) object).spec());
+      case INGRESS -> IngressSpecs.toTree(((Ingress) object).spec());
+      case STACK -> JsonReader.read(((Stack) object).manifest());
+    };
+  }
+
+  /**
+   * Returns whether an update may have changed something that a manifest declares, and not only the
+   * object's status.
+   */
+  public static boolean mayDiffer(Resource before, Resource after) {
+    if (before.meta().version() == after.meta().version()
+        || ManifestKind.declaring(after.kind()).isEmpty()) {
+      return false;
+    }
+    return switch (after) {
+      // Their specs refer to service revisions and content, which are separate resources.
+      case Service _, Stack _, Payload _ -> true;
+      default ->
+          !before.meta().labels().equals(after.meta().labels())
+              || !JsonWriter.compact(of(before)).equals(JsonWriter.compact(of(after)));
+    };
+  }
+
+  private static Tree cluster(Cluster.Spec spec) {
+    return new JsonObjectBuilder()
+        .put("heartbeatPeriod", Tree.of(ComposeValues.duration(spec.heartbeatPeriod())))
+        .put("missedHeartbeats", Tree.of(spec.missedHeartbeats()))
+        .put("taskHistoryLimit", Tree.of(spec.taskHistoryLimit()))
+        .put("addressPools", Tree.ofStrings(spec.addressPools()))
+        .put("subnetSize", Tree.of(spec.subnetSize()))
+        .put("certificateExpiry", Tree.of(ComposeValues.duration(spec.certificateExpiry())))
+        .put("encryptNetworks", Tree.of(spec.encryptNetworks()))
+        .put("autoRebalance", Tree.of(spec.autoRebalance()))
+        .build();
+  }
+
+  private static Tree node(Node node) {
+    return new JsonObjectBuilder()
+        .put("availability", Tree.of(node.availability().name().toLowerCase(Locale.ROOT)))
+        .put("role", Tree.of(node.role().name().toLowerCase(Locale.ROOT)))
+        .build();
+  }
+
+  private static Tree payload(Payload payload) {
+    return new JsonObjectBuilder()
+        .putIfNotEmpty("templateDriver", Tree.of(payload.templateDriver()))
+        .build();
+  }
+
+  private static Tree policy(Policy policy) {
+    return new JsonObjectBuilder()
+        .put("message", Tree.of(policy.message()))
+        .put("enforce", Tree.of(policy.enforce().wireName()))
+        .putIfNotEmpty("appliesTo", Tree.ofStringMap(policy.appliesTo()))
+        .put("schema", JsonReader.read(policy.schema()))
+        .build();
+  }
+
+  private static Tree notification(Notification.Spec spec) {
+    return new JsonObjectBuilder()
+        .put("url", Tree.of(spec.url()))
+        .putIfNotEmpty(
+            "kinds", Tree.ofStrings(spec.kinds().stream().map(Kind::displayName).toList()))
+        .putIfNotEmpty("names", Tree.ofStrings(spec.names()))
+        .putIfNotEmpty("reasons", Tree.ofStrings(spec.reasons()))
+        .putIfNotEmpty("headers", Tree.ofStringMap(spec.headers()))
+        .putIfNotEmpty("signingKey", Tree.of(spec.signingKey()))
+        .putIfNotEmpty("ca", Tree.of(spec.ca()))
+        .put("body", JsonReader.read(spec.body()))
+        .build();
+  }
+}

@@ -1,0 +1,208 @@
+# The fixture of ManifestRoundTripTest. The documents of each kind must together set every property of its schema.
+# Use values other than the defaults, in the form in which they are exported. The test replaces @CA@ with a certificate.
+apiVersion: skep.dev/v1
+kind: Cluster
+metadata: {name: default, labels: {site: north}}
+spec:
+  heartbeatPeriod: 1s500ms
+  missedHeartbeats: 4
+  taskHistoryLimit: 0
+  addressPools: [10.0.0.0/8]
+  subnetSize: 24
+  certificateExpiry: 720h
+  encryptNetworks: true
+  autoRebalance: true
+---
+apiVersion: skep.dev/v1
+kind: Node
+metadata: {name: node-2, labels: {rack: "07", spare: ""}}
+spec: {availability: pause, role: worker}
+---
+apiVersion: skep.dev/v1
+kind: Network
+metadata: {name: shared, labels: {team: a}}
+spec:
+  driver: overlay
+  attachable: true
+  internal: true
+  ipv6: false
+  options: {encrypted: "", com.docker.network.driver.mtu: "1400"}
+  subnets: [10.9.0.0/16]
+  gateways: [10.9.0.254]
+  ranges: [10.9.4.0/24]
+---
+apiVersion: skep.dev/v1
+kind: Secret
+metadata: {name: from-file, labels: {team: a}}
+spec: {file: ./content.txt, templateDriver: golang}
+---
+apiVersion: skep.dev/v1
+kind: Secret
+metadata: {name: from-variable}
+spec: {environment: HERE}
+---
+apiVersion: skep.dev/v1
+kind: Secret
+metadata: {name: text}
+spec: {content: hunter2}
+---
+apiVersion: skep.dev/v1
+kind: Secret
+metadata: {name: binary}
+spec: {base64: AAEC/w==}
+---
+apiVersion: skep.dev/v1
+kind: Config
+metadata: {name: from-file, labels: {team: a}}
+spec: {file: ./content.txt}
+---
+apiVersion: skep.dev/v1
+kind: Config
+metadata: {name: from-variable}
+spec: {environment: HERE}
+---
+apiVersion: skep.dev/v1
+kind: Config
+metadata: {name: text}
+spec: {content: "  slot {{.Task.Slot}} costs $5 \n\n---\n\tgrüß\n\n", templateDriver: golang}
+---
+apiVersion: skep.dev/v1
+kind: Config
+metadata: {name: binary}
+spec: {base64: AAEC/w==}
+---
+apiVersion: skep.dev/v1
+kind: Policy
+metadata: {name: limits, labels: {team: a}}
+spec:
+  message: "Use at most half a CPU:\nset deploy.resources.limits.cpus"
+  enforce: warn
+  appliesTo: {tier: prod}
+  schema:
+    properties:
+      user: {enum: ["1000", null]}
+      deploy: {properties: {resources: {properties: {limits: {properties: {cpus: {maximum: 0.5}}}}}}}
+---
+apiVersion: skep.dev/v1
+kind: Notification
+metadata: {name: chat, labels: {team: a}}
+spec:
+  url: https://127.0.0.1:1/{{secret:text}}
+  kinds: [gitsource, service]
+  names: ["shop_*"]
+  reasons: ["Update*"]
+  headers: {Authorization: "Bearer {{secret:text}}"}
+  signingKey: binary
+  ca: "@CA@"
+  body: {text: "{{name}}: {{message}}", priority: 2, silent: true, tags: []}
+---
+apiVersion: skep.dev/v1
+kind: GitSource
+metadata: {name: over-https, labels: {team: a}}
+spec:
+  url: https://127.0.0.1:1/shop.git
+  ref: {branch: "1.0"}
+  path: deploy/prod
+  interval: 1m30s
+  timeout: 10m
+  prune: true
+  suspend: true
+  selfHeal: true
+  set: production
+  variables: {TAG: "1.10", EMPTY: ""}
+  profiles: [debug]
+  resolveImage: never
+  role: deployer
+  stacks: ["blog*"]
+  grants: [bind-mounts]
+  domains: ["*.example.com"]
+  credentials: {username: bot, token: text, ca: "@CA@"}
+  allowedSigners: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA ops]
+  webhookSecret: binary
+---
+apiVersion: skep.dev/v1
+kind: GitSource
+metadata: {name: over-ssh}
+spec:
+  url: ssh://git@127.0.0.1:1/shop.git
+  ref: {tag: v1}
+  credentials: {sshKey: text, knownHosts: "127.0.0.1 ssh-ed25519 AAAA"}
+---
+apiVersion: skep.dev/v1
+kind: GitSource
+metadata: {name: pinned}
+spec:
+  url: https://127.0.0.1:1/shop.git
+  ref: {commit: "1234567890123456789012345678901234567890"}
+---
+apiVersion: skep.dev/v1
+kind: Backup
+metadata: {name: to-s3, labels: {team: a}}
+spec:
+  schedule: 30 2 29 2 *
+  timezone: Europe/Berlin
+  suspend: true
+  repository:
+    url: s3:https://127.0.0.1:1/bucket
+    secrets: {password: text, accessKeyId: from-file, secretAccessKey: binary}
+    region: eu-1
+    ca: "@CA@"
+  volumes: ["*_data"]
+  exclude: ["*.tmp"]
+  cluster: {recipients: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]}
+  retention: {last: 1, hourly: 2, daily: 3, weekly: 4, monthly: 5, yearly: 6}
+  timeout: 1h30m
+  image: restic/restic:0.17.0
+---
+apiVersion: skep.dev/v1
+kind: Backup
+metadata: {name: to-sftp}
+spec:
+  repository:
+    url: sftp:backup@127.0.0.1:/srv/restic
+    secrets: {password: text, sshKey: binary}
+    knownHosts: "127.0.0.1 ssh-ed25519 AAAA"
+  volumes: ["*_data"]
+---
+apiVersion: skep.dev/v1
+kind: Ingress
+metadata: {name: default, labels: {team: a}}
+spec:
+  image: haproxy:3.0
+  placement: {constraints: [node.role == manager]}
+  httpPort: 8080
+  httpsPort: 8443
+  trustedProxies: [192.0.2.0/24]
+  accessLog: true
+  acme: {directory: "https://127.0.0.1:1/directory", email: ops@example.com, ca: "@CA@", selfCheck: false}
+---
+apiVersion: skep.dev/v1
+kind: Stack
+metadata: {name: shop}
+spec:
+  services:
+    web:
+      image: web:1
+      environment: {PRICE: 5$$, PLACE: "${HERE}"}
+      ports: ["8000:80"]
+      networks: [default, shared]
+      secrets: [key, token, text]
+      configs: [motd, renamed, place, page, {source: text, target: /template}]
+  networks:
+    shared: {external: true}
+  secrets:
+    key: {file: ./content.txt}
+    token: {environment: HERE}
+    text: {external: true}
+  configs:
+    motd: {content: "costs $$5, $${HERE} is ${HERE}\n"}
+    renamed: {name: banner, content: welcome}
+    place: {environment: HERE}
+    page: {file: ./content.txt}
+    text: {external: true}
+    unused: {content: unused}
+---
+apiVersion: skep.dev/v1
+kind: Stack
+metadata: {name: wiki}
+file: [wiki.yml]
