@@ -36,15 +36,15 @@ public class CombinedFeaturesIT {
       name: mix
       services:
         everywhere:
-          image: ${IMAGE}
+          image: IMAGE
           deploy: {mode: global}
         spread:
-          image: ${IMAGE}
+          image: IMAGE
           deploy:
             replicas: 3
             update_config: {parallelism: 2, monitor: 1s}
         busy:
-          image: ${IMAGE}
+          image: IMAGE
           entrypoint: [sh, -c, "while :; do :; done"]
           stop_signal: SIGKILL
           deploy:
@@ -53,7 +53,7 @@ public class CombinedFeaturesIT {
             autoscale: {min: 1, max: 2, cpu: 20%}
       jobs:
         tick:
-          image: ${IMAGE}
+          image: IMAGE
           entrypoint: [cat, /version]
           triggers: {schedule: "* * * * *"}
       """;
@@ -90,10 +90,10 @@ public class CombinedFeaturesIT {
     String image = skep(host(1), engine, "image", "push", "mix:1").orThrow().stdout().strip();
     assertThat(image).matches(PushedImage::matches);
 
-    Path stack = Files.writeString(files.resolve("stack.yml"), STACK);
+    Path stack = Files.writeString(files.resolve("stack.yml"), STACK.replace("IMAGE", image));
     setAvailabilityOfOtherNodes("pause");
     try {
-      skep(host(1), Map.of("IMAGE", image), "apply", "-f", stack.toString(), "--wait").orThrow();
+      run("apply", "-f", stack.toString(), "--wait");
     } finally {
       setAvailabilityOfOtherNodes("active");
     }
