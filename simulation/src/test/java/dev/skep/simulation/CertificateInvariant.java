@@ -74,18 +74,19 @@ final class CertificateInvariant implements Invariant {
     if (after.failure() != null) {
       observed.add(after.failure().reason());
     }
-    if (old == null || (next != null && next.chain().equals(old.chain()))) {
+    require(old == null || next != null, KEPT, before);
+    if (next == null || (old != null && next.chain().equals(old.chain()))) {
       return;
-    } else if (next == null) {
-      throw new InvariantViolation(KEPT, before.toString());
     }
-    observed.add(old.source().equals(next.source()) ? "renewed" : "new source");
-    require(neededSource(after, commit).equals(Optional.of(next.source())), NOT_WORSE, after);
     require(
-        !old.notAfter().isAfter(now)
-            || !authority.lifetimeOf(next.chain()).notBefore().isAfter(now),
-        NOT_WORSE,
+        neededSource(after, commit).equals(Optional.of(next.source())),
+        "a new certificate is from the source that its host needs",
         after);
+    if (old != null) {
+      observed.add(old.source().equals(next.source()) ? "renewed" : "new source");
+      boolean startsLater = authority.lifetimeOf(next.chain()).notBefore().isAfter(now);
+      require(!startsLater || !old.notAfter().isAfter(now), NOT_WORSE, after);
+    }
   }
 
   private static Optional<String> neededSource(RouteCertificate record, Commit commit) {

@@ -97,6 +97,13 @@ class CertificateSimulationTest implements FeatureSimulation {
       checkCertificates();
     }
 
+    private boolean isOrdering(String host) {
+      return state()
+          .certificate(host)
+          .filter(record -> record.order() != null && record.failure() == null)
+          .isPresent();
+    }
+
     private boolean hasFailure(String host) {
       return state().certificate(host).map(RouteCertificate::failure).isPresent();
     }
@@ -146,7 +153,9 @@ class CertificateSimulationTest implements FeatureSimulation {
         return;
       }
       SimRandom random = world.random();
-      String host = random.pick(HOSTS);
+      // Most races need a change while an order is in progress.
+      List<String> ordering = HOSTS.stream().filter(this::isOrdering).toList();
+      String host = random.pick(ordering.isEmpty() ? HOSTS : ordering);
       switch (random.below(8)) {
         case 0 -> configure("https://ca" + random.below(2) + ".test/directory");
         case 1, 2, 3 -> renew(host);

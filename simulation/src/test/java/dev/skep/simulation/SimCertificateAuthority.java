@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A simulated ACME server that also stands in for the cluster's CA. Its certificates last only
- * minutes, so that a seed contains renewals. A certificate's chain is only its name.
+ * A simulated ACME server that also acts as the cluster's CA. Its certificates last only minutes,
+ * so that a seed contains renewals. A certificate's chain is only its name.
  */
 final class SimCertificateAuthority {
   static final Duration LIFETIME = Duration.ofMinutes(4);

@@ -160,7 +160,7 @@ final class SimCertificateTask {
   }
 
   private void afterLatency(Runnable action) {
-    long max = authority.isUnlucky(0.2) ? SLOW_REQUEST : 2_000;
+    long max = authority.isUnlucky(0.4) ? SLOW_REQUEST : 2_000;
     process.schedule(world.random().between(10, max), action);
   }
 
