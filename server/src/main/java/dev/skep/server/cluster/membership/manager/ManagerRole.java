@@ -210,6 +210,9 @@ public final class ManagerRole implements AutoCloseable {
                 environment.api(),
                 environment.rejections(),
                 environment.auditLog()));
+    // The tasks stop first. Otherwise, they could record the closed connections as failures.
+    components.remove(tasks);
+    components.push(tasks);
     server.listen(HostPort.parse(record.get().listenAddress(), 0));
     driver.start();
     manager = Optional.of(new RunningManager(store, access, cipher, startup, keyFiles, tasks));
