@@ -88,12 +88,24 @@ public final class AutoscaleTask implements LeaderTask<AutoscaleTask.Scope> {
   public Activity start(Scope key, TermContext context) {
     Rounds rounds = new Rounds(context, source, clock);
     latest = rounds;
-    return () -> {
+    return new Activity() {
       // The delay comes first, so that the nodes can connect to a new leader.
-      context.sleep(interval);
-      keysChanged.run();
-      rounds.run();
-      return NextStep.NOW;
+      private long lastRoundNanos = System.nanoTime();
+
+      @Override
+      public NextStep step() throws InterruptedException {
+        Duration remaining = interval.minusNanos(System.nanoTime() - lastRoundNanos);
+        if (remaining.isPositive()) {
+          return NextStep.after(remaining);
+        }
+        try {
+          rounds.run();
+        } finally {
+          lastRoundNanos = System.nanoTime();
+        }
+        keysChanged.run();
+        return NextStep.after(interval);
+      }
     };
   }
 

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs {@linkplain LeaderTask background tasks} while this manager is the leader. It has one thread
- * for each key and none of its own. This class is thread-safe.
+ * for each key and no others. This class is thread-safe.
  *
  * <ul>
  *   <li>An activity starts once the state contains the start of this manager's term. It is

@@ -137,7 +137,9 @@ public final class TermContext {
 
   /** Waits for a fixed time, for example before a node is contacted again. */
   public void sleep(Duration delay) throws InterruptedException {
-    await(_ -> false, delay);
+    checkCanceled();
+    Thread.sleep(delay);
+    checkCanceled();
   }
 
   /**

@@ -1,0 +1,63 @@
+package dev.skep.server.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.server.cluster.membership.BackgroundTasks;
+import dev.skep.server.leader.runtime.TestLeader;
+import dev.skep.server.ops.usage.NodeLoadSource;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class StandardLeaderTasksTest {
+  private static final String UNUSED = "the feature is not used";
+
+  @AutoClose private final TestLeader leader = new TestLeader();
+  private final Vertx vertx = Vertx.vertx();
+  private final PrometheusRegistry registry = new PrometheusRegistry();
+
+  @AfterEach
+  void stop() {
+    vertx.close().await();
+  }
+
+  @Test
+  void everyTaskIsDocumentedAndHasNoThreadWhileItsFeatureIsUnused() throws IOException {
+    String reference = Files.readString(Path.of("..", "docs", "reference", "metrics.md"));
+    StandardLeaderTasks tasks =
+        new StandardLeaderTasks(
+            vertx,
+            _ -> fail(UNUSED),
+            _ -> fail(UNUSED),
+            _ -> fail(UNUSED),
+            new NodeLoadSource(() -> fail(UNUSED)),
+            registry,
+            new SecureRandom());
+    try (BackgroundTasks _ =
+        tasks.start(TestLeader.SELF, leader.access(), InstantSource.system(), _ -> fail(UNUSED))) {
+      leader.commit(new Mutation.Put(Samples.cluster()), new Mutation.Put(Samples.node("n")));
+      leader.commit(Samples.create(Samples.spec("web", 2)));
+      leader.elect();
+
+      GaugeSnapshot active =
+          (GaugeSnapshot) registry.scrape("skep_background_task_active"::equals).get(0);
+      assertThat(active.getDataPoints())
+          .isNotEmpty()
+          .allSatisfy(task -> {
+            assertThat(task.getValue()).as("%s", task.getLabels()).isZero();
+            assertThat(reference).contains("`" + task.getLabels().get("name") + "`");
+          });
+    }
+  }
+}
