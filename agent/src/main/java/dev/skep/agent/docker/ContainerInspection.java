@@ -48,7 +48,8 @@ final class ContainerInspection {
               (int) orZero(state.getExitCodeLong()),
               HealthChecks.hasExhaustedRetries(inspection) ? Health.UNHEALTHY : Health.NONE,
               exitCause(state),
-              runDuration(state));
+              runDuration(state),
+              Boolean.TRUE.equals(state.getOOMKilled()));
       default ->
           new ObservedContainer.Running(
               id,

@@ -24,14 +24,19 @@ public sealed interface ObservedContainer {
       return this;
     }
     boolean unexplained = exited.exitCode() == SIGKILL_EXIT_CODE && exited.cause().isEmpty();
-    if (!unexplained && !exited.cause().equals(OUT_OF_MEMORY)) {
+    if (!unexplained && !exited.outOfMemory()) {
       return this;
     }
     String cause =
         "%s%s (limit: %s MiB)"
             .formatted(unexplained ? "killed, possibly " : "", OUT_OF_MEMORY, bytes >> 20);
     return new Exited(
-        exited.container(), exited.exitCode(), exited.health(), cause, exited.runDuration());
+        exited.container(),
+        exited.exitCode(),
+        exited.health(),
+        cause,
+        exited.runDuration(),
+        exited.outOfMemory());
   }
 
   /** The container does not exist. */
@@ -91,13 +96,29 @@ public sealed interface ObservedContainer {
    * @param health {@link Health#UNHEALTHY} if it failed its health check before it exited
    * @param cause the engine's explanation for the exit, or an empty string if there is none
    * @param runDuration how long it ran according to the host's clock, or null if unknown
+   * @param outOfMemory whether the engine reports that the kernel killed it for lack of memory
    */
   record Exited(
-      String container, int exitCode, Health health, String cause, @Nullable Duration runDuration)
+      String container,
+      int exitCode,
+      Health health,
+      String cause,
+      @Nullable Duration runDuration,
+      boolean outOfMemory)
       implements Present {
+    /** Creates a container that did not run out of memory. */
+    public Exited(
+        String container,
+        int exitCode,
+        Health health,
+        String cause,
+        @Nullable Duration runDuration) {
+      this(container, exitCode, health, cause, runDuration, false);
+    }
+
     /** Returns a copy with the given health. */
     public Exited withHealth(Health result) {
-      return new Exited(container, exitCode, result, cause, runDuration);
+      return new Exited(container, exitCode, result, cause, runDuration, outOfMemory);
     }
   }
 

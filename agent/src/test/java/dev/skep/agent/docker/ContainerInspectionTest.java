@@ -87,7 +87,8 @@ class ContainerInspectionTest {
   @Test
   void reportsOutOfMemoryKill() {
     assertThat(observed("{'Status':'exited','ExitCode':137,'OOMKilled':true}"))
-        .isEqualTo(new ObservedContainer.Exited("c1", 137, Health.NONE, "out of memory", null));
+        .isEqualTo(
+            new ObservedContainer.Exited("c1", 137, Health.NONE, "out of memory", null, true));
   }
 
   @Test

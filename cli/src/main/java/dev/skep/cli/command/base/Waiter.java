@@ -151,7 +151,11 @@ public final class Waiter {
   private boolean isOutage(DaemonException error) {
     return error.isTransient()
         || error.hasCode(ErrorResponse.OUTCOME_UNKNOWN)
-        || (hasPolled && error.hasCode(ErrorResponse.NOT_MANAGER, ErrorResponse.LOCKED));
+        || (hasPolled
+            && error.hasCode(
+                ErrorResponse.NOT_MANAGER,
+                ErrorResponse.MANAGER_UNAVAILABLE,
+                ErrorResponse.LOCKED));
   }
 
   /** Returns the delay after a poll. It doubles at first, and then grows slowly. */

@@ -61,7 +61,11 @@ final class HostProblems {
     StringBuilder message = new StringBuilder(heading).append(":\n");
     hostsByProblem.forEach((problem, hosts) ->
         message.append(
-            "  " + String.join(", ", hosts) + ": " + problem.replace("\n", "\n    ") + "\n"));
+            "  "
+                + String.join(", ", hosts)
+                + ": "
+                + String.join("\n    ", problem.lines().toList())
+                + "\n"));
     throw new CliException(exitCode, message + "Fix the cause, and then run the command again.");
   }
 }
