@@ -568,6 +568,23 @@ paths:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/ServiceView" } }
         default: { $ref: "#/components/responses/Error" }
+  /stacks/{name}/progress:
+    get:
+      tags: [stacks]
+      operationId: getStackProgress
+      summary: Get the progress of the services of a stack
+      parameters:
+        - $ref: "#/components/parameters/StackName"
+        - $ref: "#/components/parameters/Fresh"
+        - $ref: "#/components/parameters/Change"
+        - $ref: "#/components/parameters/Scaling"
+      responses:
+        "200":
+          description: The progress of each service, sorted by name.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/ProgressView" } }
+        default: { $ref: "#/components/responses/Error" }
   /stacks/{name}/tasks:
     get:
       tags: [stacks]
@@ -668,6 +685,23 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
+  /services/{ref}/progress:
+    get:
+      tags: [services]
+      operationId: getServiceProgress
+      summary: Get the progress of a service
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+        - $ref: "#/components/parameters/Fresh"
+        - $ref: "#/components/parameters/Change"
+        - $ref: "#/components/parameters/Scaling"
+      responses:
+        "200":
+          description: The progress of the service.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ProgressView" }
         default: { $ref: "#/components/responses/Error" }
   /services/{ref}/tasks:
     get:
@@ -3753,6 +3787,128 @@ components:
         dryRun:
           type: boolean
           description: Whether to report the changes without applying them.
+    ProgressView:
+      description: The progress of a service toward its spec. Its size does not depend on the number of tasks.
+      type: object
+      required:
+        - id
+        - service
+        - job
+        - state
+        - message
+        - done
+        - total
+        - idle
+        - stopping
+        - monitorMillis
+        - rollback
+        - waitingOn
+        - warning
+        - slots
+        - failures
+      properties:
+        id:
+          type: string
+          description: The service ID.
+        service:
+          type: string
+          description: The service name.
+        job:
+          type: boolean
+          description: Whether the service runs to completion as part of a deployment.
+        state:
+          type: string
+          description: |
+            The state of the service, or of the change that the `change` query parameter identifies:
+
+            - `done`: all slots are in the desired state, or they were before a later change.
+            - `starting`: tasks are being created, started, or restarted.
+            - `waiting-for-dependency`: a `depends_on` condition is not met.
+            - `unschedulable`: a task has no node, or an update keeps the old tasks because no node is suitable.
+            - `rejected`: the Docker Engine rejected the configuration of the remaining tasks, which are retried.
+            - `port-unavailable`: the tasks have started, but no node can open a published port.
+            - `stuck`: the remaining slots have failed and have no replacement. This state also occurs briefly between
+              a task's failure and the creation of its replacement.
+            - `failed`: the change has failed, and its update was paused or abandoned.
+            - `rolled-back`: the change has failed, and was rolled back.
+            - `superseded`: a later change or the removal of the service replaced the change before it finished.
+        message:
+          type: string
+          description: The reason why the state is not `done`. Otherwise empty.
+        done:
+          type: integer
+          format: int64
+          description: The number of slots in the desired state, which is at most `total`.
+        total:
+          type: integer
+          format: int64
+          description: The desired number of slots.
+        idle:
+          type: boolean
+          description: Whether every slot is running, blocked, finished, or without a task.
+        stopping:
+          type: boolean
+          description: Whether a task is still shutting down, which may free capacity.
+        monitorMillis:
+          type: integer
+          format: int64
+          description: How long the state must remain `done` until the service counts as stable, in milliseconds.
+        rollback:
+          type: string
+          description: The reason for a rollback in progress. Otherwise empty.
+        waitingOn:
+          type: string
+          description: The reason why no task of the desired spec exists yet. Otherwise empty.
+        warning:
+          type: string
+          description: A problem that does not prevent convergence, or empty if there is none.
+        slots:
+          type: array
+          items:
+            $ref: "#/components/schemas/ProgressViewSlot"
+          description: The status of each slot. Empty if there are more than 20.
+        failures:
+          type: array
+          items:
+            $ref: "#/components/schemas/ProgressViewFailure"
+          description: >-
+            At most 20 tasks that explain the state. If the change has failed, this is the task that made it fail.
+            Otherwise, these are the last failed task of each slot that is not in the desired state, followed by the
+            tasks that are slow to pass their health check.
+    ProgressViewSlot:
+      description: The status of one slot.
+      type: object
+      required:
+        - label
+        - state
+        - detail
+      properties:
+        label:
+          type: string
+          description: The slot's label, such as `1/3`, or the node name for a global service.
+        state:
+          type: string
+          description: The state of its newest task, or empty if it has no task yet.
+        detail:
+          type: string
+          description: The node that runs the task, or the reason why it is not running.
+    ProgressViewFailure:
+      description: A task that has failed, or that is slow to pass its first health check.
+      type: object
+      required:
+        - slot
+        - signature
+        - task
+      properties:
+        slot:
+          type: string
+          description: Identifies the task's slot, which its replacements share.
+        signature:
+          type: string
+          description: The task's error without the parts that differ between attempts, such as IDs.
+        task:
+          $ref: "#/components/schemas/TaskView"
+          description: The task.
     ServiceView:
       description: A summary of a service and its status.
       type: object
@@ -5638,8 +5794,9 @@ components:
           type: object
           description: >-
             The fields of the object's view (`NodeView`, `ServiceView`, `StackView`, or `TaskView`): all fields for a
-            created object, the changed fields for an updated object, and none for a deleted object. Counts of other
-            objects are only as recent as the last change to this object.
+            created object, the changed fields for an updated object, and none for a deleted object. The `health` of an
+            object and the task counts of a service are sent whenever they may have changed. Other counts are only as
+            recent as the last change to this object.
     WatchEntry:
       description: One entry in a watch stream.
       type: object

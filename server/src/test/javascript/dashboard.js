@@ -1,6 +1,6 @@
 // Unit tests for the dashboard's JavaScript modules. DashboardIT runs this file in the browser as the body of
 // an async function, which returns the list of failures.
-const { applyChange, buildCluster, countTasks, hue, lastFailure, statusClass, tasksOf } = await import('/dashboard/model.js');
+const { applyChange, buildCluster, hue, lastFailure, statusClass, tasksOf } = await import('/dashboard/model.js');
 const { mergeEvents } = await import('/dashboard/events.js');
 const { buildLanes } = await import('/dashboard/rollout.js');
 const { formatAge, formatBytes, formatNanos, shortName } = await import('/dashboard/format.js');
@@ -27,20 +27,14 @@ const taskIdsOn = (node) => tasksOf(cluster.tasksByNode, node, false).map((each)
 
 applyChange(cluster, { op: 'updated', kind: 'task', id: '2', fields: { nodeId: 'n2' } });
 assertEqual('a reassigned task is listed only on its new node', [taskIdsOn('n1'), taskIdsOn('n2')], [['1'], ['2']]);
-applyChange(cluster, { op: 'updated', kind: 'node', id: 'n2', fields: { state: 'down' } });
-assertEqual('tasks on a down node are not counted as running', countTasks(cluster, service), { running: 1, desired: 2 });
+applyChange(cluster, { op: 'updated', kind: 'service', id: 's', fields: { running: 1 } });
+assertEqual('takes task counts from the watch', cluster.services.get('s'), { ...service, running: 1 });
 applyChange(cluster, { op: 'created', kind: 'task', id: '3', fields: task('3', { state: 'pending' }) });
 applyChange(cluster, { op: 'created', kind: 'task', id: '3', fields: task('3', { state: 'pending' }) });
 applyChange(cluster, { op: 'deleted', kind: 'task', id: '1', fields: {} });
 applyChange(cluster, { op: 'deleted', kind: 'task', id: '1', fields: {} });
 applyChange(cluster, { op: 'updated', kind: 'task', id: '1', fields: { state: 'running' } });
 assertEqual('duplicate changes are idempotent', taskIdsOn('n1'), ['3']);
-const countJob = (fields) => countTasks(
-  buildCluster({ node: nodes, task: [task('1', { desired: 'complete' }), task('2', { desired: 'complete', state: 'complete' })] }),
-  { ...service, desired: 3, ...fields },
-);
-assertEqual('counts the running tasks of a job', countJob({ mode: 'replicated-job' }), { running: 1, desired: 3 });
-assertEqual('a completed global job needs no tasks', countJob({ mode: 'global-job', health: { reason: 'Completed' } }).desired, 0);
 assertEqual('maps task states to CSS classes', [task('4', { desired: 'shutdown' }), task('5', { state: 'failed' }), task('6', { state: 'preparing' })].map(statusClass), ['stopping', 'error', 'pending']);
 const failedAt = (id, since, state) => task(id, { state, error: 'exit 1', since: `2026-01-01T00:00:${since}Z` });
 assertEqual('finds the most recent failure', lastFailure([failedAt('1', '10', 'failed'), failedAt('2', '10.5', 'shutdown'), task('3')]).id, '2');

@@ -1,6 +1,7 @@
 package dev.skep.agent.task;
 
 import dev.skep.api.model.Task;
+import dev.skep.api.state.TaskMessages;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +30,7 @@ public sealed interface ObservedContainer {
     }
     String cause =
         "%s%s (limit: %s MiB)"
-            .formatted(unexplained ? "killed, possibly " : "", OUT_OF_MEMORY, bytes >> 20);
+            .formatted(unexplained ? TaskMessages.POSSIBLY_KILLED : "", OUT_OF_MEMORY, bytes >> 20);
     return new Exited(
         exited.container(),
         exited.exitCode(),

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonException;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
  * stays pending for the others, so that all failure reasons are reported. Its result is the final
  * progress of the services.
  */
-public final class ConvergenceCheck implements WaitCheck<List<ServiceProgress>> {
+public final class ConvergenceCheck implements WaitCheck<List<ProgressView>> {
   private final List<ServiceGroup> groups;
   private final ProgressDisplay display;
   private final Function<TaskView, TaskFailureView> failures;
@@ -32,7 +33,7 @@ public final class ConvergenceCheck implements WaitCheck<List<ServiceProgress>> 
    * @param failures fetches the cause of a task's failure
    */
   public ConvergenceCheck(
-      List<Supplier<List<ServiceProgress>>> pollers,
+      List<Supplier<List<ProgressView>>> pollers,
       ProgressDisplay display,
       Function<TaskView, TaskFailureView> failures) {
     groups = pollers.stream().map(ServiceGroup::new).toList();
@@ -41,10 +42,10 @@ public final class ConvergenceCheck implements WaitCheck<List<ServiceProgress>> 
   }
 
   @Override
-  public WaitStatus<List<ServiceProgress>> poll(Instant now) {
+  public WaitStatus<List<ProgressView>> poll(Instant now) {
     List<ServiceGroup> pending = groups.stream().filter(ServiceGroup::isPending).toList();
     pending.forEach(ServiceGroup::poll);
-    List<ServiceProgress> allServices = pending.stream().flatMap(ServiceGroup::services).toList();
+    List<ProgressView> allServices = pending.stream().flatMap(ServiceGroup::services).toList();
     pending.forEach(group -> group.evaluate(allServices, now));
     show();
     if (groups.stream().anyMatch(ServiceGroup::isPending)) {
@@ -66,6 +67,13 @@ public final class ConvergenceCheck implements WaitCheck<List<ServiceProgress>> 
     return groups.stream().anyMatch(ServiceGroup::isStillInProgress);
   }
 
+  /** Returns whether a change has failed and was rolled back, as of the last poll. */
+  public boolean isRolledBack() {
+    return groups.stream()
+        .flatMap(ServiceGroup::services)
+        .anyMatch(service -> service.is(ProgressView.ROLLED_BACK));
+  }
+
   /** Returns a line for each service that has not converged, and then the causes of failures. */
   private String explain() {
     return Stream.concat(
@@ -81,13 +89,13 @@ public final class ConvergenceCheck implements WaitCheck<List<ServiceProgress>> 
   public List<String> warnings() {
     return groups.stream()
         .flatMap(ServiceGroup::services)
-        .filter(ServiceProgress::isPortPartlyUnavailable)
-        .map(service -> "service " + service.service() + ": " + service.waitingOn())
+        .filter(service -> !service.warning().isEmpty())
+        .map(service -> "service " + service.service() + ": " + service.warning())
         .toList();
   }
 
   private void show() {
-    List<ServiceProgress> all = groups.stream().flatMap(ServiceGroup::services).toList();
+    List<ProgressView> all = groups.stream().flatMap(ServiceGroup::services).toList();
     List<StabilityTracker.Status> steps = groups.stream().map(ServiceGroup::step).toList();
     Optional<Duration> remaining =
         steps.stream()

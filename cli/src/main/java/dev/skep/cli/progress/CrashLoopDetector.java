@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.wire.rest.ProgressView;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -7,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Detects services whose tasks keep failing with the same error. A service may crash until another
@@ -44,12 +46,12 @@ final class CrashLoopDetector {
 
   private boolean firstPoll = true;
 
-  private record Streak(FailedTask latest, int count, Instant first, Instant last) {
+  private record Streak(ProgressView.Failure latest, int count, Instant first, Instant last) {
     Streak followedBy(Streak next) {
       if (next.latest.task().id().equals(latest.task().id())) {
         return this;
       }
-      return next.latest.hasSameError(latest)
+      return next.latest.signature().equals(latest.signature())
           ? new Streak(next.latest, count + 1, first, next.last)
           : next;
     }
@@ -61,7 +63,7 @@ final class CrashLoopDetector {
    *
    * @param services all services that the command waits for
    */
-  List<ServiceProgress> evaluate(List<ServiceProgress> services, Instant now) {
+  List<ProgressView> evaluate(List<ProgressView> services, Instant now) {
     services.forEach(service -> observe(service, now));
     firstPoll = false;
     Instant warmedUp =
@@ -69,30 +71,34 @@ final class CrashLoopDetector {
             .max(Comparator.naturalOrder())
             .orElse(Instant.MIN)
             .plus(WARM_UP_TIME);
-    List<ServiceProgress> looping =
+    List<ProgressView> looping =
         services.stream().filter(service -> isLooping(service, warmedUp)).toList();
     boolean starting =
-        services.stream().anyMatch(service -> service.isStarting() && !looping.contains(service));
+        services.stream()
+            .anyMatch(service -> service.is(ProgressView.STARTING) && !looping.contains(service));
     return starting ? List.of() : looping;
   }
 
-  private void observe(ServiceProgress service, Instant now) {
-    if (service.isDone()) {
+  private void observe(ProgressView service, Instant now) {
+    if (service.is(ProgressView.DONE)) {
       // A service that was running before the wait began needs no time to warm up.
       doneSince.putIfAbsent(service.service(), firstPoll ? Instant.MIN : now);
     } else {
       doneSince.remove(service.service());
     }
-    for (FailedTask failed : service.terminations().toList()) {
+    for (ProgressView.Failure failed : terminations(service).toList()) {
       streaks.merge(failed.slot(), new Streak(failed, 1, now, now), Streak::followedBy);
     }
   }
 
-  private boolean isLooping(ServiceProgress service, Instant warmedUp) {
+  private static Stream<ProgressView.Failure> terminations(ProgressView service) {
+    return service.failures().stream().filter(failed -> !failed.task().awaitsHealthCheck());
+  }
+
+  private boolean isLooping(ProgressView service, Instant warmedUp) {
     int required = service.done() > 0 ? MIN_PARTIAL_FAILURES : MIN_FAILURES;
-    return !service.isDone()
-        && service
-            .terminations()
+    return !service.is(ProgressView.DONE)
+        && terminations(service)
             // Configuration errors have their own timeout, which allows a retry on another node.
             .filter(failed -> !failed.task().misconfigured())
             .map(failed -> Objects.requireNonNull(streaks.get(failed.slot())))

@@ -4,6 +4,7 @@ import dev.skep.api.wire.rest.TaskView;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The progress of moving one task off a drained node.
@@ -13,6 +14,9 @@ import java.util.Optional;
  * @param detail what the task is waiting for, or where its replacement runs
  */
 record DrainProgress(String task, State state, String detail) {
+  private static final Set<String> TERMINAL_STATES =
+      Set.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned");
+
   /** The stages of a task's move. */
   enum State {
     /** The task is waiting for the moves of other replicas. */
@@ -106,7 +110,7 @@ record DrainProgress(String task, State state, String detail) {
 
   /** Returns whether a task has not terminated. */
   static boolean isActive(TaskView task) {
-    return !ServiceProgress.TERMINAL_STATES.contains(task.state());
+    return !TERMINAL_STATES.contains(task.state());
   }
 
   private static boolean isDesired(TaskView task) {

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.wire.rest.ProgressView;
 import java.io.PrintStream;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,9 +17,9 @@ public final class PlainDisplay implements ProgressDisplay {
   }
 
   @Override
-  public void show(List<ServiceProgress> services, String statusLine) {
+  public void show(List<ProgressView> services, String statusLine) {
     Set<String> lines = new LinkedHashSet<>();
-    for (ServiceProgress service : services) {
+    for (ProgressView service : services) {
       String title = services.size() == 1 ? "" : service.service() + ": ";
       lines.addAll(ProgressFormatter.format(service, title, title));
     }

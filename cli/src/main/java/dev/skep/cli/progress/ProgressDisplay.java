@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.wire.rest.ProgressView;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.util.List;
@@ -16,7 +17,7 @@ public interface ProgressDisplay {
    *
    * @param statusLine a status line for all services; empty for none
    */
-  void show(List<ServiceProgress> services, String statusLine);
+  void show(List<ProgressView> services, String statusLine);
 
   /**
    * Finishes the current output, so that other text can follow. Later progress appears below it.

@@ -1,14 +1,12 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.wire.rest.ProgressView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Formats progress with the same wording as Docker Swarm. */
 final class ProgressFormatter {
-  /** Maximum number of slots that are listed individually, as in Docker Swarm. */
-  static final int MAX_SLOTS = 20;
-
   private static final int STATE_WIDTH = 9;
 
   private ProgressFormatter() {}
@@ -19,28 +17,22 @@ final class ProgressFormatter {
    * @param title the prefix of the summary line, used when there are several services
    * @param indent the prefix of each slot line
    */
-  static List<String> format(ServiceProgress service, String title, String indent) {
+  static List<String> format(ProgressView service, String title, String indent) {
     List<String> lines = new ArrayList<>();
     if (!service.rollback().isEmpty()) {
       lines.add(title + "rollback: " + service.rollback());
     }
     lines.add(title + overall(service));
-    if (service.hasNotStarted() && !service.waitingOn().isEmpty()) {
+    if (service.waitingOn().isEmpty()) {
+      service.slots().forEach(slot -> lines.add(indent + slot(slot)));
+    } else {
       lines.add(indent + service.waitingOn());
-      return lines;
-    }
-    if (service.slots().size() <= MAX_SLOTS) {
-      // Omit the excess slots of a scale-down, which would have labels such as "2/1".
-      service.slots().stream()
-          .limit(service.job() ? MAX_SLOTS : service.total())
-          .forEach(slot -> lines.add(indent + slot(slot)));
     }
     return lines;
   }
 
-  private static String overall(ServiceProgress service) {
-    // During a scale-down, more tasks than desired can be running.
-    String counts = Math.min(service.done(), service.total()) + " out of " + service.total();
+  private static String overall(ProgressView service) {
+    String counts = service.done() + " out of " + service.total();
     if (service.job()) {
       return "job progress: " + counts + " complete";
     }
@@ -48,7 +40,7 @@ final class ProgressFormatter {
     return "overall progress: " + prefix + counts + " tasks";
   }
 
-  private static String slot(ServiceProgress.Slot slot) {
+  private static String slot(ProgressView.Slot slot) {
     String padding = " ".repeat(Math.max(0, STATE_WIDTH - slot.state().length()));
     return (slot.label() + ": " + slot.state() + padding + " " + slot.detail()).stripTrailing();
   }
@@ -59,8 +51,8 @@ final class ProgressFormatter {
     return "verify: Waiting " + seconds + unit + " to verify that tasks are stable...";
   }
 
-  static String converged(List<ServiceProgress> services) {
-    if (services.stream().allMatch(ServiceProgress::job) && !services.isEmpty()) {
+  static String converged(List<ProgressView> services) {
+    if (services.stream().allMatch(ProgressView::job) && !services.isEmpty()) {
       return "job complete";
     }
     return services.size() == 1

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.TaskView;
 import java.time.Instant;
 import java.util.List;
@@ -12,9 +13,9 @@ import java.util.stream.Stream;
  * known.
  */
 final class ServiceGroup {
-  private final Supplier<List<ServiceProgress>> poller;
+  private final Supplier<List<ProgressView>> poller;
   private StabilityTracker stability = new StabilityTracker();
-  private List<ServiceProgress> services = List.of();
+  private List<ProgressView> services = List.of();
   private StabilityTracker.Status step = new StabilityTracker.Status.InProgress();
 
   /**
@@ -22,7 +23,7 @@ final class ServiceGroup {
    *
    * @param poller fetches the progress of the services from the daemon
    */
-  ServiceGroup(Supplier<List<ServiceProgress>> poller) {
+  ServiceGroup(Supplier<List<ProgressView>> poller) {
     this.poller = poller;
   }
 
@@ -32,7 +33,7 @@ final class ServiceGroup {
   }
 
   /** Evaluates the latest progress. See {@link StabilityTracker#evaluate} for the parameters. */
-  void evaluate(List<ServiceProgress> allServices, Instant now) {
+  void evaluate(List<ProgressView> allServices, Instant now) {
     step = stability.evaluate(services, allServices, now);
   }
 
@@ -42,7 +43,7 @@ final class ServiceGroup {
   }
 
   /** Returns the progress of the services as of the last poll. */
-  Stream<ServiceProgress> services() {
+  Stream<ProgressView> services() {
     return services.stream();
   }
 
@@ -63,8 +64,7 @@ final class ServiceGroup {
    */
   boolean isStillInProgress() {
     if (step instanceof StabilityTracker.Status.Stuck stuck) {
-      return !stuck.cause().changeOutcome().isAbandoned()
-          && services.stream().anyMatch(ServiceProgress::hasPendingWork);
+      return !stuck.cause().abandoned() && services.stream().anyMatch(ServiceGroup::hasPendingWork);
     }
     return !(step instanceof StabilityTracker.Status.Converged);
   }
@@ -89,51 +89,34 @@ final class ServiceGroup {
   /** Returns one failed task for each service that has not converged and has such a task. */
   Stream<TaskView> failedTasks() {
     return services.stream()
-        .filter(service -> !service.isDone() || service.changeOutcome().isAbandoned())
+        .filter(service -> !service.is(ProgressView.DONE))
         .flatMap(service -> service.failures().stream().limit(1))
-        .map(FailedTask::task);
+        .map(ProgressView.Failure::task);
   }
 
   private String pendingReason() {
     String problem = "has not converged";
     return services.stream()
-        .filter(service -> !service.isDone())
+        .filter(service -> !service.is(ProgressView.DONE))
         .findFirst()
         .map(service -> reason(problem, service))
         .orElseGet(() -> "the tasks of " + names() + " are not stable yet");
   }
 
   private String names() {
-    return services.stream().map(ServiceProgress::service).collect(Collectors.joining(", "));
+    return services.stream().map(ProgressView::service).collect(Collectors.joining(", "));
   }
 
-  private static String reason(String problem, ServiceProgress service) {
-    String name = "service " + service.service();
-    ServiceProgress.ChangeOutcome outcome = service.changeOutcome();
-    if (outcome.state() == ServiceProgress.ChangeOutcome.State.SUPERSEDED) {
-      return name + " did not finish this change: " + outcome.reason();
-    }
-    if (outcome.isAbandoned()) {
-      return name + " " + problem + ": " + outcome.reason();
-    }
-    if (service.isPortUnavailable()) {
-      return "%s %s: %s; stop that process or publish a different port"
-          .formatted(name, problem, service.waitingOn());
-    }
-    String summary =
-        "%s %s: %s out of %s tasks are in the desired state"
-            .formatted(name, problem, service.done(), service.total());
-    if (service.isWaitingForNode() || (service.hasNotStarted() && !service.waitingOn().isEmpty())) {
-      return summary + "; " + service.waitingOn();
-    }
-    return service
-        .firstUnconvergedSlot()
-        .map(slot -> summary + "; " + describe(slot))
-        .orElse(summary);
+  /** Returns whether the cluster still has something to start or retry for a service. */
+  private static boolean hasPendingWork(ProgressView service) {
+    return !service.is(ProgressView.DONE, ProgressView.STUCK, ProgressView.WAITING_FOR_DEPENDENCY);
   }
 
-  private static String describe(ServiceProgress.Slot slot) {
-    String state = slot.state().isEmpty() ? "has no task yet" : "is " + slot.state();
-    return slot.label() + " " + state + (slot.detail().isEmpty() ? "" : ": " + slot.detail());
+  private static String reason(String problem, ProgressView service) {
+    return "service %s %s: %s"
+        .formatted(
+            service.service(),
+            service.is(ProgressView.SUPERSEDED) ? "did not finish this change" : problem,
+            service.message());
   }
 }

@@ -1,8 +1,8 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.wire.rest.ProgressView;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +40,7 @@ public final class StabilityTracker {
   static final Duration STOPPING_TIMEOUT = IDLE_TIMEOUT.plusMinutes(1);
 
   private final CrashLoopDetector crashLoops = new CrashLoopDetector();
-  private List<ServiceProgress> previous = List.of();
+  private List<ProgressView> previous = List.of();
   private @Nullable Instant idleSince;
   private @Nullable Instant doneSince;
   private @Nullable Instant stuckSince;
@@ -58,16 +58,16 @@ public final class StabilityTracker {
     record Converged() implements Status {}
 
     /** A service cannot converge, so the wait should be aborted. */
-    record Stuck(ServiceProgress cause) implements Status {}
+    record Stuck(ProgressView cause) implements Status {}
 
     /** The tasks of these services keep failing with the same error. */
-    record CrashLoop(List<ServiceProgress> cause) implements Status {}
+    record CrashLoop(List<ProgressView> cause) implements Status {}
 
     /**
      * Tasks of these services cannot be scheduled, and nothing is in progress that could free
      * capacity.
      */
-    record NoProgress(List<ServiceProgress> cause) implements Status {}
+    record NoProgress(List<ProgressView> cause) implements Status {}
   }
 
   /**
@@ -77,19 +77,18 @@ public final class StabilityTracker {
    * @param allServices all awaited services, including these; the others may free capacity, or be
    *     needed by a service that crashes without them
    */
-  public Status evaluate(
-      List<ServiceProgress> services, List<ServiceProgress> allServices, Instant now) {
-    Optional<ServiceProgress> abandoned =
-        services.stream().filter(service -> service.changeOutcome().isAbandoned()).findFirst();
+  public Status evaluate(List<ProgressView> services, List<ProgressView> allServices, Instant now) {
+    Optional<ProgressView> abandoned =
+        services.stream().filter(ProgressView::abandoned).findFirst();
     if (abandoned.isPresent()) {
       return new Status.Stuck(abandoned.get());
     }
-    List<ServiceProgress> looping =
+    List<ProgressView> looping =
         crashLoops.evaluate(allServices, now).stream().filter(services::contains).toList();
     if (!looping.isEmpty()) {
       return new Status.CrashLoop(looping);
     }
-    if (services.stream().allMatch(ServiceProgress::isDone)) {
+    if (services.stream().allMatch(service -> service.is(ProgressView.DONE))) {
       Instant since = doneSince == null ? now : doneSince;
       doneSince = since;
       stuckSince = null;
@@ -104,16 +103,22 @@ public final class StabilityTracker {
   }
 
   /** Returns a service that has been stuck or rejected for too long. */
-  private Optional<ServiceProgress> findStuck(List<ServiceProgress> services, Instant now) {
-    ServiceProgress stuck =
-        services.stream().filter(ServiceProgress::isStuck).findFirst().orElse(null);
+  private Optional<ProgressView> findStuck(List<ProgressView> services, Instant now) {
+    ProgressView stuck =
+        services.stream()
+            .filter(service -> service.is(ProgressView.STUCK, ProgressView.PORT_UNAVAILABLE))
+            .findFirst()
+            .orElse(null);
     Instant since = stuckSince == null ? now : stuckSince;
     stuckSince = stuck == null ? null : since;
     if (stuck != null && Duration.between(since, now).compareTo(STUCK_TIMEOUT) >= 0) {
       return Optional.of(stuck);
     }
-    ServiceProgress rejected =
-        services.stream().filter(ServiceProgress::isRejected).findFirst().orElse(null);
+    ProgressView rejected =
+        services.stream()
+            .filter(service -> service.is(ProgressView.REJECTED))
+            .findFirst()
+            .orElse(null);
     Instant firstRejection = rejectedSince == null ? now : rejectedSince;
     rejectedSince = rejected == null ? null : firstRejection;
     if (rejected != null
@@ -128,32 +133,26 @@ public final class StabilityTracker {
    * stopped for some time.
    */
   private Status checkIdle(
-      List<ServiceProgress> services, List<ServiceProgress> allServices, Instant now) {
+      List<ProgressView> services, List<ProgressView> allServices, Instant now) {
+    List<ProgressView> unschedulable =
+        services.stream().filter(service -> service.is(ProgressView.UNSCHEDULABLE)).toList();
     boolean idle =
         allServices.equals(previous)
-            && allServices.stream().allMatch(ServiceProgress::isIdle)
-            && services.stream().anyMatch(ServiceProgress::hasUnplaced);
+            && allServices.stream().allMatch(ProgressView::idle)
+            && !unschedulable.isEmpty();
     previous = allServices;
     Instant since = idle && idleSince != null ? idleSince : now;
     idleSince = since;
-    boolean stopping = allServices.stream().anyMatch(ServiceProgress::stopping);
+    boolean stopping = allServices.stream().anyMatch(ProgressView::stopping);
     Duration timeout = stopping ? STOPPING_TIMEOUT : IDLE_TIMEOUT;
     return idle && Duration.between(since, now).compareTo(timeout) >= 0
-        ? new Status.NoProgress(services.stream().filter(ServiceProgress::hasUnplaced).toList())
+        ? new Status.NoProgress(unschedulable)
         : new Status.InProgress();
   }
 
-  /**
-   * Returns the longest monitoring period. Services without tasks or with a finished change need no
-   * monitoring.
-   */
-  private static Duration monitor(List<ServiceProgress> services) {
-    return services.stream()
-        .filter(service ->
-            service.total() > 0
-                && service.changeOutcome().equals(ServiceProgress.ChangeOutcome.OPEN))
-        .map(ServiceProgress::monitor)
-        .max(Comparator.naturalOrder())
-        .orElse(Duration.ZERO);
+  /** Returns the longest monitoring period. */
+  private static Duration monitor(List<ProgressView> services) {
+    return Duration.ofMillis(
+        services.stream().mapToLong(ProgressView::monitorMillis).max().orElse(0));
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.wire.rest.ProgressView;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,10 +29,10 @@ public final class TerminalDisplay implements ProgressDisplay {
   }
 
   @Override
-  public void show(List<ServiceProgress> services, String statusLine) {
+  public void show(List<ProgressView> services, String statusLine) {
     List<String> lines = new ArrayList<>();
     boolean singleService = services.size() == 1;
-    for (ServiceProgress service : services) {
+    for (ProgressView service : services) {
       String title = singleService ? "" : service.service() + ": ";
       lines.addAll(ProgressFormatter.format(service, title, singleService ? "" : "  "));
     }

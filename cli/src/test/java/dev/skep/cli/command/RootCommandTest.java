@@ -38,6 +38,17 @@ class RootCommandTest {
        "since":"2026-11-20T11:59:55Z","upToDate":true,"createdAt":"2026-11-20T11:59:50Z"}\
       """;
 
+  private static final String CONVERGED =
+      """
+      {"service":"web","state":"done","done":1,"total":1,"monitorMillis":1000,
+       "slots":[{"label":"1/1","state":"running","detail":"node-1"}]}\
+      """;
+
+  private static final String STARTING =
+      """
+      {"service":"web","state":"starting","total":1,"message":"0 out of 1 tasks are running"}\
+      """;
+
   @TempDir private Path tempDir;
   private ScriptedDaemon daemon;
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -232,9 +243,7 @@ class RootCommandTest {
         "POST /services/web/scale",
         200,
         "{\"id\":\"nl16k0fb4o97gbg51vrdkesyb\",\"name\":\"web\",\"replicas\":1}");
-    daemon.json(
-        "GET /services/nl16k0fb4o97gbg51vrdkesyb", 200, "{\"service\":" + WEB + ",\"swarm\":{}}");
-    daemon.json("GET /services/nl16k0fb4o97gbg51vrdkesyb/tasks", 200, "[" + TASK + "]");
+    daemon.json("GET /services/nl16k0fb4o97gbg51vrdkesyb/progress", 200, CONVERGED);
     assertThat(skep("service", "scale", "web=1")).isZero();
     assertThat(out())
         .isEqualTo(
@@ -256,8 +265,7 @@ class RootCommandTest {
   @Test
   void rollbackWaitsForConvergence() {
     daemon.json("POST /services/web/rollback", 200, "{}");
-    daemon.json("GET /services/web", 200, "{\"service\":" + WEB + ",\"swarm\":{}}");
-    daemon.json("GET /services/web/tasks", 200, "[" + TASK + "]");
+    daemon.json("GET /services/web/progress", 200, CONVERGED);
     for (String flag : List.of("-d", "-q", "--quiet")) {
       assertThat(skep("service", "rollback", flag, "web")).isZero();
       assertThat(out()).as(flag).isEqualTo("web\n");
@@ -272,9 +280,7 @@ class RootCommandTest {
         "POST /services/web/scale",
         200,
         "{\"id\":\"nl16k0fb4o97gbg51vrdkesyb\",\"name\":\"web\",\"replicas\":1}");
-    daemon.json(
-        "GET /services/nl16k0fb4o97gbg51vrdkesyb", 200, "{\"service\":" + WEB + ",\"swarm\":{}}");
-    daemon.json("GET /services/nl16k0fb4o97gbg51vrdkesyb/tasks", 200, "[]");
+    daemon.json("GET /services/nl16k0fb4o97gbg51vrdkesyb/progress", 200, STARTING);
     assertThat(skep("service", "scale", "web=1", "--timeout", "1m30s")).isEqualTo(3);
     assertThat(err())
         .contains("timed out after 90 s: service web has not converged: 0 out of 1 tasks")

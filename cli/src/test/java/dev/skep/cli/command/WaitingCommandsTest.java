@@ -54,6 +54,7 @@ class WaitingCommandsTest {
   private static final String HEALTH = "'health':{'state':'Progressing','reason':'Starting'}";
   private static final String SERVICE =
       "{'id':'web','name':'web','mode':'replicated','desired':1," + HEALTH + "}";
+  private static final String PROGRESS = "{'id':'web','service':'web','state':'starting'}";
   private static final String REPORT =
       "{'changes':[{'kind':'service','id':'web','name':'web','stack':'shop','action':'created'}]}";
   private static final String REBALANCE = "{'id':'web','service':'web','state':'in_progress'}";
@@ -91,11 +92,10 @@ class WaitingCommandsTest {
   private static final Map<String, String> POLLS =
       Map.ofEntries(
           Map.entry("GET /services", "[" + SERVICE + "]"),
-          Map.entry("GET /services/web", "{'service':" + SERVICE + ",'swarm':{}}"),
+          Map.entry("GET /services/web/progress", PROGRESS),
           Map.entry("GET /services/web/tasks", TASKS),
           Map.entry("GET /services/web/rebalance", REBALANCE),
-          Map.entry("GET /stacks/shop/services", "[" + SERVICE + "]"),
-          Map.entry("GET /stacks/shop/tasks", TASKS),
+          Map.entry("GET /stacks/shop/progress", "[" + PROGRESS + "]"),
           Map.entry("GET /nodes/a", "{'node':{'availability':'drain'}}"),
           Map.entry("GET /gitsources/prod", SOURCE),
           Map.entry("GET /jobs/report", RUNS),

@@ -2,10 +2,12 @@ package dev.skep.cli.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.state.TaskMessages;
+import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.TaskView;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -16,70 +18,33 @@ class CrashLoopDetectorTest {
   /** When the attempts of a crashing task fail, in seconds, with the default restart backoff. */
   private static final List<Integer> FAILURE_TIMES = List.of(1, 7, 18, 39, 70, 101);
 
-  private static final IntFunction<ServiceProgress> WEB = crashing("web", 0, _ -> "exit (1)");
+  private static final IntFunction<ProgressView> WEB = crashing("web", 0, _ -> "exit (1)");
 
-  private static ServiceProgress service(
-      String name, long done, long total, String waitingOn, List<FailedTask> failures) {
-    return new ServiceProgress(
-        name,
-        false,
-        done,
-        total,
-        List.of(),
-        Duration.ZERO,
-        false,
-        waitingOn,
-        "",
-        ServiceProgress.ChangeOutcome.OPEN,
-        failures);
+  private static ProgressView service(String name, String state) {
+    return ProgressSamples.service(name, state, "", "");
   }
 
   /** Returns a service with one crashing slot and the given number of working slots. */
-  private static IntFunction<ServiceProgress> crashing(
+  private static IntFunction<ProgressView> crashing(
       String name, int working, IntFunction<String> errorOfAttempt) {
     return second -> {
       int attempt = (int) FAILURE_TIMES.stream().filter(time -> time <= second).count();
-      List<FailedTask> failures =
-          attempt == 0
-              ? List.of()
-              : List.of(new FailedTask(name, task(name + attempt, errorOfAttempt.apply(attempt))));
-      return service(name, working, working + 1L, "", failures);
+      TaskView task = ProgressSamples.task(Map.of("id", name + attempt));
+      String signature = TaskMessages.signature(errorOfAttempt.apply(attempt));
+      List<ProgressView.Failure> failures =
+          attempt == 0 ? List.of() : List.of(new ProgressView.Failure(name, signature, task));
+      return ProgressSamples.with(
+          service(name, ProgressView.STARTING),
+          Map.of("done", working, "total", working + 1, "failures", failures));
     };
   }
 
-  private static TaskView task(String id, String error) {
-    Instant time = Instant.EPOCH;
-    return new TaskView(
-        id,
-        "",
-        "",
-        "",
-        "",
-        1,
-        "",
-        "",
-        "",
-        "shutdown",
-        "failed",
-        time,
-        "",
-        error,
-        "",
-        null,
-        List.of(),
-        "",
-        1,
-        true,
-        time,
-        false);
-  }
-
-  private static IntFunction<ServiceProgress> runningAfter(int seconds) {
-    return second -> service("db", second >= seconds ? 1 : 0, 1, "", List.of());
+  private static IntFunction<ProgressView> runningAfter(int seconds) {
+    return second -> service("db", second >= seconds ? ProgressView.DONE : ProgressView.STARTING);
   }
 
   /** Returns the second in which a crash loop is detected, or empty after two minutes. */
-  private static OptionalInt detectedAt(List<IntFunction<ServiceProgress>> scripts) {
+  private static OptionalInt detectedAt(List<IntFunction<ProgressView>> scripts) {
     CrashLoopDetector detector = new CrashLoopDetector();
     return IntStream.range(0, 120)
         .filter(second ->
@@ -118,8 +83,8 @@ class CrashLoopDetectorTest {
   void doesNotWaitForServicesThatAlreadyRunOrAreBlocked() {
     assertThat(detectedAt(List.of(WEB, runningAfter(0)))).hasValue(7);
     assertThat(detectedAt(List.of(WEB, crashing("api", 0, _ -> "exit (2)")))).hasValue(7);
-    String gate = "1 task: waiting for service web to become healthy";
-    assertThat(detectedAt(List.of(WEB, _ -> service("proxy", 0, 1, gate, List.of())))).hasValue(7);
+    ProgressView proxy = service("proxy", ProgressView.WAITING_FOR_DEPENDENCY);
+    assertThat(detectedAt(List.of(WEB, _ -> proxy))).hasValue(7);
   }
 
   @Test
@@ -139,8 +104,8 @@ class CrashLoopDetectorTest {
     IntStream detections =
         IntStream.range(0, 120)
             .filter(second -> {
-              ServiceProgress web = WEB.apply(second);
-              List<ServiceProgress> all = List.of(web, runningAfter(35).apply(second));
+              ProgressView web = WEB.apply(second);
+              List<ProgressView> all = List.of(web, runningAfter(35).apply(second));
               return tracker.evaluate(List.of(web), all, Instant.EPOCH.plusSeconds(second))
                   instanceof StabilityTracker.Status.CrashLoop;
             });

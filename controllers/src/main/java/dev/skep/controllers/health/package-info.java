@@ -1,6 +1,8 @@
 /**
  * Computes the health conditions of stacks, services and nodes. {@link
- * dev.skep.controllers.health.ClusterHealth} is the entry point for all APIs and metrics.
+ * dev.skep.controllers.health.ClusterHealth} is the entry point for all APIs and metrics. {@link
+ * dev.skep.controllers.health.ServiceProgress} computes the progress that clients show during a
+ * deployment.
  *
  * <p>Invariants: a condition is a pure function of the cluster state and the current time, and is
  * never stored. It therefore reflects a change in the same revision that commits the change. The

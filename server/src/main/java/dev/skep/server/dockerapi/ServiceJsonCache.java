@@ -7,8 +7,8 @@ import dev.skep.api.model.Service;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.controllers.health.TaskCounts;
 import dev.skep.server.ops.view.Redaction;
-import dev.skep.server.ops.view.ServiceViews;
 import java.lang.ref.SoftReference;
 import java.util.HashMap;
 import java.util.List;
@@ -79,7 +79,7 @@ final class ServiceJsonCache {
       json.append(json.length() > 1 ? "," : "").append(entry.json);
       if (includeStatus) {
         json.setLength(json.length() - 1);
-        appendStatus(json, ServiceViews.count(state, service));
+        appendStatus(json, TaskCounts.of(state, service));
       }
     }
     if (cache.size() >= MAX_SNAPSHOTS && !cache.containsKey(redaction)) {
@@ -113,7 +113,7 @@ final class ServiceJsonCache {
         .orElse(List.of());
   }
 
-  private static void appendStatus(StringBuilder json, ServiceViews.TaskCounts count) {
+  private static void appendStatus(StringBuilder json, TaskCounts count) {
     json.append(",\"ServiceStatus\":{\"RunningTasks\":")
         .append(count.running())
         .append(",\"DesiredTasks\":")

@@ -11,6 +11,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.TaskCounts;
 import dev.skep.server.metrics.GaugeBuilder;
 import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.ops.view.ObjectViews;
@@ -232,7 +233,7 @@ final class ClusterMetrics {
         condition.reason());
     String mode = state.spec(service.id()).map(spec -> ServiceViews.mode(spec.mode())).orElse("");
     String[] labels = {ObjectViews.stackOf(service), service.meta().name(), mode};
-    ServiceViews.TaskCounts count = ServiceViews.count(state, service);
+    TaskCounts count = TaskCounts.of(state, service);
     Optional<UpdateStatus> update = Optional.ofNullable(service.update());
     desired.addSeries(count.desired(), labels);
     running.addSeries(count.running(), labels);

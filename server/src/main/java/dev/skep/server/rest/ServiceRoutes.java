@@ -53,6 +53,10 @@ final class ServiceRoutes {
                     context.redaction(),
                     context.changeOutcome())),
         new Read(
+            "/services/{ref}/progress",
+            (state, context) ->
+                ServiceViews.progress(state, service(state, context), context.changeOutcome())),
+        new Read(
             "/services/{ref}/tasks",
             (state, context) ->
                 TaskViews.all(state, state.tasksOfService(service(state, context).id()))),

@@ -8,12 +8,14 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ApplyRequest;
+import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.view.TaskViews;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Read;
+import java.util.Comparator;
 import java.util.List;
 
 /** API routes for stacks. */
@@ -69,6 +71,15 @@ final class StackRoutes {
                     context.health(state),
                     StackViews.belongsTo(existingName(state, context)),
                     context.changeOutcome())),
+        new Read(
+            "/stacks/{name}/progress",
+            (state, context) ->
+                state
+                    .services()
+                    .filter(StackViews.belongsTo(existingName(state, context)))
+                    .map(service -> ServiceViews.progress(state, service, context.changeOutcome()))
+                    .sorted(Comparator.comparing(ProgressView::service))
+                    .toList()),
         new Read(
             "/stacks/{name}/tasks",
             (state, context) ->

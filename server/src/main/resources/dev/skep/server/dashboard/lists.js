@@ -4,7 +4,7 @@ import { get } from './api.js';
 import { ErrorMessage } from './actions.js';
 import { Age, Health, Image, Labels, labelTexts, Link, Ports, Swatch, usePolling } from './components.js';
 import { formatBytes, stripDigest } from './format.js';
-import { activeTasks, countTasks, roleOf, severity, totalReservations } from './model.js';
+import { activeTasks, roleOf, severity, totalReservations } from './model.js';
 import { html } from './preact.js';
 import { Table } from './table.js';
 import { CpuMeter, MemoryMeter, useUsage } from './usage.js';
@@ -33,7 +33,7 @@ const ListPage = ({ title, name, columns, rows }) =>
   html`<${Table} heading=${html`<h1>${title}</h1>`} noun=${title.toLowerCase()} initialQuery=${name} columns=${columns} rows=${rows} />`;
 
 const serviceRows = (cluster) =>
-  [...cluster.services.values()].map((service) => ({ ...service, ...countTasks(cluster, service), hue: cluster.hues.get(service.id) }));
+  [...cluster.services.values()].map((service) => ({ ...service, hue: cluster.hues.get(service.id) }));
 
 const publishedPorts = (row) => row.ports.map((port) => port.published);
 const PORTS = { title: 'Ports', optional: true, text: (row) => publishedPorts(row).join(' '), render: (row) => html`<${Ports} ports=${row.ports} />` };

@@ -3,7 +3,7 @@ import { compareText } from './format.js';
 /**
  * Creates an empty client-side model of the cluster, which holds API objects and is updated from the watch.
  * Objects are replaced rather than mutated, so components can detect changes by identity. `changeCounts` holds
- * a counter per node and service that is incremented when the object or one of its tasks changes.
+ * a counter per node that is incremented when the node or one of its tasks changes.
  * `healthChanges` is incremented when the health of any object changes.
  */
 export const emptyCluster = () => ({
@@ -54,7 +54,7 @@ function put(cluster, kind, object) {
     if (kind === 'service' && !cluster.hues.has(object.id)) {
       cluster.hues.set(object.id, hue(cluster.hues.size));
     }
-    touch(cluster, { nodeId: object.id });
+    if (kind === 'node') touch(cluster, { nodeId: object.id });
   }
 }
 
@@ -73,9 +73,8 @@ function indexEntry(index, key) {
   return objects;
 }
 
-function touch({ changeCounts }, { nodeId, serviceId }) {
+function touch({ changeCounts }, { nodeId }) {
   changeCounts.set(nodeId, (changeCounts.get(nodeId) ?? 0) + 1);
-  if (serviceId) changeCounts.set(serviceId, (changeCounts.get(serviceId) ?? 0) + 1);
 }
 
 /**
@@ -104,7 +103,7 @@ export const displayState = (task) => (task.state === 'shutdown' && task.error ?
 export const hasFailed = (task) => ['failed', 'rejected'].includes(displayState(task));
 
 /** Returns whether a task has started but is slow to pass its first health check. */
-export const awaitsHealthCheck = (task) => Boolean(task.waitingOn?.startsWith('waiting for the health check'));
+export const awaitsHealthCheck = (task) => task.waitReason?.code === 'HealthCheckPending';
 
 /** Returns the task that failed most recently, or undefined if none has failed. */
 export const lastFailure = (tasks) =>
@@ -135,21 +134,6 @@ export function tasksOf(index, key, includeTerminated) {
 export function totalReservations(cluster, tasks) {
   const sum = (field) => tasks.reduce((total, task) => total + (cluster.services.get(task.serviceId)?.[field] ?? 0), 0);
   return { nanoCpus: sum('reservedNanoCpus'), memoryBytes: sum('reservedMemoryBytes') };
-}
-
-/** Returns a service's running and desired task counts. Tasks on nodes that are down do not count as running. */
-export function countTasks(cluster, service) {
-  const job = service.mode.endsWith('-job');
-  let running = 0;
-  let desired = 0;
-  for (const task of cluster.tasksByService.get(service.id)?.values() ?? []) {
-    if (task.desired !== (job ? 'complete' : 'running')) continue;
-    desired++;
-    if (task.state === 'running' && cluster.nodes.get(task.nodeId)?.state !== 'down') running++;
-  }
-  // The change feed does not update a global job's desired count as its tasks complete.
-  if (service.mode === 'global-job' && service.health?.reason === 'Completed') return { running, desired: 0 };
-  return { running, desired: service.mode === 'global' ? desired : service.desired };
 }
 
 /** Groups services by stack. Services that do not belong to a stack are listed last. */

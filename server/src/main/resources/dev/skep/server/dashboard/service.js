@@ -5,7 +5,7 @@ import { Timeline } from './events.js';
 import { manages } from './identity.js';
 import { JobRuns, RunButton } from './job.js';
 import { Logs } from './logs.js';
-import { countTasks, lastFailure } from './model.js';
+import { lastFailure } from './model.js';
 import { Age, Health, HealthNotice, Image, Link, NotFound, Ports, Properties } from './components.js';
 import { Configuration } from './configuration.js';
 import { Failure } from './failure.js';
@@ -25,7 +25,6 @@ const overlaps = (a, b) => a.includes(b) || b.includes(a);
 export function ServiceView({ feed, cluster, name }) {
   const service = [...cluster.services.values()].find((each) => each.name === name);
   if (!service) return html`<${NotFound} resource=${`Service ${name}`} />`;
-  const { running, desired } = countTasks(cluster, service);
   const tasks = [...(cluster.tasksByService.get(service.id)?.values() ?? [])];
   const triggered = service.mode === 'triggered-job';
   const failed = lastFailure(tasks);
@@ -33,7 +32,7 @@ export function ServiceView({ feed, cluster, name }) {
     <div class="title">
       <h1>${service.name}</h1>
       <${Health} health=${service.health} />
-      <p class="muted">${running}/${desired} running</p>
+      <p class="muted">${service.running}/${service.desired} running</p>
       ${manages(feed.identity, service.stack) && html`<p class="buttons">
         ${service.mode === 'replicated' && html`<${ScaleButton} service=${service} />`}
         <${UpdateImageButton} service=${service} />

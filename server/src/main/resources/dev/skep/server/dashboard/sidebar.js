@@ -1,11 +1,10 @@
 import { html } from './preact.js';
-import { countTasks, groupByStack, healthClass, severity } from './model.js';
+import { groupByStack, healthClass, severity } from './model.js';
 import { memo } from './components.js';
 import { shortName } from './format.js';
 
 /** Lists all services by stack. Serves as navigation and as the color legend for the cluster overview. */
 export function Sidebar({ cluster, route }) {
-  const down = [...cluster.nodes.values()].filter((node) => node.state === 'down').length;
   return html`<nav class="services" aria-label="Services">
     ${groupByStack(cluster).map(
       ([stack, services]) => html`
@@ -17,8 +16,6 @@ export function Sidebar({ cluster, route }) {
                 key=${service.id}
                 cluster=${cluster}
                 service=${service}
-                changeCount=${cluster.changeCounts.get(service.id)}
-                down=${down}
                 selected=${route.view === 'service' && route.ref === service.name}
               />`,
             )}
@@ -30,7 +27,6 @@ export function Sidebar({ cluster, route }) {
 }
 
 const ServiceLink = memo(({ cluster, service, selected }) => {
-  const { running, desired } = countTasks(cluster, service);
   const warning = severity(service.health) > 0 && service.health.message;
   return html`<li>
     <a
@@ -44,7 +40,7 @@ const ServiceLink = memo(({ cluster, service, selected }) => {
       <i class="swatch"></i>
       <span class="name">${shortName(service.name, service.stack)}</span>
       ${service.update?.state === 'updating' && html`<span class="updating" role="img" aria-label="Updating">↻</span>`}
-      <span class=${`count ${healthClass(service.health)}`}>${running}/${desired}</span>
+      <span class=${`count ${healthClass(service.health)}`}>${service.running}/${service.desired}</span>
     </a>
   </li>`;
 });

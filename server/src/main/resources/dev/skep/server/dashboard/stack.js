@@ -3,7 +3,7 @@ import { ActionButtons, command, DialogButton, ErrorMessage } from './actions.js
 import { Diff } from './diff.js';
 import { Timeline } from './events.js';
 import { manages } from './identity.js';
-import { countTasks, hue, severity, statusClass, tasksOf } from './model.js';
+import { hue, severity, statusClass, tasksOf } from './model.js';
 import { Age, Health, HealthNotice, NotFound, Ports, useRequest } from './components.js';
 import { html } from './preact.js';
 import { RouteLinks } from './routes.js';
@@ -45,7 +45,7 @@ function Topology({ cluster, services }) {
           <td><a class="service-card" style=${{ '--hue': cluster.hues.get(service.id) }} href=${`#/service/${encodeURIComponent(service.name)}`}>
             <b>${shortName(service.name, service.stack)}</b>
             ${severity(service.health) > 0 && html`<${Health} health=${service.health} />`}
-            <span class="slots" role="img" aria-label=${runningLabel(countTasks(cluster, service))}>${tasksOf(cluster.tasksByService, service.id, false).map((task) => html`<i class=${statusClass(task)} title=${`${task.name}: ${task.state}`}></i>`)}</span>
+            <span class="slots" role="img" aria-label=${runningLabel(service)}>${tasksOf(cluster.tasksByService, service.id, false).map((task) => html`<i class=${statusClass(task)} title=${`${task.name}: ${task.state}`}></i>`)}</span>
           </a></td>
           ${networks.map((network, i) => html`<td class="network" style=${{ '--hue': hue(i) }}>${networksByService.get(service.id)?.includes(network) && html`<i class="attachment" role="img" aria-label="Attached"></i>`}</td>`)}
         </tr>`,

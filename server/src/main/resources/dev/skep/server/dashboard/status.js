@@ -1,7 +1,7 @@
 import { get } from './api.js';
 import { ErrorMessage } from './actions.js';
 import { Age, Health, Link, usePolling } from './components.js';
-import { countTasks, healthClass } from './model.js';
+import { healthClass } from './model.js';
 import { html, useState } from './preact.js';
 
 /** Number of problems that are listed until the user asks for all of them, so that the nodes stay in view. */
@@ -28,9 +28,9 @@ const Verdict = ({ status }) => html`<p class=${`health ${healthClass(status)}`}
 function Summary({ cluster, quorum }) {
   const nodes = [...cluster.nodes.values()];
   const services = [...cluster.services.values()];
-  const counts = services.filter((service) => !service.mode.endsWith('-job')).map((service) => countTasks(cluster, service));
-  const total = counts.reduce((sum, { desired }) => sum + desired, 0);
-  const missing = counts.reduce((sum, { running, desired }) => sum + Math.max(0, desired - running), 0);
+  const longRunning = services.filter((service) => !service.mode.endsWith('-job'));
+  const total = longRunning.reduce((sum, { desired }) => sum + desired, 0);
+  const missing = longRunning.reduce((sum, { running, desired }) => sum + Math.max(0, desired - running), 0);
   return html`<ul class="summary" aria-label="Summary">
     ${quorum ? html`<${Tile} title="Managers" href="#/nodes" total=${quorum.managers} adjective="reachable" issues=${[[quorum.managers - quorum.reachable, 'unreachable', 'error']]} />` : html`<li class="panel"></li>`}
     <${HealthTile} title="Nodes" objects=${nodes} />

@@ -11,6 +11,8 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
@@ -297,6 +299,39 @@ class NativeApiTest {
       assertThat(update.at("op").text()).isEqualTo("updated");
       assertThat(update.at("fields").fields()).containsOnlyKeys("message");
     }
+  }
+
+  @Test
+  void objectWatchAndProgressFollowTheTasksOfAService() {
+    init();
+    long before = manager.store().state().revision().value();
+    apply("app", false, "a");
+    try (EventStream watch = daemon.events("/watch?objects=true&after=" + before)) {
+      awaitRunningCount(watch, "1");
+      ProgressView progress =
+          daemon.list("/stacks/app/progress?fresh=true", ProgressView.class).getFirst();
+      assertThat(progress.state()).isEqualTo(ProgressView.DONE);
+      assertThat(daemon.get("/services/app_web/progress", ProgressView.class)).isEqualTo(progress);
+
+      // This changes only the nodes and the tasks, and not the service.
+      NodeView.Patch drain = new NodeView.Patch(null, "drain", Map.of(), List.of());
+      for (NodeView node : daemon.list("/nodes", NodeView.class)) {
+        daemon.patch("/nodes/" + node.id() + "?force=true", drain);
+      }
+      awaitRunningCount(watch, "0");
+      assertThat(daemon.get("/services/app_web/progress", ProgressView.class).done()).isZero();
+    }
+  }
+
+  private static void awaitRunningCount(EventStream watch, String count) {
+    Predicate<Tree> hasCount =
+        change ->
+            change.at("kind").text().equals("service")
+                && change.at("fields").at("running").text().equals(count);
+    EventStream.Event event;
+    do {
+      event = watch.next().orElseThrow();
+    } while (!event.event().equals("objects") || event.data().items().stream().noneMatch(hasCount));
   }
 
   /** Reads object changes from the watch until a task change matches the predicate. */

@@ -67,9 +67,6 @@ public record ServiceView(
     long version,
     Instant createdAt,
     Instant updatedAt) {
-  /** The phrase in {@code waitingOn} that identifies a published port that no node can open. */
-  public static final String PORT_UNAVAILABLE = " is unavailable on every node";
-
   /** The mode of a job that runs on a schedule or on request. */
   public static final String TRIGGERED_JOB = "triggered-job";
 

@@ -189,7 +189,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
   private void upgrade(
       NodeView node, RemoteHost host, ReleaseFiles.Archive archive, String unlockKey) {
     ProvisioningSteps steps = new ProvisioningSteps(invocation(), timeout.waiter(invocation()));
-    steps.await(Duration.ZERO, () -> UpgradeRules.quorumProblem(node.id(), inventory.nodes()));
+    steps.await("", Duration.ZERO, () -> UpgradeRules.quorumProblem(node.id(), inventory.nodes()));
     Set<String> healthy =
         services(HealthView.HEALTHY).map(ServiceView::id).collect(Collectors.toSet());
     // Without the announcement, a slow restart would make the cluster replace the node's tasks.

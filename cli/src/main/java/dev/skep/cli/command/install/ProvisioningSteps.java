@@ -33,7 +33,7 @@ record ProvisioningSteps(Invocation invocation, Waiter waiter) {
     await(CONTINUATION, stableFor, blocker);
   }
 
-  /** Waits for a condition, with a continuation that is specific to the step. */
+  /** Waits for a condition, with its own continuation, which is empty if nothing continues. */
   void await(String continuation, Duration stableFor, Supplier<Optional<String>> blocker) {
     waiter.restartTimeout();
     waiter.await(continuation, new StepCheck(invocation, stableFor, blocker));

@@ -146,10 +146,7 @@ public final class ApplyCommand extends ClientCommand {
       waitOptions.withQuiet(true).awaitStacks(this, upload.stacks(), changes);
     } catch (CliException e) {
       if (e.code() == ExitCode.NOT_CONVERGED) {
-        printOutcome(
-            report,
-            waitOptions.failureOutcome(daemon(), upload.stacks(), changes),
-            String.valueOf(e.getMessage()));
+        printOutcome(report, waitOptions.failureOutcome(), String.valueOf(e.getMessage()));
       }
       throw e;
     }

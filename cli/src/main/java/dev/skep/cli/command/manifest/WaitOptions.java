@@ -2,8 +2,7 @@ package dev.skep.cli.command.manifest;
 
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
-import dev.skep.api.wire.rest.ServiceView;
-import dev.skep.api.wire.rest.TaskView;
+import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.ClientCommand;
@@ -12,7 +11,6 @@ import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.progress.ConvergenceCheck;
 import dev.skep.cli.progress.DrainCheck;
 import dev.skep.cli.progress.ProgressDisplay;
-import dev.skep.cli.progress.ServiceProgress;
 import dev.skep.cli.text.NaturalOrder;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +26,7 @@ public final class WaitOptions {
   @Mixin private TimeoutOption timeout = new TimeoutOption("5m");
 
   private boolean quiet = false;
-  private boolean timedOut;
+  private String failureOutcome = "";
 
   /** Returns the command's waiter. */
   public Waiter waiter(ClientCommand command) {
@@ -67,22 +65,20 @@ public final class WaitOptions {
     await(
         command,
         changes.stream()
-            .<Supplier<List<ServiceProgress>>>map(
+            .<Supplier<List<ProgressView>>>map(
                 change -> () -> List.of(fetchProgress(daemon, change)))
             .toList(),
         continuation("The change", "skep service ps " + names));
   }
 
-  private static ServiceProgress fetchProgress(DaemonClient daemon, CommittedChange change) {
-    String path = DaemonClient.servicePath(change.service());
+  private static ProgressView fetchProgress(DaemonClient daemon, CommittedChange change) {
+    String path = DaemonClient.servicePath(change.service()) + "/progress";
     String query = changeQuery(change.commit()) + (change.scaling() ? "&scaling=true" : "");
     try {
-      return ServiceProgress.of(
-          daemon.get(path + query, ServiceView.Detail.class).service(),
-          daemon.list(path + "/tasks" + changeQuery(change.commit()), TaskView.class));
+      return daemon.get(path + query, ProgressView.class);
     } catch (DaemonException e) {
       if (e.hasCode(ErrorResponse.NOT_FOUND)) {
-        return ServiceProgress.removed(change.name());
+        return ProgressView.removed(change.service(), change.name());
       }
       throw e;
     }
@@ -110,7 +106,7 @@ public final class WaitOptions {
     await(
         command,
         stacks.stream()
-            .<Supplier<List<ServiceProgress>>>map(
+            .<Supplier<List<ProgressView>>>map(
                 stack -> () -> fetchStackProgress(daemon, stack, report))
             .toList(),
         stacks.size() == 1
@@ -120,16 +116,8 @@ public final class WaitOptions {
   }
 
   /** Returns why {@link #awaitStacks} failed: rolled-back, timed-out or failed. */
-  String failureOutcome(DaemonClient daemon, List<String> stacks, ChangeReport report) {
-    boolean rolledBack =
-        stacks.stream()
-            .map(stack ->
-                DaemonClient.stackPath(stack) + "/services" + changeQuery(report.revision()))
-            .flatMap(path -> daemon.get(path).items().stream())
-            .anyMatch(service ->
-                service.at("outcome").at("state").text().equals("failed")
-                    && service.at("update").at("state").text().startsWith("rollback"));
-    return rolledBack ? "rolled-back" : timedOut ? "timed-out" : "failed";
+  String failureOutcome() {
+    return failureOutcome;
   }
 
   /** Returns the names of the services that the stack's files define, keyed by ID. */
@@ -143,18 +131,16 @@ public final class WaitOptions {
         .collect(Collectors.toMap(ChangeReport.ObjectChange::id, ChangeReport.ObjectChange::name));
   }
 
-  private static List<ServiceProgress> fetchStackProgress(
+  private static List<ProgressView> fetchStackProgress(
       DaemonClient daemon, String stack, ChangeReport report) {
     Map<String, String> desired = desiredServices(stack, report.changes());
-    Map<String, ServiceProgress> found = new TreeMap<>(NaturalOrder.ORDER);
-    desired.values().forEach(name -> found.put(name, ServiceProgress.removed(name)));
-    String path = DaemonClient.stackPath(stack);
+    Map<String, ProgressView> found = new TreeMap<>(NaturalOrder.ORDER);
+    desired.forEach((id, name) -> found.put(name, ProgressView.removed(id, name)));
+    String path = DaemonClient.stackPath(stack) + "/progress" + changeQuery(report.revision());
     try {
-      List<TaskView> tasks =
-          daemon.list(path + "/tasks" + changeQuery(report.revision()), TaskView.class);
-      daemon.list(path + "/services" + changeQuery(report.revision()), ServiceView.class).stream()
-          .filter(service -> !service.removing() && desired.containsKey(service.id()))
-          .forEach(service -> found.put(service.name(), ServiceProgress.of(service, tasks)));
+      daemon.list(path, ProgressView.class).stream()
+          .filter(service -> desired.containsKey(service.id()))
+          .forEach(service -> found.put(service.service(), service));
     } catch (DaemonException e) {
       if (!e.hasCode(ErrorResponse.NOT_FOUND)) {
         throw e;
@@ -177,7 +163,7 @@ public final class WaitOptions {
   }
 
   private void await(
-      ClientCommand command, List<Supplier<List<ServiceProgress>>> pollers, String continuation) {
+      ClientCommand command, List<Supplier<List<ProgressView>>> pollers, String continuation) {
     ProgressDisplay display =
         quiet ? ProgressDisplay.quiet() : command.invocation().progressDisplay();
     ConvergenceCheck check =
@@ -187,7 +173,8 @@ public final class WaitOptions {
     } finally {
       display.close();
       warn(command, check.warnings());
-      timedOut = check.isStillInProgress();
+      failureOutcome =
+          check.isRolledBack() ? "rolled-back" : check.isStillInProgress() ? "timed-out" : "failed";
     }
   }
 

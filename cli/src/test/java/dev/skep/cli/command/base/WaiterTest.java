@@ -85,6 +85,7 @@ class WaiterTest {
         ErrorResponse.NO_QUORUM,
         ErrorResponse.OUTCOME_UNKNOWN,
         ErrorResponse.NOT_MANAGER,
+        ErrorResponse.MANAGER_UNAVAILABLE,
         ErrorResponse.LOCKED
       })
   void outageIsRetriedUntilTheTimeoutWithOneWarning(String code) {

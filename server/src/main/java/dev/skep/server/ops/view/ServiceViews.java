@@ -1,45 +1,33 @@
 package dev.skep.server.ops.view;
 
-import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
-import dev.skep.api.model.Node;
-import dev.skep.api.model.Reason;
-import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
-import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
-import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.PreviousSpec;
-import dev.skep.api.value.SlotKey;
-import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.docker.ServiceResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.rest.PortView;
+import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.controllers.health.ClusterHealth;
-import dev.skep.controllers.placement.NodeEligibility;
-import dev.skep.controllers.slots.RolloutAttempts;
+import dev.skep.controllers.health.ServiceProgress;
+import dev.skep.controllers.health.ServiceWaitReason;
+import dev.skep.controllers.health.TaskCounts;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the API views of services. */
@@ -83,6 +71,16 @@ public final class ServiceViews {
             ServiceCodec::withDefaults),
         addresses(state, service),
         routes);
+  }
+
+  /**
+   * Returns the progress of a service.
+   *
+   * @param outcome returns a service's outcome for the change specified in the request, if any
+   */
+  public static ProgressView progress(
+      ClusterState state, Service service, Function<Service, Optional<ChangeOutcome>> outcome) {
+    return ServiceProgress.of(state, service, outcome.apply(service), new TaskViews(state)::of);
   }
 
   /**
@@ -139,23 +137,18 @@ public final class ServiceViews {
     ClusterState state = health.state();
     ServiceRevision revision = revision(state, service);
     ServiceSpec spec = revision.spec();
-    TaskCounts count = count(state, service, spec);
+    TaskCounts count = TaskCounts.of(state, service);
     TaskSpec.Amount reserved = spec.task().resources().reservations();
     @Nullable ReasonView waitReason =
-        state
-            .waitReason(service.id())
-            .or(() -> taskWaitReason(state, service))
-            .or(() -> portConflict(state, service, spec))
-            .map(ReasonView::of)
-            .orElse(null);
+        ServiceWaitReason.of(state, service, spec).map(ReasonView::of).orElse(null);
     return new ServiceView(
         service.id().toString(),
         service.meta().name(),
         ObjectViews.stackOf(service),
         spec.isTriggeredJob() ? ServiceView.TRIGGERED_JOB : mode(spec.mode()),
-        count.running,
-        count.desired,
-        count.completed,
+        count.running(),
+        count.desired(),
+        count.completed(),
         spec.mode() instanceof Mode.ReplicatedJob job ? job.totalCompletions() : 0,
         spec.task().placement().maxReplicasPerNode(),
         reserved.nanoCpus(),
@@ -174,57 +167,6 @@ public final class ServiceViews {
         service.meta().version(),
         service.meta().createdAt(),
         service.meta().updatedAt());
-  }
-
-  /**
-   * Returns the most common wait reason among the service's tasks, or empty if no task is waiting.
-   */
-  private static Optional<Reason> taskWaitReason(ClusterState state, Service service) {
-    Map<Reason, Integer> reasons = new HashMap<>();
-    state
-        .tasksOfService(service.id())
-        .filter(Task::shouldRun)
-        .flatMap(task -> state.waitReason(task.id()).stream())
-        .forEach(reason -> reasons.merge(reason, 1, Integer::sum));
-    return reasons.entrySet().stream()
-        .min(
-            Map.Entry.<Reason, Integer>comparingByValue(Comparator.reverseOrder())
-                .thenComparing(entry -> entry.getKey().message()))
-        .map(entry -> ReasonCode.TASKS_WAITING.of(entry.getValue()).causedBy(entry.getKey()));
-  }
-
-  /**
-   * Returns a warning if a published port is unavailable on a node because another process is using
-   * it.
-   */
-  private static Optional<Reason> portConflict(
-      ClusterState state, Service service, ServiceSpec spec) {
-    Set<Node.Port> published =
-        spec.endpoint().resolvePorts(service.allocatedEndpoint().ports()).stream()
-            .filter(port -> port.mode() == PublishMode.INGRESS)
-            .map(port -> new Node.Port(port.protocol(), port.published()))
-            .collect(Collectors.toSet());
-    if (published.isEmpty()) {
-      return Optional.empty();
-    }
-    List<Node> nodes =
-        state.nodes().filter(node -> node.status().state() == Node.State.READY).toList();
-    return published.stream()
-        .filter(port -> !nodes.isEmpty() && nodes.stream().allMatch(node -> isInUse(node, port)))
-        .map(port -> ReasonCode.PORT_UNAVAILABLE.of(port))
-        .min(Comparator.comparing(Reason::message))
-        .or(() ->
-            nodes.stream()
-                .flatMap(node ->
-                    published.stream()
-                        .filter(port -> isInUse(node, port))
-                        .map(port ->
-                            ReasonCode.PORT_UNAVAILABLE_ON_NODE.of(port, node.meta().name())))
-                .min(Comparator.comparing(Reason::message)));
-  }
-
-  private static boolean isInUse(Node node, Node.Port port) {
-    return node.description().conflictingPorts().contains(port);
   }
 
   private static ServiceView.@Nullable Update update(@Nullable UpdateStatus update) {
@@ -265,75 +207,5 @@ public final class ServiceViews {
                 NodeViews.apiName(port.mode()),
                 port.preserveClientIp()))
         .toList();
-  }
-
-  /**
-   * The task counts shown by {@code service ls}. As in Docker Swarm, tasks on a node that is down
-   * do not count as running.
-   *
-   * @param running the number of running tasks; for a job, only those of the current run
-   * @param desired the number of tasks that should be running now
-   * @param completed the number of completed tasks in a job's current run
-   */
-  public record TaskCounts(long running, long desired, long completed) {}
-
-  /** Counts the tasks of a service. */
-  public static TaskCounts count(ClusterState state, Service service) {
-    return count(state, service, revision(state, service).spec());
-  }
-
-  private static TaskCounts count(ClusterState state, Service service, ServiceSpec spec) {
-    Set<Id> runRevisions =
-        spec.isJob() ? RolloutAttempts.equivalentRevisions(state, service.id(), spec) : Set.of();
-    long running =
-        state
-            .tasksOfService(service.id())
-            .filter(task -> task.state() == TaskState.RUNNING && !isOnDownNode(state, task))
-            .filter(task ->
-                !spec.isJob() || spec.isTriggeredJob() || runRevisions.contains(task.revision()))
-            .count();
-    return switch (spec.mode()) {
-      case Mode.Replicated replicated -> new TaskCounts(running, replicated.replicas(), 0);
-      case Mode.Global _ -> new TaskCounts(running, globalSlots(state, service, spec).size(), 0);
-      case Mode.ReplicatedJob _ when spec.isTriggeredJob() -> new TaskCounts(running, running, 0);
-      case Mode.ReplicatedJob job ->
-          new TaskCounts(
-              running, job.maxConcurrent(), completed(state, service, runRevisions).size());
-      case Mode.GlobalJob _ -> {
-        List<SlotKey> completed = completed(state, service, runRevisions);
-        Set<SlotKey> remaining = globalSlots(state, service, spec);
-        completed.forEach(remaining::remove);
-        yield new TaskCounts(running, remaining.size(), completed.size());
-      }
-    };
-  }
-
-  private static List<SlotKey> completed(
-      ClusterState state, Service service, Set<Id> runRevisions) {
-    return state
-        .tasksOfService(service.id())
-        .filter(task -> task.isCompletion() && runRevisions.contains(task.revision()))
-        .map(Task::slotKey)
-        .toList();
-  }
-
-  /**
-   * Returns the slots of a global service, one for each node that has one of its tasks or is
-   * eligible to run one.
-   */
-  private static Set<SlotKey> globalSlots(ClusterState state, Service service, ServiceSpec spec) {
-    NodeEligibility eligibility = NodeEligibility.of(spec);
-    Stream<SlotKey> eligible =
-        state.nodes().filter(eligibility::canAcceptTask).map(node -> SlotKey.forNode(node.id()));
-    Stream<SlotKey> used =
-        state.tasksOfService(service.id()).filter(Task::shouldRun).map(Task::slotKey);
-    return Stream.concat(eligible, used).collect(Collectors.toCollection(HashSet::new));
-  }
-
-  private static boolean isOnDownNode(ClusterState state, Task task) {
-    return state
-        .node(task.node() == null ? task.id() : task.node())
-        .filter(node -> node.status().state() != Node.State.DOWN)
-        .isEmpty();
   }
 }

@@ -11,10 +11,12 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.ViewChange;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.HealthChanges;
+import dev.skep.controllers.health.TaskCounts;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts object changes to incremental updates for clients that cache API views. Tasks change
- * most often, so their updates contain only the changed fields. Counts that a view derives from
- * other objects are refreshed only when the view's own object changes. Health conditions are sent
- * whenever they may have changed.
+ * most often, so their updates contain only the changed fields. Health conditions and the task
+ * counts of services are sent whenever they may have changed. Other counts are refreshed only when
+ * the view's own object changes.
  */
 public final class ViewChanges {
   private final ClusterHealth health;
@@ -50,10 +52,18 @@ public final class ViewChanges {
     ViewChanges views = new ViewChanges(health);
     Stream<ViewChange> conditions =
         HealthChanges.of(health, changes, previous).stream()
-            .map(entry ->
-                change("updated", entry.getKey(), Map.of("health", fields(entry.getValue()))));
+            .map(entry -> views.status(entry.getKey(), entry.getValue()));
     return Stream.concat(changes.stream().flatMap(change -> views.of(change).stream()), conditions)
         .toList();
+  }
+
+  /** Returns the fields that can change while the object itself does not. */
+  private ViewChange status(Resource object, HealthView condition) {
+    Map<Object, Object> status = new LinkedHashMap<>(Map.of("health", fields(condition)));
+    if (object instanceof Service service) {
+      status.putAll(fields(TaskCounts.of(health.state(), service)));
+    }
+    return change("updated", object, status);
   }
 
   private Optional<ViewChange> of(Change change) {

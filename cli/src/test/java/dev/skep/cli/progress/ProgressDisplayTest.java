@@ -1,0 +1,88 @@
+package dev.skep.cli.progress;
+
+import static dev.skep.cli.progress.ProgressSamples.service;
+import static dev.skep.cli.progress.ProgressSamples.with;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.wire.rest.ProgressView;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ProgressDisplayTest {
+  private static final ProgressView RUNNING =
+      service("web", ProgressView.DONE, "running", "node-1");
+  private static final ProgressView STARTING =
+      service("web", ProgressView.STARTING, "starting", "");
+
+  private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+  private final TerminalDisplay terminal =
+      new TerminalDisplay(new PrintStream(output, false, StandardCharsets.UTF_8));
+
+  private static List<String> lines(Map<String, Object> components) {
+    return ProgressFormatter.format(with(STARTING, components), "", "");
+  }
+
+  private String output() {
+    return output.toString(StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void showsRollbackAndItsReason() {
+    assertThat(lines(Map.of("rollback", "manually requested rollback")))
+        .containsExactly(
+            "rollback: manually requested rollback",
+            "overall progress: rolling back update: 0 out of 1 tasks",
+            "1/1: starting");
+  }
+
+  @Test
+  void showsWaitReasonInsteadOfSlots() {
+    assertThat(lines(Map.of("waitingOn", "update: waiting for service db")))
+        .containsExactly("overall progress: 0 out of 1 tasks", "update: waiting for service db");
+  }
+
+  @Test
+  void showsCompletionsOfJob() {
+    assertThat(lines(Map.of("job", true, "done", 3, "total", 4, "slots", List.of())))
+        .containsExactly("job progress: 3 out of 4 complete");
+  }
+
+  @Test
+  void showsMissingSlotAsEmpty() {
+    assertThat(lines(Map.of("slots", List.of(new ProgressView.Slot("1/1", "", "")))))
+        .endsWith("1/1:");
+  }
+
+  @Test
+  void redrawsTerminalInPlace() {
+    terminal.show(List.of(STARTING), "");
+    output.reset();
+    terminal.show(List.of(RUNNING), ProgressFormatter.verifying(Duration.ofSeconds(5)));
+    assertThat(output())
+        .isEqualTo(
+            "\u001b[?7l\u001b[2A"
+                + "\r\u001b[2Koverall progress: 1 out of 1 tasks\n"
+                + "\r\u001b[2K1/1: running   node-1\n"
+                + "\r\u001b[2Kverify: Waiting 5 seconds to verify that tasks are stable...\n"
+                + "\u001b[?7h");
+    output.reset();
+    terminal.show(List.of(RUNNING), "");
+    assertThat(output())
+        .startsWith("\u001b[?7l\u001b[3A")
+        .endsWith("\r\u001b[2K\n\u001b[1A\u001b[?7h");
+  }
+
+  @Test
+  void doesNotOverwriteTextThatFollowsClosedOutput() {
+    terminal.show(List.of(STARTING), "");
+    terminal.close();
+    output.reset();
+    terminal.show(List.of(RUNNING), "");
+    assertThat(output()).startsWith("\u001b[?7l\r");
+  }
+}

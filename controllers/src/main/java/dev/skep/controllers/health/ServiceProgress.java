@@ -1,0 +1,317 @@
+package dev.skep.controllers.health;
+
+import dev.skep.api.model.ChangeOutcome;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.TaskMessages;
+import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.ProgressView;
+import dev.skep.api.wire.rest.TaskView;
+import dev.skep.controllers.slots.RolloutAttempts;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes how far a service has converged to its spec, as Docker's CLI shows it. Unlike the health
+ * condition, the result counts only up-to-date tasks, and does not depend on the current time.
+ */
+public final class ServiceProgress {
+  /**
+   * Minimum monitoring period of a service with routing mesh ports. A node reports a port conflict
+   * with its next heartbeat, which can arrive after the tasks are running.
+   */
+  private static final Duration MIN_PORT_MONITOR = Duration.ofSeconds(2);
+
+  private static final ChangeOutcome CURRENT_SPEC =
+      new ChangeOutcome(ChangeOutcome.State.CURRENT, "", true);
+
+  private static final Comparator<Task> NEWEST_FIRST =
+      Comparator.comparing((Task task) -> task.meta().createdAt())
+          .thenComparingLong(task -> task.meta().version())
+          .reversed();
+
+  private final ClusterState state;
+  private final Service service;
+  private final ServiceSpec spec;
+  private final ChangeOutcome outcome;
+  private final Optional<Reason> waitReason;
+  private final Optional<Reason> portConflict;
+  private final boolean global;
+
+  /** The slots that have an up-to-date task, in order. */
+  private final List<SlotProgress> slots;
+
+  private final long done;
+  private final long total;
+
+  private ServiceProgress(ClusterState state, Service service, ChangeOutcome outcome) {
+    this.state = state;
+    this.service = service;
+    this.spec = state.spec(service.id()).orElseThrow();
+    this.outcome = outcome;
+    this.waitReason = ServiceWaitReason.of(state, service, spec);
+    this.portConflict = ServiceWaitReason.portConflict(state, service, spec);
+    this.global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
+    // The runs of a triggered job are not part of a deployment.
+    this.slots = spec.isTriggeredJob() ? List.of() : findSlots();
+    TaskCounts counts = TaskCounts.of(state, service, spec);
+    this.total =
+        switch (spec.mode()) {
+          case Mode.Replicated _ -> counts.desired();
+          case Mode.Global _ -> Math.max(counts.desired(), slots.size());
+          case Mode.ReplicatedJob job -> spec.isTriggeredJob() ? 0 : job.totalCompletions();
+          case Mode.GlobalJob _ ->
+              spec.isTriggeredJob() ? 0 : counts.desired() + counts.completed();
+        };
+    // During a scale-down, more tasks than desired can be running.
+    this.done =
+        Math.min(total, spec.isJob() ? counts.completed() : count(SlotProgress::isConverged));
+  }
+
+  /**
+   * Returns the progress of a service.
+   *
+   * @param change the outcome of the change whose progress is requested, or empty for the service's
+   *     current spec. A change that has ended determines the state, whatever the tasks do now
+   * @param taskViews renders the few tasks that the result includes
+   */
+  public static ProgressView of(
+      ClusterState state,
+      Service service,
+      Optional<ChangeOutcome> change,
+      Function<Task, TaskView> taskViews) {
+    return service.isRemoving()
+        ? ProgressView.removed(service.id().toString(), service.meta().name())
+        : new ServiceProgress(state, service, change.orElse(CURRENT_SPEC)).view(taskViews);
+  }
+
+  private List<SlotProgress> findSlots() {
+    Map<SlotKey, List<Task>> bySlot = new TreeMap<>();
+    state
+        .tasksOfService(service.id())
+        .filter(task -> task.desired() != TaskState.REMOVE)
+        .forEach(task -> bySlot.computeIfAbsent(task.slotKey(), _ -> new ArrayList<>()).add(task));
+    Predicate<Task> upToDate = upToDateTasks();
+    List<SlotProgress> found = new ArrayList<>();
+    for (List<Task> tasks : bySlot.values()) {
+      tasks.sort(NEWEST_FIRST);
+      List<Task> current = tasks.stream().filter(upToDate).toList();
+      if (!current.isEmpty() && !(global && isRemovedFromNode(tasks))) {
+        found.add(new SlotProgress(state, current, tasks.getFirst()));
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Returns a predicate that matches up-to-date tasks. If an update is paused and the change does
+   * not replace tasks, it matches tasks with either the old or the new spec.
+   */
+  private Predicate<Task> upToDateTasks() {
+    @Nullable UpdateStatus update = service.update();
+    return !outcome.replacesTasks() && update != null && update.isPaused()
+        ? _ -> true
+        : RolloutAttempts.of(state, service, spec)::includes;
+  }
+
+  /**
+   * Returns whether a global service's task was shut down because its node is no longer eligible.
+   * Such a slot does not count as missing.
+   */
+  private static boolean isRemovedFromNode(List<Task> tasks) {
+    return tasks.stream().noneMatch(Task::shouldRun) && !SlotProgress.hasExited(tasks.getFirst());
+  }
+
+  private ProgressView view(Function<Task, TaskView> taskViews) {
+    String progressState = progressState();
+    @Nullable UpdateStatus update = service.update();
+    return new ProgressView(
+        service.id().toString(),
+        service.meta().name(),
+        spec.isJob() && !spec.isTriggeredJob(),
+        progressState,
+        progressState.equals(ProgressView.DONE) ? "" : message(),
+        done,
+        total,
+        slots.stream().allMatch(SlotProgress::isIdle),
+        state.tasksOfService(service.id()).anyMatch(ServiceProgress::isStopping),
+        monitor().toMillis(),
+        update != null && update.state() == UpdateStatus.State.ROLLBACK_STARTED
+            ? update.message()
+            : "",
+        slots.isEmpty() ? waitMessage() : "",
+        portConflict(ReasonCode.PORT_UNAVAILABLE_ON_NODE).orElse(""),
+        listedSlots(),
+        failedTasks()
+            .limit(ProgressView.MAX_SLOTS)
+            .map(task ->
+                new ProgressView.Failure(
+                    service.id() + "." + task.slotKey(),
+                    TaskMessages.signature(task.status().error()),
+                    taskViews.apply(task)))
+            .toList());
+  }
+
+  private String progressState() {
+    return switch (outcome.state()) {
+      case COMPLETED -> ProgressView.DONE;
+      case SUPERSEDED -> ProgressView.SUPERSEDED;
+      case PAUSED, FAILED ->
+          failure(ReasonCode.UPDATE_ROLLED_BACK).isPresent()
+              ? ProgressView.ROLLED_BACK
+              : ProgressView.FAILED;
+      case CURRENT -> stateOfTasks();
+    };
+  }
+
+  private String stateOfTasks() {
+    long finished = done + count(SlotProgress::hasFailed);
+    if (finished >= total && portConflict(ReasonCode.PORT_UNAVAILABLE).isPresent()) {
+      return ProgressView.PORT_UNAVAILABLE;
+    } else if (finished >= total) {
+      return done == total ? ProgressView.DONE : ProgressView.STUCK;
+    } else if (finished + count(slot -> slot.isRejected() && !slot.hasFailed()) >= total) {
+      return ProgressView.REJECTED;
+    } else if (isUpdateWaitingForNode() || count(SlotProgress::isUnplaced) > 0) {
+      return ProgressView.UNSCHEDULABLE;
+    }
+    return waitsFor(ReasonCode.DEPENDENCIES_UNMET)
+        ? ProgressView.WAITING_FOR_DEPENDENCY
+        : ProgressView.STARTING;
+  }
+
+  /** Returns whether an update keeps the old tasks because no node is suitable for new ones. */
+  private boolean isUpdateWaitingForNode() {
+    return waitsFor(ReasonCode.UPDATE_WAITING) && waitsFor(ReasonCode.NO_SUITABLE_NODE);
+  }
+
+  /** Returns why the service has not converged. */
+  private String message() {
+    if (outcome.state() == ChangeOutcome.State.PAUSED) {
+      return "%s (retry with 'skep service update %s')"
+          .formatted(outcome.message(), service.meta().name());
+    } else if (outcome.state() != ChangeOutcome.State.CURRENT) {
+      return outcome.message();
+    }
+    return portConflict(ReasonCode.PORT_UNAVAILABLE)
+        .map(conflict -> conflict + "; stop that process or publish a different port")
+        .orElseGet(this::describeTasks);
+  }
+
+  private String describeTasks() {
+    String summary = "%d out of %d tasks are in the desired state".formatted(done, total);
+    if (isUpdateWaitingForNode() || (slots.isEmpty() && waitReason.isPresent())) {
+      return summary + "; " + waitMessage();
+    }
+    return firstUnconvergedSlot().map(slot -> summary + "; " + describe(slot)).orElse(summary);
+  }
+
+  /** Returns the first slot that has not converged. Slots with a known reason come first. */
+  private Optional<ProgressView.Slot> firstUnconvergedSlot() {
+    return IntStream.range(0, (int) Math.min(slotCount(), slots.size() + 1L))
+        .filter(index -> index == slots.size() || !slots.get(index).isConverged())
+        .mapToObj(this::slotView)
+        .filter(slot -> !slot.state().equals(TaskState.RUNNING.wireName()))
+        .min(Comparator.comparing(slot -> slot.detail().isEmpty()));
+  }
+
+  private static String describe(ProgressView.Slot slot) {
+    String taskState = slot.state().isEmpty() ? "has no task yet" : "is " + slot.state();
+    return slot.label() + " " + taskState + (slot.detail().isEmpty() ? "" : ": " + slot.detail());
+  }
+
+  /** Returns the number of slots, including those of a replicated service that have no task. */
+  private long slotCount() {
+    return spec.mode() instanceof Mode.Replicated ? Math.max(total, slots.size()) : slots.size();
+  }
+
+  private List<ProgressView.Slot> listedSlots() {
+    if (slotCount() > ProgressView.MAX_SLOTS) {
+      return List.of();
+    }
+    // Omit the excess slots of a scale-down, which would have labels such as "2/1".
+    long listed = spec.isJob() ? slotCount() : Math.min(total, slotCount());
+    return IntStream.range(0, (int) listed).mapToObj(this::slotView).toList();
+  }
+
+  private ProgressView.Slot slotView(int index) {
+    String number = (index + 1) + "/" + total;
+    if (index >= slots.size()) {
+      return new ProgressView.Slot(number, "", "");
+    }
+    SlotProgress slot = slots.get(index);
+    TaskState taskState = slot.newest().state();
+    String node = slot.nodeName();
+    String location = global ? "" : node;
+    return new ProgressView.Slot(
+        global && !node.isEmpty() ? node : number,
+        taskState.wireName(),
+        taskState == TaskState.RUNNING ? location : slot.problem());
+  }
+
+  private Stream<Task> failedTasks() {
+    if (outcome.state() != ChangeOutcome.State.CURRENT) {
+      String id = failure(ReasonCode.TASK_FAILED).map(cause -> cause.argument("task")).orElse("");
+      return state.tasksOfService(service.id()).filter(task -> task.id().toString().equals(id));
+    }
+    return Stream.concat(
+        slots.stream()
+            .filter(slot -> !slot.isConverged())
+            .flatMap(slot -> slot.lastExit().stream()),
+        slots.stream().map(SlotProgress::latest).filter(task -> task.status().awaitsHealthCheck()));
+  }
+
+  /** Services without tasks, jobs, and changes that have ended need no monitoring. */
+  private Duration monitor() {
+    if (total == 0 || spec.isJob() || outcome.state() != ChangeOutcome.State.CURRENT) {
+      return Duration.ZERO;
+    }
+    Duration monitor = spec.update().monitor();
+    boolean publishes =
+        spec.endpoint().ports().stream().anyMatch(port -> port.mode() == PublishMode.INGRESS);
+    return publishes && monitor.compareTo(MIN_PORT_MONITOR) < 0 ? MIN_PORT_MONITOR : monitor;
+  }
+
+  private static boolean isStopping(Task task) {
+    return !task.shouldRun() && task.occupiesNode();
+  }
+
+  private long count(Predicate<SlotProgress> condition) {
+    return slots.stream().filter(condition).count();
+  }
+
+  private boolean waitsFor(ReasonCode code) {
+    return waitReason.filter(reason -> reason.has(code)).isPresent();
+  }
+
+  /** Returns the message of the service's port conflict, if it has the given code. */
+  private Optional<String> portConflict(ReasonCode code) {
+    return portConflict.filter(reason -> reason.is(code)).map(Reason::message);
+  }
+
+  private String waitMessage() {
+    return waitReason.map(Reason::message).orElse("");
+  }
+
+  private Optional<Reason> failure(ReasonCode code) {
+    return Optional.ofNullable(outcome.reason()).flatMap(reason -> reason.find(code));
+  }
+}

@@ -1,0 +1,84 @@
+package dev.skep.controllers.health;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Finds the reason why a service as a whole is not progressing. */
+public final class ServiceWaitReason {
+  private ServiceWaitReason() {}
+
+  /**
+   * Returns the service's own wait reason, or else that of its tasks, or else a port conflict.
+   *
+   * @param spec the service's current spec
+   */
+  public static Optional<Reason> of(ClusterState state, Service service, ServiceSpec spec) {
+    return state
+        .waitReason(service.id())
+        .or(() -> taskWaitReason(state, service))
+        .or(() -> portConflict(state, service, spec));
+  }
+
+  /**
+   * Returns the most common wait reason among the service's tasks, or empty if no task is waiting.
+   */
+  private static Optional<Reason> taskWaitReason(ClusterState state, Service service) {
+    Map<Reason, Integer> reasons = new HashMap<>();
+    state
+        .tasksOfService(service.id())
+        .filter(Task::shouldRun)
+        .flatMap(task -> state.waitReason(task.id()).stream())
+        .forEach(reason -> reasons.merge(reason, 1, Integer::sum));
+    return reasons.entrySet().stream()
+        .min(
+            Map.Entry.<Reason, Integer>comparingByValue(Comparator.reverseOrder())
+                .thenComparing(entry -> entry.getKey().message()))
+        .map(entry -> ReasonCode.TASKS_WAITING.of(entry.getValue()).causedBy(entry.getKey()));
+  }
+
+  /**
+   * Returns a warning if a published port is unavailable on a node because another process is using
+   * it.
+   */
+  static Optional<Reason> portConflict(ClusterState state, Service service, ServiceSpec spec) {
+    Set<Node.Port> published =
+        spec.endpoint().resolvePorts(service.allocatedEndpoint().ports()).stream()
+            .filter(port -> port.mode() == PublishMode.INGRESS)
+            .map(port -> new Node.Port(port.protocol(), port.published()))
+            .collect(Collectors.toSet());
+    if (published.isEmpty()) {
+      return Optional.empty();
+    }
+    List<Node> nodes =
+        state.nodes().filter(node -> node.status().state() == Node.State.READY).toList();
+    return published.stream()
+        .filter(port -> !nodes.isEmpty() && nodes.stream().allMatch(node -> isInUse(node, port)))
+        .map(port -> ReasonCode.PORT_UNAVAILABLE.of(port))
+        .min(Comparator.comparing(Reason::message))
+        .or(() ->
+            nodes.stream()
+                .flatMap(node ->
+                    published.stream()
+                        .filter(port -> isInUse(node, port))
+                        .map(port ->
+                            ReasonCode.PORT_UNAVAILABLE_ON_NODE.of(port, node.meta().name())))
+                .min(Comparator.comparing(Reason::message)));
+  }
+
+  private static boolean isInUse(Node node, Node.Port port) {
+    return node.description().conflictingPorts().contains(port);
+  }
+}
