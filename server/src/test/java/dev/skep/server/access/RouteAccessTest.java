@@ -5,9 +5,12 @@ import static dev.skep.server.access.AccessFixture.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Access.Grant;
+import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.rest.AuditRecord;
+import dev.skep.cli.command.list.ManifestExporter;
 import dev.skep.server.access.AccessFixture.Response;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
@@ -268,6 +271,23 @@ class RouteAccessTest {
     assertThat(cluster.require(SHOP_DEPLOYER, "GET " + path, ""))
         .contains("canary-entrypoint")
         .doesNotContain("canary-mount");
+  }
+
+  @Test
+  void exportOfAViewerHasNoConfidentialValues() {
+    restore();
+
+    assertThat(export(Access.ADMIN)).contains(CANARY).doesNotContain("not allowed");
+    assertThat(export(Access.VIEWER))
+        .doesNotContain(CANARY)
+        .contains("url: \"(hidden)\"")
+        .containsPattern("not allowed to read it.\\n.*\\nkind: Stack");
+  }
+
+  private String export(Access access) {
+    return new ManifestExporter(
+            path -> JsonReader.read(cluster.require(access, "GET /skep/v1" + path, "")))
+        .exportAll(List.of(ManifestKind.values()));
   }
 
   @Test
