@@ -24,6 +24,7 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -54,9 +55,9 @@ class NotificationTaskTest {
    */
   private final AtomicLong hours = new AtomicLong();
 
-  private final NotificationTask task =
-      new NotificationTask(
-          vertx, () -> Instant.EPOCH.plus(Duration.ofHours(hours.incrementAndGet())));
+  private volatile InstantSource clock =
+      () -> Instant.EPOCH.plus(Duration.ofHours(hours.incrementAndGet()));
+  private final NotificationTask task = new NotificationTask(vertx, () -> clock.instant());
   private final HttpServer receiver;
 
   NotificationTaskTest() throws IOException {
@@ -176,13 +177,28 @@ class NotificationTaskTest {
     assertThat(next().event()).isEqualTo("3");
   }
 
+  @Test
+  void retryAndLastCheckpointNeedNoFurtherEvent() throws Exception {
+    clock = InstantSource.system();
+    failuresRemaining.set(1);
+    createNotification("chat", hookUrl(), "");
+    emitEvent("one");
+    await().atMost(Duration.ofMinutes(1)).until(() -> stored("chat").lastSentEvent() == 1);
+
+    // Skip most of the interval between checkpoints.
+    clock = InstantSource.offset(InstantSource.system(), Duration.ofSeconds(4));
+    emitEvent("two");
+
+    await().atMost(Duration.ofMinutes(1)).until(() -> stored("chat").lastSentEvent() == 2);
+  }
+
+  private Notification stored(String name) {
+    return (Notification)
+        leader.state().resource(Kind.NOTIFICATION, Samples.id(name)).orElseThrow();
+  }
+
   private String problem(String name) {
-    return leader
-        .state()
-        .idByName(Kind.NOTIFICATION, name)
-        .flatMap(id -> leader.state().resource(Kind.NOTIFICATION, id))
-        .map(found -> ((Notification) found).problem())
-        .orElseThrow();
+    return stored(name).problem();
   }
 
   private void awaitProblem(String expected) {
