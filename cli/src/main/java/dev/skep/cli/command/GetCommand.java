@@ -9,7 +9,9 @@ import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.list.ManifestExporter;
 import dev.skep.manifests.yaml.YamlWriter;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -40,7 +42,7 @@ final class GetCommand extends ListCommand {
         throw CliException.usage(
             "'all' requires -o yaml and takes no name; run 'skep get all -o yaml'");
       }
-      print(new ManifestExporter(this::read).exportAll(List.of(ManifestKind.values())));
+      exportCluster();
       return ok();
     }
     Listing<?> listing = new KindArgument.Listable().parse(kind);
@@ -55,6 +57,21 @@ final class GetCommand extends ListCommand {
       printObject(listing, listing.equals(Listing.ROUTES) ? route() : read(listing.path(name)));
     }
     return ok();
+  }
+
+  private void exportCluster() {
+    Map<String, Tree> responses = new HashMap<>();
+    ManifestExporter exporter =
+        new ManifestExporter(path -> responses.computeIfAbsent(path, this::read));
+    print(exporter.exportAll(List.of(ManifestKind.values())));
+    List<String> omitted = exporter.servicesWithoutManifest();
+    if (!omitted.isEmpty()) {
+      invocation()
+          .printNotice(
+              "warning: the export omits these services, which no manifest declares: "
+                  + String.join(", ", omitted)
+                  + "; to include them, deploy them with 'skep apply'");
+    }
   }
 
   private Tree route() {

@@ -167,6 +167,25 @@ class ManifestRoundTripTest {
   }
 
   @Test
+  void exportWarnsAboutServicesThatNoManifestDeclares(@TempDir Path directory) throws IOException {
+    assertThat(original.skep("get", "all", "-o", "yaml").err()).isEmpty();
+    try (CliFixture cluster = new CliFixture(directory)) {
+      cluster.write(
+          "stack.yml",
+          "{services: {web: {image: 'a:1'}}, jobs: {tick: {image: 'a:1', triggers: {manual: true}}}}");
+      cluster.runOk("apply", "-f", "stack.yml", "-s", "app");
+      cluster.runOk("service", "create", "-d", "--name=alone", "a:1");
+      for (String stack : List.of("app", "other")) {
+        String label = "--label=com.docker.stack.namespace=" + stack;
+        cluster.runOk("service", "create", "-d", "--name=" + stack + "_extra", label, "a:1");
+      }
+
+      assertThat(cluster.skep("get", "all", "-o", "yaml").err())
+          .contains("no manifest declares: alone, app_extra, other_extra;");
+    }
+  }
+
+  @Test
   void deleteAcceptsEveryKind() {
     String report = original.runOk("delete", "--dry-run", "-f", FIXTURE);
 

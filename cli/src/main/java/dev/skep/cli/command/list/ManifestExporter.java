@@ -1,10 +1,12 @@
 package dev.skep.cli.command.list;
 
 import dev.skep.api.intent.ManifestKind;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.kinds.DocumentWriter;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -41,6 +43,33 @@ public record ManifestExporter(Function<String, Tree> fetch) {
     return kinds.stream()
         .flatMap(this::documents)
         .collect(Collectors.joining(DocumentWriter.SEPARATOR));
+  }
+
+  /**
+   * Returns the names of the services that an export omits because no stack's manifest declares
+   * them. The proxy is not included, because skep creates it.
+   */
+  public List<String> servicesWithoutManifest() {
+    Set<String> stacks =
+        fetch.apply(Listing.STACKS.path()).items().stream()
+            .filter(stack -> stack.at("id").isPresent())
+            .map(Listing.STACKS::nameOf)
+            .collect(Collectors.toSet());
+    return fetch.apply(Listing.SERVICES.path()).items().stream()
+        .filter(service -> !stacks.contains(service.at("stack").text()) || !isDeclared(service))
+        .map(Listing.SERVICES::nameOf)
+        .filter(name -> !ProxyService.isProxy(name))
+        .toList();
+  }
+
+  private boolean isDeclared(Tree service) {
+    String stack = service.at("stack").text();
+    Tree spec = fetch.apply(Listing.STACKS.path(stack)).at("spec");
+    // The export already says so if the client may not read the manifest.
+    return spec.isNull()
+        || Stream.of("services", "jobs")
+            .flatMap(section -> spec.at(section).fields().keySet().stream())
+            .anyMatch(key -> service.at("name").text().equals(stack + "_" + key));
   }
 
   private Stream<String> documents(ManifestKind kind) {
