@@ -125,10 +125,9 @@ class SkepTest {
         200,
         "{\"changes\":[{\"action\":\"created\",\"kind\":\"service\",\"name\":\"app_web\",\"id\":\"s1\",\"stack\":\"app\"}]}");
     daemon.json(
-        "GET /stacks/app/services",
+        "GET /stacks/app/progress",
         200,
-        "[{\"id\":\"s1\",\"name\":\"app_web\",\"mode\":\"replicated\",\"desired\":1}]");
-    daemon.json("GET /stacks/app/tasks", 200, "[]");
+        "[{\"id\":\"s1\",\"service\":\"app_web\",\"state\":\"starting\",\"total\":1}]");
     Process process = skep("apply", "-f", "a.yml", "-s", "app", "--wait");
     try (var out = process.inputReader(StandardCharsets.UTF_8)) {
       assertThat(out.readLine()).isEqualTo("Creating service app_web");
@@ -137,7 +136,7 @@ class SkepTest {
       assertThat(err(process))
           .isEqualTo(
               "\nThe change to stack app was committed and continues in the"
-                  + " background; check the progress with 'skep stack ps app'.");
+                  + " background; to follow it, run 'skep stack ps app'.");
     } finally {
       process.destroyForcibly();
     }
