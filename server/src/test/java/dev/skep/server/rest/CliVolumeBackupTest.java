@@ -162,9 +162,9 @@ class CliVolumeBackupTest {
         .toList();
   }
 
-  private String error(String... arguments) {
+  private String error(int exitCode, String... arguments) {
     CliResult result = cli.skep(arguments);
-    assertThat(result.code()).as(result.out()).isEqualTo(1);
+    assertThat(result.code()).as(result.out()).isEqualTo(exitCode);
     return result.err();
   }
 
@@ -228,7 +228,7 @@ class CliVolumeBackupTest {
     deploy(STOP);
     restic.afterNext("backup", _ -> new Exit(1, "", "Fatal: no space left on device"));
 
-    assertThat(error("backup", "run", "--wait", name)).contains("no space left on device");
+    assertThat(error(3, "backup", "run", "--wait", name)).contains("no space left on device");
 
     assertThat(restic.commands()).doesNotContain("prune");
     awaitRunningOn(SELF);
@@ -251,7 +251,7 @@ class CliVolumeBackupTest {
     deploy(STOP);
     CountDownLatch resume = runUntil("backup", "backup", "run", name);
 
-    assertThat(error("volume", "move", name, "node-2")).contains("is being backed up");
+    assertThat(error(1, "volume", "move", name, "node-2")).contains("is being backed up");
 
     resume.countDown();
     assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
@@ -315,7 +315,7 @@ class CliVolumeBackupTest {
     Id task = running().getFirst().id();
     restic.afterNext("restore", _ -> new Exit(1, "", "Fatal: no space left on device"));
 
-    assertThat(error("volume", "restore", name)).contains("is unchanged", "no space left");
+    assertThat(error(3, "volume", "restore", name)).contains("is unchanged", "no space left");
 
     Polling.until(() -> volumesOn(SELF).size() == 1);
     assertThat(manager.volumes(SELF).get(name)).isEqualTo(NEWER);
