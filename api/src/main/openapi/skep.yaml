@@ -2918,7 +2918,7 @@ components:
         remedies:
           type: array
           items: { $ref: "#/components/schemas/ReasonViewRemedy" }
-          description: The remedies of this reason and its causes. Those that can lose data come last.
+          description: The remedies of this reason and its causes. Safe remedies come first.
     ReasonViewRemedy:
       description: A command that a user can run to resolve a reason.
       type: object
@@ -2926,7 +2926,7 @@ components:
       properties:
         command:
           type: string
-          description: The command line. An uppercase word such as `NODE` stands for a value that the user chooses.
+          description: The command line. An uppercase word such as `NODE` represents a value that the user chooses.
         description:
           type: string
           description: The effect of the command.

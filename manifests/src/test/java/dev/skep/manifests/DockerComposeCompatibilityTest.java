@@ -3,6 +3,7 @@ package dev.skep.manifests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.intent.DesiredPayload;
+import dev.skep.api.intent.Problem;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.Source;
@@ -348,6 +349,11 @@ class DockerComposeCompatibilityTest {
     assertThat(TestManifests.warnings(result))
         .anyMatch(warning -> warning.contains("TOKEN must be set: set it (used only by 'build')"))
         .anyMatch(warning -> warning.contains("'pull_policy: build' is ignored"));
+    assertThat(result.problems())
+        .filteredOn(Problem::preventsBuild)
+        .singleElement()
+        .asString()
+        .contains("TOKEN must be set");
     assertThat(TestManifests.errors(read(service("command: \"${TOKEN:?set it}\""), Map.of(), "")))
         .hasSize(1);
   }

@@ -3,6 +3,7 @@ package dev.skep.admission.applyset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.AdmissionFixture;
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -280,6 +281,22 @@ class ApplySetAdmissionTest {
     assertThat(exists(Kind.NETWORK, "shared")).isTrue();
     assertThat(set().members().stream().filter(ApplySet.Member::pendingDeletion)).hasSize(3);
     assertThat(apply(true).changesNothing()).isTrue();
+  }
+
+  @Test
+  void warningAboutPruningEverythingNamesFlagsOnlyForUsers() {
+    apply();
+    stacks.clear();
+    Request user = fixture.nextRequest();
+    Request source = new Request(user.transaction(), user.receivedAt(), "git:prod@1a2b3c4");
+
+    assertThat(applyOperation(PROD, true).apply(fixture.state(), user).warnings())
+        .extracting(AdmissionWarning::message)
+        .contains(
+            "--prune would remove every stack of set prod (shop); check the files, -R and --set");
+    assertThat(applyOperation(PROD, true).apply(fixture.state(), source).warnings())
+        .extracting(AdmissionWarning::message)
+        .contains("pruning would remove every stack of set prod (shop)");
   }
 
   @Test

@@ -1,7 +1,6 @@
 package dev.skep.agent.task;
 
 import dev.skep.api.model.Task;
-import dev.skep.api.state.TaskMessages;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,14 +29,9 @@ public sealed interface ObservedContainer {
     }
     String cause =
         "%s%s (limit: %s MiB)"
-            .formatted(unexplained ? TaskMessages.POSSIBLY_KILLED : "", OUT_OF_MEMORY, bytes >> 20);
+            .formatted(unexplained ? "killed, possibly " : "", OUT_OF_MEMORY, bytes >> 20);
     return new Exited(
-        exited.container(),
-        exited.exitCode(),
-        exited.health(),
-        cause,
-        exited.runDuration(),
-        exited.outOfMemory());
+        exited.container(), exited.exitCode(), exited.health(), cause, exited.runDuration(), true);
   }
 
   /** The container does not exist. */
@@ -97,7 +91,8 @@ public sealed interface ObservedContainer {
    * @param health {@link Health#UNHEALTHY} if it failed its health check before it exited
    * @param cause the engine's explanation for the exit, or an empty string if there is none
    * @param runDuration how long it ran according to the host's clock, or null if unknown
-   * @param outOfMemory whether the engine reports that the kernel killed it for lack of memory
+   * @param outOfMemory whether the kernel killed it for lack of memory; after {@link
+   *     #withMemoryLimit}, also whether that is probable
    */
   record Exited(
       String container,

@@ -241,9 +241,10 @@ public final class TaskStateMachine {
     // exited must have started.
     String message = context.lastStatus().state() == TaskState.STARTING ? "starting" : "started";
     String error = errorOf(context, container);
+    @Nullable StatusCause cause = container.outOfMemory() ? StatusCause.OUT_OF_MEMORY : null;
     return error.isEmpty()
         ? report(context, time, TaskState.COMPLETE, "finished", "")
-        : report(context, time, TaskState.FAILED, message, error);
+        : report(context, time, TaskState.FAILED, message, error, cause);
   }
 
   /** Returns the error of an exited container, or an empty string if it exited successfully. */

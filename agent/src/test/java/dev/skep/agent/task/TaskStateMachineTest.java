@@ -8,6 +8,7 @@ import dev.skep.agent.task.ObservedContainer.Exited;
 import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.agent.task.TaskContext.Failure;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
 import dev.skep.api.model.Task.HostPort;
 import dev.skep.api.model.Task.Status;
@@ -337,6 +338,19 @@ class TaskStateMachineTest {
         .isInstanceOfSatisfying(
             TaskAction.Report.class,
             report -> assertThat(report.status().awaitsHealthCheck()).isTrue());
+  }
+
+  @Test
+  void probableOutOfMemoryKillIsReportedAsTheCause() {
+    ObservedContainer killed = exited(137).withMemoryLimit(16 << 20);
+
+    TaskAction action = TaskStateMachine.next(at(TaskState.RUNNING).observed(killed).build(), NOW);
+
+    assertThat(action)
+        .isInstanceOfSatisfying(
+            TaskAction.Report.class,
+            report ->
+                assertThat(report.status().cause()).isEqualTo(Task.StatusCause.OUT_OF_MEMORY));
   }
 
   @Test

@@ -105,7 +105,7 @@ public record Reason(String code, Map<String, String> arguments, List<Reason> ca
     return String.join(": ", parts);
   }
 
-  /** Returns the remedies of this reason and its causes. Those that can lose data come last. */
+  /** Returns the remedies of this reason and its causes. Safe remedies come first. */
   public List<Remedy> remedies() {
     return flatten()
         .flatMap(reason -> reason.ownRemedies().stream())

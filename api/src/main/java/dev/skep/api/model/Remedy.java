@@ -3,7 +3,7 @@ package dev.skep.api.model;
 /**
  * A command that a user can run to resolve a {@link Reason}.
  *
- * @param command the command line; an uppercase word such as {@code NODE} stands for a value that
+ * @param command the command line; an uppercase word such as {@code NODE} represents a value that
  *     the user chooses
  * @param description the effect of the command, for example {@code use another node}
  * @param losesData whether the command can lose or abandon data

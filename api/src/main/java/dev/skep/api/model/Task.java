@@ -218,6 +218,8 @@ public record Task(
     HEALTH_CHECK_PENDING,
     /** The node does not have the image and could not pull it. */
     IMAGE_UNAVAILABLE,
+    /** The kernel killed the container, certainly or probably for lack of memory. */
+    OUT_OF_MEMORY,
     /** The engine rejected the task's spec, so that an identical task would also fail. */
     MISCONFIGURED
   }

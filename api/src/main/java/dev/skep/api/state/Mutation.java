@@ -162,8 +162,8 @@ public sealed interface Mutation {
   record AllocateTask(Id task, List<Ipv4> addresses) implements Mutation {}
 
   /**
-   * Sets an object's wait reason, which explains why it is not progressing. A null reason clears
-   * it. It is also cleared when the object is deleted, or when a task is allocated addresses or
+   * Sets an object's wait reason, which explains why it is not progressing. A null value clears the
+   * reason. It is also cleared when the object is deleted, or when a task is allocated addresses or
    * assigned to a node.
    */
   record SetWaitReason(Kind kind, Id object, @Nullable Reason reason) implements Mutation {}

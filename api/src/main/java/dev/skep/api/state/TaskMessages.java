@@ -1,11 +1,10 @@
 package dev.skep.api.state;
 
+import dev.skep.api.model.Task;
 import java.util.regex.Pattern;
 
 /** Recognizes task errors and event messages that repeat an earlier one. */
 public final class TaskMessages {
-  /** Precedes a cause in a task's error that the Docker Engine has not confirmed. */
-  public static final String POSSIBLY_KILLED = "killed, possibly ";
 
   /**
    * The parts of a message that differ between repeats: node names, timestamps, IDs, durations, and
@@ -24,10 +23,12 @@ public final class TaskMessages {
   }
 
   /**
-   * Returns a value that is equal for two tasks that failed with the same error. It also ignores
-   * how certain the Docker Engine was that a container ran out of memory.
+   * Returns a value that is equal for two tasks that failed with the same error. All out-of-memory
+   * kills count as the same error, whether or not the Docker Engine has confirmed them.
    */
-  public static String signature(String error) {
-    return normalize(error).replace(POSSIBLY_KILLED, "");
+  public static String signature(Task.Status status) {
+    return status.cause() == Task.StatusCause.OUT_OF_MEMORY
+        ? status.cause().name()
+        : normalize(status.error());
   }
 }

@@ -63,7 +63,7 @@ class ReasonCodeTest {
 
       ## Codes
 
-      In the messages, `{name}` stands for an argument, and text in square brackets appears only if it has a value.
+      In the messages, `{name}` is the value of an argument, and text in square brackets appears only if it has a value.
 
       | Code | Arguments | Meaning | Message |
       |---|---|---|---|

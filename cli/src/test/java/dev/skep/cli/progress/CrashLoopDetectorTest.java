@@ -30,7 +30,7 @@ class CrashLoopDetectorTest {
     return second -> {
       int attempt = (int) FAILURE_TIMES.stream().filter(time -> time <= second).count();
       TaskView task = ProgressSamples.task(Map.of("id", name + attempt));
-      String signature = TaskMessages.signature(errorOfAttempt.apply(attempt));
+      String signature = TaskMessages.normalize(errorOfAttempt.apply(attempt));
       List<ProgressView.Failure> failures =
           attempt == 0 ? List.of() : List.of(new ProgressView.Failure(name, signature, task));
       return ProgressSamples.with(

@@ -165,7 +165,7 @@ public final class ServiceProgress {
             .map(task ->
                 new ProgressView.Failure(
                     service.id() + "." + task.slotKey(),
-                    TaskMessages.signature(task.status().error()),
+                    TaskMessages.signature(task.status()),
                     taskViews.apply(task)))
             .toList());
   }

@@ -55,7 +55,7 @@ final class AllocationRound {
   private final List<Mutation> mutations = new ArrayList<>();
   private final List<WaitReason> waitReasons = new ArrayList<>();
 
-  /** Allocation error messages, keyed by service ID. */
+  /** The reasons for failed allocations, keyed by service ID. */
   private final Map<Id, Reason> serviceFailures = new HashMap<>();
 
   private int allocationCount;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param message the human-readable message, including the causes; its wording can change
  * @param arguments the values of the code's parameters; empty values are omitted
  * @param causes the reasons that led to this one, most important first
- * @param remedies the remedies of this reason and its causes; those that can lose data come last
+ * @param remedies the remedies of this reason and its causes; safe remedies come first
  */
 public record ReasonView(
     String code,
@@ -34,7 +34,7 @@ public record ReasonView(
   /**
    * A command that a user can run to resolve a reason.
    *
-   * @param command the command line; an uppercase word such as {@code NODE} stands for a value that
+   * @param command the command line; an uppercase word such as {@code NODE} represents a value that
    *     the user chooses
    * @param description the effect of the command
    * @param losesData whether the command can lose or abandon data
