@@ -118,11 +118,14 @@ class UpdateImagePullerTest {
             LeaseManager.withoutWatchdog(clock::millis),
             new FakeDataPlane())) {
       agent.onRequestedPulls(new RequestedPulls(List.of(template), List.of()));
-      await().until(() -> runtime.pulls.size() == 1);
+      await().atMost(Duration.ofMinutes(1)).until(() -> runtime.pulls.size() == 1);
 
       agent.onRequestedPulls(new RequestedPulls(List.of(fix), List.of()));
 
-      assertThat(await().until(agent::pollPullReport, Optional::isPresent))
+      assertThat(
+              await()
+                  .atMost(Duration.ofMinutes(1))
+                  .until(agent::pollPullReport, Optional::isPresent))
           .contains(new PullReport(List.of(new PullResult(fix.id(), fix.service(), ""))));
     } finally {
       threads.shutdownNow();

@@ -105,7 +105,7 @@ class IcmpProberIT {
 
   @Test
   void distinguishesWorkingNarrowAndBlockedPaths() throws Exception {
-    await().pollDelay(Duration.ZERO).until(() -> check().isEmpty());
+    await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).until(() -> check().isEmpty());
     drop("ip length > 1350");
     assertThat(check()).containsExactly(failure(1400));
     run(tunnel.namespace(), "ip link set eth0 mtu 1230");
@@ -119,6 +119,7 @@ class IcmpProberIT {
     PeerPath path = new PeerPath(tunnel, PEER, PathState.HEALTHY);
     IcmpProber prober = new IcmpProber(Duration.ofNanos(1));
     await()
+        .atMost(Duration.ofMinutes(1))
         .pollDelay(Duration.ZERO)
         .untilAsserted(() -> assertThat(prober.probe(List.of(path))).containsEntry(path, 1450));
   }
@@ -134,17 +135,20 @@ class IcmpProberIT {
     assertThat(prober.probe(paths)).isEmpty();
 
     connect();
-    await().pollDelay(Duration.ZERO).until(() -> prober.probe(paths).containsValue(1450));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .pollDelay(Duration.ZERO)
+        .until(() -> prober.probe(paths).containsValue(1450));
   }
 
   @Test
   void loopStartsWithFirstPeerAndStopsWhenInterrupted() throws Exception {
     PeerProbingDataPlane probing = dataPlane(Duration.ofMillis(500));
     Thread loop = Thread.ofVirtual().start(probing::probeUntilInterrupted);
-    await().until(() -> loop.getState() == Thread.State.WAITING);
+    await().atMost(Duration.ofMinutes(1)).until(() -> loop.getState() == Thread.State.WAITING);
 
     probing.reconcile(NETWORKS);
-    await().until(() -> !probing.status().tunnels().isEmpty());
+    await().atMost(Duration.ofMinutes(1)).until(() -> !probing.status().tunnels().isEmpty());
 
     loop.interrupt();
     assertThat(loop.join(Duration.ofSeconds(30))).isTrue();

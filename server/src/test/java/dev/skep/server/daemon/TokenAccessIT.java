@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -185,6 +186,7 @@ class TokenAccessIT {
     call(follower, wrong, "GET /skep/v1/wrong-token", "");
 
     await()
+        .atMost(Duration.ofMinutes(1))
         .untilAsserted(() ->
             assertThat(leader.skep("audit").text())
                 .containsPattern("local .* succeeded +POST /skep/v1/tokens")
@@ -250,6 +252,7 @@ class TokenAccessIT {
     assertThat(call(eve.ca(), certificateOf(eve), watch).body()).doesNotContain("token:eve");
     String id = AccessToken.parse(eve.token()).id().toString();
     await()
+        .atMost(Duration.ofMinutes(1))
         .untilAsserted(() ->
             assertThat(leader.skep("audit --search " + id).text())
                 .contains("token eve created")
@@ -286,7 +289,9 @@ class TokenAccessIT {
     Files.writeString(files.resolve("a/shop.yml"), "services: {web: {image: 'nginx:1'}}");
     leader.run("apply -f shop.yml --stack shop");
     String token = leader.run("token create shop --role deployer --stack shop");
-    await().until(() -> leader.run("service ps shop_web").matches("(?s).*Running +Running.*"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> leader.run("service ps shop_web").matches("(?s).*Running +Running.*"));
     String task = leader.run("service ps -q shop_web");
 
     try (RawHttp client = connect(leader.settings().listen(), AccessToken.parse(token).caPin())) {
@@ -321,7 +326,9 @@ class TokenAccessIT {
       assertThat(leader.skep(command + token).stderr()).isNotEmpty().doesNotContain(secret);
     }
     assertThat(leader.run("token revoke " + token).strip()).isEqualTo("leaked");
-    await().until(() -> leader.run("audit").contains("/tokens/leaked"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> leader.run("audit").contains("/tokens/leaked"));
     assertThat(leader.run("audit")).contains("/services/SKEPTKN");
     assertThat(leader.run("audit -o json")).doesNotContain(secret);
   }

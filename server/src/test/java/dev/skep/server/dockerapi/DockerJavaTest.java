@@ -33,6 +33,7 @@ import dev.skep.server.cluster.membership.InitRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -138,6 +139,7 @@ class DockerJavaTest {
 
     List<Task> tasks =
         await()
+            .atMost(Duration.ofMinutes(1))
             .until(
                 () -> docker.listTasksCmd().withServiceFilter("web").exec(),
                 found -> !found.isEmpty());

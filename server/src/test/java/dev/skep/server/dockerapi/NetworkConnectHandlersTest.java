@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.InitRequest;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -91,7 +92,7 @@ class NetworkConnectHandlersTest {
             Thread::startVirtualThread);
 
     int before = docker.networkListCount();
-    await().until(() -> docker.networkListCount() > before + 1);
+    await().atMost(Duration.ofMinutes(1)).until(() -> docker.networkListCount() > before + 1);
     assertThat(forwarded).isNotDone();
     docker.setEngineNetworks(
         "[%s,{\"Name\":\"new\",\"Id\":\"f1\",\"Labels\":{\"dev.skep.network\":\"%s\"}}]"

@@ -10,6 +10,7 @@ import dev.skep.server.dockerapi.DockerClient.Response;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -107,6 +108,7 @@ class NetworkHandlersTest {
   void verboseInspectListsServicesAndTheirTasks() {
     createService(createNetwork("back", ""), 2);
     await()
+        .atMost(Duration.ofMinutes(1))
         .until(() ->
             docker
                     .get("/networks/back?verbose=true")

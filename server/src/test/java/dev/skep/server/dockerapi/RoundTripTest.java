@@ -11,6 +11,7 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.dockerapi.DockerClient.Response;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -121,6 +122,8 @@ class RoundTripTest {
   void addsAndRemovesSecretOnRunningService() {
     String secret = create("/secrets/create", "{\"Name\":\"late\",\"Data\":\"eA==\"}");
     String path = "/services/" + create("/services/create", FAST_UPDATE_SERVICE.formatted("kept"));
+    // A service without tasks needs no rolling update.
+    docker.manager().settledRevision();
     String file =
         """
         [{"File":{"Name":"late","UID":"0","GID":"0","Mode":384},"SecretID":"%s","SecretName":"late"}]\
@@ -128,6 +131,7 @@ class RoundTripTest {
             .formatted(secret);
     change(path, "\"DNSConfig\":{}", "\"DNSConfig\":{},\"Secrets\":" + file);
     await()
+        .atMost(Duration.ofMinutes(1))
         .until(() ->
             docker.get(path).body().at("UpdateStatus").at("State").text().equals("completed"));
     Tree secrets = spec(path).at("TaskTemplate").at("ContainerSpec").at("Secrets");

@@ -15,6 +15,7 @@ import dev.skep.server.dockerapi.DockerClient.Response;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -60,7 +61,7 @@ class ToolsTest {
              "EndpointSpec":{"Ports":[{"TargetPort":80}]}}\
             """
                 .formatted(name, name, network));
-    await().until(() -> running(service).size() == 1);
+    await().atMost(Duration.ofMinutes(1)).until(() -> running(service).size() == 1);
     return service;
   }
 
@@ -242,10 +243,12 @@ class ToolsTest {
     Tree before = get(path);
     assertThat(at(before, "Spec.TaskTemplate.ContainerSpec.Healthcheck.Test").strings())
         .containsExactly("CMD", "ok");
-    await().until(() -> running("dokploy").size() == 1);
+    await().atMost(Duration.ofMinutes(1)).until(() -> running("dokploy").size() == 1);
 
     docker.post(path + "/update?version=" + text(before, "Version.Index"), spec.formatted(1));
-    await().until(() -> text(get(path), "UpdateStatus.State").equals("completed"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> text(get(path), "UpdateStatus.State").equals("completed"));
     Tree after = get(path);
     assertThat(text(after, "UpdateStatus.StartedAt")).isNotEmpty();
     assertThat(text(after, "Spec.TaskTemplate.ForceUpdate")).isEqualTo("1");
@@ -281,7 +284,7 @@ class ToolsTest {
             "\"ForceUpdate\":0,\"Runtime\":\"container\"},\"Mode\":{\"Replicated\":{\"Replicas\":0}}",
             force + "},\"Mode\":{\"Replicated\":" + JsonWriter.compact(once) + "}");
     assertThat(started.status()).as(started.message()).isEqualTo(200);
-    await().until(() -> running(id).size() == 1);
+    await().atMost(Duration.ofMinutes(1)).until(() -> running(id).size() == 1);
   }
 
   @Test

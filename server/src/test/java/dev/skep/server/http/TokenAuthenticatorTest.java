@@ -243,7 +243,7 @@ class TokenAuthenticatorTest {
           pipelined("GET /second"),
           bearer(token),
           "Connection: close");
-      await().until(() -> !served.isEmpty());
+      await().atMost(Duration.ofMinutes(1)).until(() -> !served.isEmpty());
       // The only event loop has handled both requests when it responds to another client.
       get(bearer(token));
 

@@ -210,7 +210,7 @@ class CliEndToEndTest {
   @Test
   void dryRunReportsChangesWithoutApplyingThem() {
     init();
-    long before = manager.store().state().revision().value();
+    long before = manager.settledRevision();
     assertThat(skep("apply", "-f", "stack.yml", "-s", "x", "--dry-run", "--wait")).isZero();
     assertThat(out()).contains("+ config x_motd\n").contains("+ service x_web\n    configs");
     assertThat(manager.store().state().revision().value()).isEqualTo(before);
@@ -410,7 +410,7 @@ class CliEndToEndTest {
   @Test
   void watchReportsChangesWithReasons() {
     init();
-    long before = manager.store().state().revision().value();
+    long before = manager.settledRevision();
     skep("apply", "-f", "stack.yml", "-s", "app", "--wait");
     skep("apply", "-f", "stack.yml", "-s", "last");
     java.util.List<String> lines = new java.util.ArrayList<>();
@@ -475,7 +475,7 @@ class CliEndToEndTest {
   @Test
   void getRejectsAmbiguousPrefixAndSupportsOutputFormats() {
     init();
-    skep("apply", "-f", "stack.yml", "-s", "app");
+    assertThat(skep("apply", "-f", "stack.yml", "-s", "app", "--wait")).as(err()).isZero();
     assertThat(skep("get", "node", InMemoryManager.SELF.toString().substring(0, 5))).isEqualTo(1);
     assertThat(err()).contains("is ambiguous (2 matches found)", "'skep node ls'");
     assertThat(skep("get", "nodes", "-o", "name")).isZero();

@@ -118,7 +118,7 @@ final class CliFixture implements AutoCloseable {
   }
 
   long revision() {
-    return manager.store().state().revision().value();
+    return manager.settledRevision();
   }
 
   @Override

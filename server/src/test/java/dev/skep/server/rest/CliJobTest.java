@@ -7,6 +7,7 @@ import dev.skep.api.model.Task;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -89,6 +90,7 @@ class CliJobTest {
     cli.runOk("job", "run", "shop_report");
 
     await()
+        .atMost(Duration.ofMinutes(1))
         .untilAsserted(() -> {
           assertThat(cli.runOk("service", "ls")).contains("DependencyFailed");
           assertThat(cli.runOk("job", "history", "shop_report"))
@@ -146,7 +148,9 @@ class CliJobTest {
 
     assertThat(run.code()).isEqualTo(3);
     assertThat(run.err()).contains("not finished within 100ms");
-    await().untilAsserted(() -> assertThat(cli.runOk("stack", "ls")).contains("Degraded"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() -> assertThat(cli.runOk("stack", "ls")).contains("Degraded"));
     apply(stuck.replace("pdf", "csv"));
   }
 
@@ -193,14 +197,20 @@ class CliJobTest {
             .replace("Berlin", "Berlin, concurrency: queue"));
     cli.runOk("apply", "--force", "-f", "shop.yml", "-s", "shop");
     cli.runOk("job", "run", "shop_report");
-    await().until(() -> cli.runOk("job", "history", "shop_report").contains("no suitable node"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cli.runOk("job", "history", "shop_report").contains("no suitable node"));
     cli.runOk("job", "run", "shop_report");
     assertThat(cli.runOk("job", "ls")).contains("running");
 
     cli.runOk("job", "cancel", "shop_report");
-    await().until(() -> cli.skep("job", "cancel", "shop_report").code() == 0);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cli.skep("job", "cancel", "shop_report").code() == 0);
 
-    await().until(() -> cli.manager().store().state().tasks().noneMatch(Task::shouldRun));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cli.manager().store().state().tasks().noneMatch(Task::shouldRun));
     assertThat(cli.runOk("describe", "job", "shop_report")).contains("it was canceled");
     assertThat(cli.skep("job", "cancel", "shop_report").err()).contains("no run in progress");
   }

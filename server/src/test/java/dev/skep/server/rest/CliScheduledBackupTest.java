@@ -18,6 +18,7 @@ import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import dev.skep.server.http.HttpExchanges;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -189,7 +190,7 @@ class CliScheduledBackupTest {
     respondOnce("/backups/nightly", 503, ErrorResponse.of(ErrorResponse.NO_QUORUM, "no leader"));
     var waiting =
         CompletableFuture.supplyAsync(() -> cli.skep("backup", "run", "nightly", "--wait"));
-    await().until(() -> backup().running().isPresent());
+    await().atMost(Duration.ofMinutes(1)).until(() -> backup().running().isPresent());
     store(backup().withResults(List.of(ScheduledBackup.Result.saved("db_data", NODE, "4f2a9c1e"))));
     cli.runOk("backup", "cancel", "nightly");
 

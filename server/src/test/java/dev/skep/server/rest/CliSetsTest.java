@@ -178,7 +178,7 @@ class CliSetsTest {
     assertThat(node("node-1").meta().labels()).containsEntry("disk", "ssd");
     assertThat(node("node-2").availability()).isEqualTo(Node.Availability.PAUSE);
 
-    long before = manager.store().state().revision().value();
+    long before = manager.settledRevision();
     assertThat(skep("diff", "-R", "-f", "git")).isZero();
     assertThat(out()).isEqualTo("Apply set default is up to date.\n");
     assertThat(apply("--prune")).isZero();

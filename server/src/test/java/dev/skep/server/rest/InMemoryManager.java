@@ -69,6 +69,7 @@ import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -93,6 +94,10 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
       _ -> CompletableFuture.failedStage(new UnreachableException("node is down"));
   private static final RandomGenerator RANDOM = new SecureRandom();
 
+  /** Delays the controllers after each commit, to find tests that do not wait for them. */
+  private static final long CONTROLLER_DELAY_MILLIS = Long.getLong("skep.test.controllerDelay", 0);
+
+  private final AtomicBoolean reconcileQueued = new AtomicBoolean();
   private volatile Duration skipped = Duration.ZERO;
   private final CompletableFuture<Backup> restored = new CompletableFuture<>();
   private final InstantSource clock = () -> Instant.now().plus(skipped);
@@ -205,9 +210,20 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     } while (!before.equals(store.state().revision()));
   }
 
+  /** Returns the state's revision after the controllers have done the work that is due. */
+  public long settledRevision() {
+    skipTime(Duration.ZERO);
+    return store.state().revision().value();
+  }
+
   private void scheduleReconcile() {
-    if (!thread.isShutdown()) {
-      thread.execute(this::reconcile);
+    if (!thread.isShutdown() && !reconcileQueued.getAndSet(true)) {
+      Runnable run =
+          () -> {
+            reconcileQueued.set(false);
+            reconcile();
+          };
+      thread.schedule(run, CONTROLLER_DELAY_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

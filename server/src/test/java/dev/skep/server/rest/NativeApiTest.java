@@ -119,6 +119,7 @@ class NativeApiTest {
   @Test
   void responseIncludesRevisionHeader() {
     init();
+    manager.settledRevision();
     Response response = send(HttpMethod.GET, "/skep/v1/nodes?fresh=true", "");
     assertThat(response.status()).isEqualTo(200);
     assertThat(response.revision()).isEqualTo(manager.store().state().revision().toString());
@@ -239,7 +240,7 @@ class NativeApiTest {
   void eventFilterRequiresBothKindAndRef() {
     init();
     apply("app", false, "a");
-    assertThat(daemon.get("/events?kind=service&ref=app_web").items()).isNotEmpty();
+    Polling.until(() -> !daemon.get("/events?kind=service&ref=app_web").items().isEmpty());
     DaemonException noKind = catchError(() -> daemon.get("/events?ref=app_web"));
     assertThat(noKind.hasCode(ErrorResponse.INVALID)).isTrue();
     assertThat(noKind).hasMessageStartingWith("kind is required: specify the kind of app_web");

@@ -131,7 +131,9 @@ class CertificateTaskIT {
 
     if (validated) {
       proceed.complete(true);
-      await().until(() -> log().contains("set VALID by completed challenge"));
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> log().contains("set VALID by completed challenge"));
     }
     leader.elect();
     proceed.complete(true);
