@@ -83,6 +83,8 @@ final class PlanBatch {
    *   <li>One plan assigns tasks to a node and another changes the description, and possibly the
    *       capacity, of that node.
    *   <li>It binds a volume that another plan in the batch also binds.
+   *   <li>It stores a volume that an earlier plan can change as a side effect, for example by
+   *       reporting that its node no longer has it. The stored value would undo that change.
    *   <li>One plan replaces a service that another creates tasks for or requires to be unchanged.
    *       The store checks all preconditions before it applies the first mutation.
    * </ul>
@@ -136,8 +138,16 @@ final class PlanBatch {
     return switch (mutation) {
       case Mutation.AssignTask assign -> describedNodes.contains(assign.node());
       case Mutation.DescribeNode describe -> assignedNodes.contains(describe.node());
+      case Mutation.Put(Volume volume) ->
+          describedNodes.contains(volume.node())
+              || (volume.provisional() && mutations.stream().anyMatch(PlanBatch::canConfirmVolume));
       default -> false;
     };
+  }
+
+  private static boolean canConfirmVolume(Mutation mutation) {
+    return mutation instanceof Mutation.ReportTask
+        || (mutation instanceof Mutation.Delete delete && delete.kind() == Kind.TASK);
   }
 
   private void trackNode(Mutation mutation) {

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.value.Kind;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.runtime.ScriptedStore.Response;
 import dev.skep.controllers.task.SchedulerController;
@@ -87,6 +89,23 @@ class PlanBatchingTest {
           new WorkItem<>(new SchedulerController(), SchedulerController.Scope.CLUSTER);
       assertThat(batch.add(work, List.of(), List.of(pair.getFirst()))).isTrue();
       assertThat(batch.add(work, List.of(), List.of(pair.getLast()))).isFalse();
+    }
+  }
+
+  /** Releasing a hold would otherwise clear the record that the node has lost the volume. */
+  @Test
+  void doesNotStoreVolumeAfterPlanThatChangesItAsSideEffect() {
+    Node node = Samples.node("a");
+    Volume volume = Volume.bound(Metadata.of(Samples.id("v"), "data", Map.of()), node);
+    Mutation store = new Mutation.Put(volume.withProvisional(true));
+    WorkItem<?, ?> work = new WorkItem<>(FakeController.emittingOneEventPerKey("a"), "a");
+    for (Mutation earlier :
+        List.of(
+            new Mutation.DescribeNode(node.id(), node.description()),
+            new Mutation.Delete(Kind.TASK, Samples.id("task")))) {
+      PlanBatch batch = new PlanBatch(10, 1 << 20);
+      assertThat(batch.add(work, List.of(), List.of(earlier))).isTrue();
+      assertThat(batch.add(work, List.of(), List.of(store))).isFalse();
     }
   }
 
