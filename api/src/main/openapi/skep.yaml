@@ -4185,6 +4185,9 @@ components:
         moveError:
           description: Why the latest move failed, or empty.
           type: string
+        moveFailure:
+          description: The code and arguments of `moveError`, or null.
+          oneOf: [{ $ref: "#/components/schemas/ReasonView" }, { type: "null" }]
         hold:
           description: Either `being backed up` or `being restored` while that keeps the tasks stopped, or empty.
           type: string
@@ -5196,6 +5199,9 @@ components:
         message:
           description: The description of the outcome, or empty.
           type: string
+        failure:
+          description: The code and arguments of the message if the restore failed, or null.
+          oneOf: [{ $ref: "#/components/schemas/ReasonView" }, { type: "null" }]
     BackupSnapshotView:
       type: object
       description: A snapshot in the repository of a backup.

@@ -10,8 +10,8 @@
  * all controllers.
  *
  * <p>A <em>planner</em> makes the decisions of a background task, which performs I/O on the leader.
- * Planners are as pure as controllers, but the driver does not run them. The package {@code
- * autoscale} has only a planner.
+ * Planners are as pure as controllers, but the driver does not run them. The packages {@code
+ * autoscale} and {@code volume} have only planners.
  *
  * <p>Controllers never use threads, clocks or random numbers. The current time is passed as an
  * argument, new IDs are derived deterministically, and every effect is a mutation that the store
@@ -38,7 +38,7 @@
  * <p>Allocating addresses also moves a task to {@code pending}, and assigning a node moves it to
  * {@code assigned} and binds its volumes. Admission writes the members of an apply set; controllers
  * only remove members that no longer exist. Admission also queues manual runs and suspends
- * schedules in a job's history. The backup worker records holds, results and restores through
+ * schedules in a job's history. The backup task records holds, results and restores through
  * admission, and {@code BackupController} fails those that exceed a deadline. Any controller can
  * record events. The writer {@code Eviction} means the controllers that use that class, and {@code
  * gc} means the controllers in that package.

@@ -56,6 +56,7 @@ class LayeringTest {
               "autoscale",
               "gitsync",
               "backup",
+              "volume",
               "gc")
           .map(name -> "dev.skep.controllers." + name)
           .toArray(String[]::new);

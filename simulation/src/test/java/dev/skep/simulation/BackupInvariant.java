@@ -10,6 +10,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.backup.BackupPlanner;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -34,10 +35,13 @@ final class BackupInvariant implements Invariant {
   private final Set<String> observed = new TreeSet<>();
 
   private record Source(SimHost host, List<String> volumes) {
-    boolean isInUse() {
+    /** The cluster no longer knows the containers of orphaned tasks, which stop on reconnection. */
+    boolean isInUse(ClusterState state) {
       return host.engine().containers().stream()
           .filter(container -> container.phase() == SimEngine.Phase.RUNNING)
           .map(SimEngine.Container::task)
+          .filter(task ->
+              state.task(task.id()).filter(it -> it.state() != TaskState.ORPHANED).isPresent())
           .flatMap(task ->
               VolumeInvariant.mountOf(task.spec().container().mounts(), task.slot()).stream())
           .anyMatch(mount -> volumes.contains(mount.source()));
@@ -49,9 +53,9 @@ final class BackupInvariant implements Invariant {
     return observed;
   }
 
-  void onSnapshotStarted(String snapshot, SimHost host, List<String> volumes) {
+  void onSnapshotStarted(ClusterState state, String snapshot, SimHost host, List<String> volumes) {
     openSnapshots.put(snapshot, new Source(host, volumes));
-    markInconsistentSnapshots();
+    markInconsistentSnapshots(state);
   }
 
   void onSnapshotFinished(String snapshot) {
@@ -60,12 +64,12 @@ final class BackupInvariant implements Invariant {
 
   @Override
   public void checkContainers(ClusterState state, List<SimHost> hosts) {
-    markInconsistentSnapshots();
+    markInconsistentSnapshots(state);
   }
 
-  private void markInconsistentSnapshots() {
+  private void markInconsistentSnapshots(ClusterState state) {
     openSnapshots.forEach((snapshot, source) -> {
-      if (source.isInUse()) {
+      if (source.isInUse(state)) {
         inconsistentSnapshots.add(snapshot);
       }
     });

@@ -1,32 +1,18 @@
 package dev.skep.simulation;
 
+import static dev.skep.simulation.BackupOperations.backup;
+import static dev.skep.simulation.BackupOperations.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.decision.Request;
-import dev.skep.admission.decision.TransactionBuilder;
-import dev.skep.admission.volume.BackupAdmission;
-import dev.skep.admission.volume.VolumeRestoreAdmission;
-import dev.skep.api.Id;
-import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Samples;
-import dev.skep.api.state.SpecModifier;
-import dev.skep.api.store.Leadership;
-import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.wire.rest.VolumeRestoreRequest;
-import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -47,25 +33,6 @@ class BackupSimulationTest implements FeatureSimulation {
           backup("db", "/local", "db"),
           backup("shards", "/local", "shard-*"),
           backup("offsite", "s3:remote", "db"));
-
-  private static ServiceSpec service(String name, int replicas, String volume) {
-    return SpecModifier.applyAll(
-        Samples.spec(name, replicas),
-        SpecModifier.image(SpecGenerator.image(1)),
-        SpecModifier.volume(volume),
-        SpecModifier.stopForBackup(Duration.ofSeconds(15)));
-  }
-
-  private static ScheduledBackup backup(String name, String url, String volume) {
-    ScheduledBackup backup = Samples.backup(name, volume);
-    return backup.withSpec(
-        backup
-            .spec()
-            .withRepository(backup.spec().repository().withUrl(url))
-            .withSchedule("* * * * *")
-            .withRetention(Map.of("last", 3))
-            .withTimeout(Duration.ofSeconds(70)));
-  }
 
   @Test
   void snapshotsAreConsistentAndServicesStartAgainDespiteFaults() {
@@ -91,26 +58,25 @@ class BackupSimulationTest implements FeatureSimulation {
   public Set<String> run(SimWorld world) {
     Scenario scenario = new Scenario(world);
     scenario.run();
-    return scenario.invariant.observed();
+    return scenario.tasks.observed();
   }
 
   private static final class Scenario {
     private final SimWorld world;
     private final ServiceOperations services;
-    private final BackupInvariant invariant = new BackupInvariant();
-    private final Set<String> workers = new HashSet<>();
+    private final SimVolumeTasks tasks;
 
     Scenario(SimWorld world) {
       this.world = world;
       services = new ServiceOperations(world, world.generator());
-      world.invariants().add(invariant);
+      tasks = new SimVolumeTasks(world);
     }
 
     void run() {
       world.startWithoutOperators();
       SERVICES.forEach(spec -> submit(services.create(spec)));
       BACKUPS.forEach(backup -> apply(backup, false));
-      startWorkers();
+      tasks.start();
       act();
       runFor(FAULT_PHASE_DURATION);
       world.stopFaults();
@@ -137,22 +103,6 @@ class BackupSimulationTest implements FeatureSimulation {
       assertThat(ConvergenceCheck.problems(world)).as("the cluster converges").isEmpty();
     }
 
-    private void startWorkers() {
-      for (SimManager manager : world.managers()) {
-        Leadership.View view = manager.store().leadership().view();
-        ClusterState state = manager.store().state();
-        if (manager.store().isResponsive() && view.isSelf() && view.term() == state.term()) {
-          for (Id operation :
-              state.backups().flatMap(backup -> backup.operations().stream()).sorted().toList()) {
-            if (workers.add(operation + " " + view.term())) {
-              new SimBackupWorker(world, manager, invariant, operation).step();
-            }
-          }
-        }
-      }
-      world.eventQueue().schedule(500, this::startWorkers);
-    }
-
     private void act() {
       if (world.isFaultFree()) {
         return;
@@ -162,23 +112,12 @@ class BackupSimulationTest implements FeatureSimulation {
       String name = backup.meta().name();
       String volume = random.pick(VOLUMES);
       switch (random.below(9)) {
-        case 0 ->
-            submit(
-                operation(
-                    "cancel " + name,
-                    (state, request) -> BackupAdmission.cancel(state, request, name)));
-        case 1 -> submit(delete(name).then(() -> apply(backup, false)));
+        case 0 -> submit(BackupOperations.cancel(name));
+        case 1 -> submit(BackupOperations.delete(name).then(() -> apply(backup, false)));
         case 2 -> updateImage(random.pick(SERVICES), SpecGenerator.image(random.below(3)));
         case 3, 4 -> restore(backup, volume, random.pick(world.hosts()).name());
-        case 5 ->
-            submit(
-                operation(
-                    "cancel the restore of " + volume,
-                    (state, request) -> VolumeRestoreAdmission.cancel(state, request, volume)));
-        default ->
-            submit(
-                operation(
-                    "run " + name, (state, request) -> BackupAdmission.run(state, request, name)));
+        case 5 -> submit(BackupOperations.cancelRestore(volume));
+        default -> submit(BackupOperations.run(name));
       }
       world.eventQueue().schedule(random.between(100, 15_000), this::act);
     }
@@ -189,48 +128,11 @@ class BackupSimulationTest implements FeatureSimulation {
     }
 
     private void restore(ScheduledBackup backup, String volume, String node) {
-      VolumeRestoreRequest selection =
-          new VolumeRestoreRequest(backup.meta().name(), "snapshot", volume, node);
-      submit(
-          operation(
-              "restore " + volume + " on " + node,
-              (state, request) -> VolumeRestoreAdmission.start(state, request, volume, selection)));
+      submit(BackupOperations.restore(backup.meta().name(), volume, node));
     }
 
     private void apply(ScheduledBackup backup, boolean suspend) {
-      String name = backup.meta().name();
-      BackupSpec spec = backup.spec().withSuspend(suspend);
-      submit(
-          operation(
-              "apply " + name,
-              (state, request) -> {
-                TransactionBuilder tx = new TransactionBuilder(request, "apply");
-                state
-                    .idByName(Kind.BACKUP, name)
-                    .flatMap(state::backup)
-                    .ifPresentOrElse(
-                        old -> tx.update(old, old.withSpec(spec)),
-                        () ->
-                            tx.create(
-                                ScheduledBackup.of(
-                                    tx.newMetadata(Kind.BACKUP, name, Map.of()), spec)));
-                return tx.build();
-              }));
-    }
-
-    private static Operation delete(String name) {
-      return operation(
-          "delete " + name,
-          (state, request) -> {
-            TransactionBuilder tx = new TransactionBuilder(request, "delete");
-            tx.delete(BackupAdmission.find(state, name));
-            return tx.build();
-          });
-    }
-
-    private static Operation operation(
-        String description, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
-      return Operation.of(description, admission, _ -> {});
+      submit(BackupOperations.apply(backup, suspend));
     }
 
     private void submit(Operation operation) {

@@ -109,18 +109,21 @@ final class FaultInjector {
     }
   }
 
-  private void pruneVolumes() {
+  void pruneVolumes() {
     SimHost host = world.random().pick(world.hosts());
     if (host.isUp() && host.engine().isAvailable()) {
-      for (String volume : host.engine().pruneVolumes()) {
-        note(host.name(), "a prune deletes volume " + volume);
+      for (SimVolume volume : host.engine().pruneVolumes()) {
+        note(host.name(), "a prune deletes volume " + volume.name);
         world.invariants().onVolumeDeleted(host, volume);
       }
     }
   }
 
   private void crashManager() {
-    SimManager manager = world.random().pick(world.managers());
+    crash(world.random().pick(world.managers()));
+  }
+
+  void crash(SimManager manager) {
     note(manager.host().name(), "manager crashes");
     manager.kill();
     after(200, 15_000, manager::start);
@@ -140,7 +143,7 @@ final class FaultInjector {
     }
   }
 
-  private void changeLeader() {
+  void changeLeader() {
     note("managers", "forced election");
     world.consensus().elect();
   }

@@ -37,8 +37,8 @@ interface Invariant {
   /** Called when a node has pulled the image that an update requested. */
   default void onImagePulled(Id request, Id node) {}
 
-  /** Called when a volume is deleted on a host without the cluster's involvement. */
-  default void onVolumeDeleted(SimHost host, String volume) {}
+  /** Called when a user deletes a volume on a host, for example with a prune. */
+  default void onVolumeDeleted(SimHost host, SimVolume volume) {}
 
   /** Called when the running containers or the state of a node may have changed. */
   default void checkContainers(ClusterState state, List<SimHost> hosts) {}

@@ -70,11 +70,13 @@ final class Invariants {
   }
 
   /**
-   * Called when a manager submits a transaction. Only transactions from its controller driver are
-   * bound to a term.
+   * Called when a manager submits a transaction. A transaction that is bound to a term comes from
+   * its controller driver, unless it is the operation of a background task.
    */
   void onSubmitted(SimManager manager, Transaction transaction) {
-    if (transaction.term() != Transaction.ANY_TERM && seen.add(transaction.id())) {
+    if (transaction.term() != Transaction.ANY_TERM
+        && !operations.isOperation(transaction.id())
+        && seen.add(transaction.id())) {
       String name = manager.host().name();
       planned.put(
           transaction.id(), new PlannedTransaction(name, transaction, manager.store().state()));
@@ -125,7 +127,7 @@ final class Invariants {
     invariants.forEach(invariant -> invariant.onImagePulled(request, node));
   }
 
-  void onVolumeDeleted(SimHost host, String volume) {
+  void onVolumeDeleted(SimHost host, SimVolume volume) {
     invariants.forEach(invariant -> invariant.onVolumeDeleted(host, volume));
   }
 

@@ -32,6 +32,7 @@ final class OperationInvariant implements Invariant {
   private static final String NAME = "operations take effect exactly once";
 
   private final Map<Id, Consumer<Map<String, String>>> pendingEffects = new HashMap<>();
+  private final Set<Id> submitted = new HashSet<>();
   private final Map<String, String> expected = new TreeMap<>();
 
   /**
@@ -45,6 +46,12 @@ final class OperationInvariant implements Invariant {
   /** Registers the expected effect of a transaction that is about to be committed. */
   void expect(Id transaction, Consumer<Map<String, String>> effect) {
     pendingEffects.put(transaction, effect);
+    submitted.add(transaction);
+  }
+
+  /** Returns whether a transaction belongs to an operation, even if it has been committed. */
+  boolean isOperation(Id transaction) {
+    return submitted.contains(transaction);
   }
 
   /** Records that a transaction was rejected and will not be retried. */

@@ -7,13 +7,11 @@ import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +32,7 @@ final class SimEngine {
   /** One entry per stalled pull. A restarted agent can start a second pull for the same task. */
   private final List<Id> stalledPulls = new ArrayList<>();
 
-  private final Set<String> volumes = new HashSet<>();
+  private final TreeMap<String, SimVolume> volumes = new TreeMap<>();
   private VolumeInventory inventory = VolumeInventory.EMPTY;
   private Consumer<Id> listener = task -> {};
   private int boots;
@@ -142,11 +140,14 @@ final class SimEngine {
     schedule(
         world.random().between(5, MAX_CREATE_TIME),
         () -> {
-          if (!fails) {
+          boolean incomplete =
+              volumeOf(task).flatMap(this::volume).filter(it -> it.incomplete).isPresent();
+          if (!fails && !incomplete) {
             containers.putIfAbsent(task.id(), new Container(task));
             volumeOf(task).ifPresent(this::createVolume);
           }
-          done.accept(fails ? "No such image: " + task.spec().container().image() : "");
+          String error = incomplete ? "the volume is an incomplete copy" : "";
+          done.accept(fails ? "No such image: " + task.spec().container().image() : error);
           listener.accept(task.id());
         });
   }
@@ -177,26 +178,62 @@ final class SimEngine {
 
   /** Creates a volume if it does not exist. Volumes survive crashes and leaving the cluster. */
   void createVolume(String name) {
-    if (volumes.add(name)) {
-      inventory = VolumeInventory.of(volumes, Set.of());
+    if (!hasVolume(name)) {
+      createCopy(name, "");
     }
+  }
+
+  /** Creates a volume that is incomplete, unless the copy ID is empty. */
+  SimVolume createCopy(String name, String copy) {
+    SimVolume volume = new SimVolume(name, copy, world.eventQueue().millis());
+    volumes.put(name, volume);
+    updateInventory();
+    return volume;
+  }
+
+  void markComplete(String copy) {
+    volumes.values().stream()
+        .filter(volume -> volume.copy.equals(copy))
+        .forEach(volume -> volume.incomplete = false);
+    updateInventory();
+  }
+
+  void removeVolume(String name) {
+    volumes.remove(name);
+    updateInventory();
+  }
+
+  private void updateInventory() {
+    inventory =
+        VolumeInventory.of(
+            volumes.values().stream().filter(it -> !it.incomplete).map(it -> it.name).toList(),
+            Set.of());
   }
 
   /**
    * Deletes the volumes that only stopped containers mount, like a container prune followed by a
-   * volume prune, and returns their names.
+   * volume prune, and returns them.
    */
-  Set<String> pruneVolumes() {
-    Set<String> unused = new TreeSet<>(volumes);
-    for (Container container : containers.values()) {
-      // A container that a crash has killed can be started again.
-      if (container.phase != Phase.EXITED || container.exitCode == KILLED_EXIT_CODE) {
-        volumeOf(container.task).ifPresent(unused::remove);
-      }
-    }
-    volumes.removeAll(unused);
-    inventory = VolumeInventory.of(volumes, Set.of());
+  List<SimVolume> pruneVolumes() {
+    List<SimVolume> unused = volumes.values().stream().filter(it -> !isInUse(it.name)).toList();
+    unused.forEach(volume -> removeVolume(volume.name));
     return unused;
+  }
+
+  /** Returns whether a container that is running or can still start mounts a volume. */
+  boolean isInUse(String name) {
+    return containers.values().stream()
+        // A container that a crash has killed can be started again.
+        .filter(it -> it.phase != Phase.EXITED || it.exitCode == KILLED_EXIT_CODE)
+        .anyMatch(it -> volumeOf(it.task).equals(Optional.of(name)));
+  }
+
+  Optional<SimVolume> volume(String name) {
+    return Optional.ofNullable(volumes.get(name));
+  }
+
+  Collection<SimVolume> volumes() {
+    return volumes.values();
   }
 
   private static Optional<String> volumeOf(AssignedTask task) {
@@ -205,7 +242,7 @@ final class SimEngine {
   }
 
   boolean hasVolume(String name) {
-    return volumes.contains(name);
+    return volumes.containsKey(name);
   }
 
   VolumeInventory inventory() {
@@ -241,6 +278,9 @@ final class SimEngine {
             exit(container, 127);
           } else {
             container.phase = Phase.RUNNING;
+            volumeOf(container.task)
+                .flatMap(this::volume)
+                .ifPresent(volume -> volume.content = volume.content.modified());
             world.onContainerStarted();
             scheduleExit(container);
             listener.accept(task);

@@ -327,6 +327,10 @@ final class SimWorld {
     return trace;
   }
 
+  FaultInjector faultInjector() {
+    return faultInjector;
+  }
+
   FaultSettings faultSettings() {
     return faultSettings;
   }

@@ -105,6 +105,7 @@ final class Submission {
         world.invariants().operations().rejected(transaction.id(), world.consensus().state());
         retryLater(this::admit);
       }
+      case StoreException.StaleTerm _ -> onFinished.accept(Optional.empty());
       case StoreException.Rejected rejected -> {
         note("request rejected: " + operation.description() + ": " + rejected.getMessage());
         world.invariants().operations().rejected(transaction.id(), world.consensus().state());

@@ -145,8 +145,8 @@ final class VolumeInvariant implements Invariant {
   }
 
   @Override
-  public void onVolumeDeleted(SimHost host, String volume) {
-    dataHosts.remove(volume, host.name());
+  public void onVolumeDeleted(SimHost host, SimVolume volume) {
+    dataHosts.remove(volume.name, host.name());
   }
 
   private static boolean isByOperator(Volume before, Volume after, Commit commit) {

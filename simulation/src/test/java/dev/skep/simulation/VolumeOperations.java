@@ -5,6 +5,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.admission.volume.VolumeAdmission;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
@@ -26,7 +27,8 @@ final class VolumeOperations {
     return List.of(
         new WeightedOperation(5, () -> anyOf(volume -> volume.move() == null).map(this::startMove)),
         new WeightedOperation(10, () -> anyOf(volume -> volume.move() != null).map(this::endMove)),
-        new WeightedOperation(3, () -> anyOf(volume -> volume.node() != null).map(this::release)));
+        new WeightedOperation(
+            3, () -> anyOf(volume -> volume.node() != null).map(volume -> release(volume.name()))));
   }
 
   private Optional<Volume> anyOf(Predicate<Volume> condition) {
@@ -42,21 +44,28 @@ final class VolumeOperations {
   }
 
   private Operation startMove(Volume volume) {
-    String target = world.random().pick(world.hosts()).name();
+    return startMove(volume.name(), world.random().pick(world.hosts()).name(), true);
+  }
+
+  static Operation startMove(String name, String target, boolean replace) {
     return Operation.of(
-        "move volume " + volume.name() + " to " + target,
-        (state, request) -> MoveAdmission.start(state, request, volume.name(), target, true),
+        "move volume " + name + " to " + target,
+        (state, request) -> MoveAdmission.start(state, request, name, target, replace),
         expected -> {});
   }
 
-  /** Returns an operation that completes or cancels a move, as the leader would. */
+  static Operation cancelMove(String name) {
+    return Operation.of(
+        "cancel the move of volume " + name,
+        (state, request) -> MoveAdmission.cancel(state, request, name),
+        expected -> {});
+  }
+
+  /** Completes or cancels a move at once. {@link VolumeSimulationTest} simulates its steps. */
   private Operation endMove(Volume volume) {
     Volume.Move move = Objects.requireNonNull(volume.move());
     if (world.random().withProbability(0.2)) {
-      return Operation.of(
-          "cancel the move of volume " + volume.name(),
-          (state, request) -> MoveAdmission.cancel(state, request, volume.name()),
-          expected -> {});
+      return cancelMove(volume.name());
     }
     return Operation.of(
         "complete the move of volume " + volume.name(),
@@ -73,16 +82,21 @@ final class VolumeOperations {
         .hostOf(volume.node())
         .filter(host -> !host.engine().hasVolume(volume.name()))
         .isPresent()) {
-      return MoveAdmission.abort(state, request, volume.name(), move, "the volume does not exist");
+      return MoveAdmission.abort(
+          state,
+          request,
+          volume.name(),
+          move,
+          ReasonCode.VOLUME_NOT_ON_NODE.of(volume.name(), volume.hostname()));
     }
     world.hostOf(move.target()).ifPresent(host -> host.engine().createVolume(volume.name()));
     return MoveAdmission.complete(state, request, volume.name(), move);
   }
 
-  private Operation release(Volume volume) {
+  static Operation release(String name) {
     return Operation.of(
-        "release volume " + volume.name(),
-        (state, request) -> VolumeAdmission.release(state, request, volume.name()),
+        "release volume " + name,
+        (state, request) -> VolumeAdmission.release(state, request, name),
         expected -> {});
   }
 }

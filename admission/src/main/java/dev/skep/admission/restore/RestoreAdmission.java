@@ -11,6 +11,7 @@ import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ApplyResult;
@@ -119,7 +120,7 @@ public final class RestoreAdmission {
       if (move != null) {
         apply((current, step) ->
             MoveAdmission.abort(
-                current, step, volume.name(), move, "the cluster was restored from a backup"));
+                current, step, volume.name(), move, ReasonCode.CLUSTER_RESTORED.of()));
       }
     }
   }
@@ -128,8 +129,7 @@ public final class RestoreAdmission {
   private void cancelBackups() {
     for (ScheduledBackup backup :
         state.backups().sorted(Comparator.comparing(ScheduledBackup::id)).toList()) {
-      apply((_, step) ->
-          BackupAdmission.abortAll(step, backup, "the cluster was restored from a backup"));
+      apply((_, step) -> BackupAdmission.abortAll(step, backup, ReasonCode.CLUSTER_RESTORED.of()));
     }
   }
 

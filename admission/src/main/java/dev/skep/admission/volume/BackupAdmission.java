@@ -10,6 +10,7 @@ import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.Volume;
@@ -69,13 +70,13 @@ public final class BackupAdmission {
   }
 
   /** Fails the unfinished run and all restores of a backup. */
-  public static AdmittedRequest abortAll(Request request, ScheduledBackup backup, String cause) {
+  public static AdmittedRequest abortAll(Request request, ScheduledBackup backup, Reason cause) {
     TransactionBuilder tx = builder(request);
     List<VolumeRestore> restores =
         backup.restores().stream()
             .map(it -> it.isActive() ? it.withPhase(VolumeRestore.Phase.SWITCHING).fail(cause) : it)
             .toList();
-    tx.update(backup, failRun(tx, backup, cause).withRestores(restores));
+    tx.update(backup, failRun(tx, backup, cause.message()).withRestores(restores));
     return tx.build();
   }
 

@@ -6,8 +6,9 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
-import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
@@ -25,10 +26,6 @@ import org.jspecify.annotations.Nullable;
 public final class MoveAdmission {
   /** The source of the events of a move. */
   public static final String OPERATION = "volume move";
-
-  private static final String FAILED = "VolumeMoveFailed";
-
-  private static final String FAILURE_PREFIX = "the move to node ";
 
   private MoveAdmission() {}
 
@@ -161,20 +158,21 @@ public final class MoveAdmission {
             .map(Volume::move)
             .orElseThrow(
                 () -> Rejection.failedPrecondition("volume " + name + " is not being moved"));
-    return abort(state, request, name, move, "it was canceled");
+    return abort(state, request, name, move, ReasonCode.VOLUME_OPERATION_CANCELED.of());
   }
 
   /** Ends a move without changing the binding. Does nothing if the move has already ended. */
   public static AdmittedRequest abort(
-      ClusterState state, Request request, String name, Volume.Move move, String reason) {
+      ClusterState state, Request request, String name, Volume.Move move, Reason cause) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     moving(state, name, move)
         .ifPresent(volume -> {
-          tx.update(volume, volume.withMove(null));
-          tx.event(
-              volume,
-              FAILED,
-              FAILURE_PREFIX + VolumeLookup.hostname(state, move.target()) + " failed: " + reason);
+          Reason failure =
+              ReasonCode.VOLUME_MOVE_FAILED
+                  .of(VolumeLookup.hostname(state, move.target()))
+                  .causedBy(cause);
+          tx.update(volume, volume.withMove(null).withMoveFailure(failure));
+          tx.event(volume, "VolumeMoveFailed", failure);
         });
     return tx.build();
   }
@@ -187,7 +185,14 @@ public final class MoveAdmission {
       ClusterState state, Request request, String name, Volume.Move move) {
     Optional<Node> target = state.node(move.target());
     if (target.isEmpty()) {
-      return abort(state, request, name, move, "the node has left the cluster");
+      return abort(
+          state,
+          request,
+          name,
+          move,
+          ReasonCode.VOLUME_OPERATION_NODE_UNAVAILABLE
+              .of(move.target())
+              .causedBy(ReasonCode.NODE_REMOVED.of("")));
     }
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     moving(state, name, move)
@@ -203,19 +208,7 @@ public final class MoveAdmission {
   }
 
   /** Returns the volume if the given move is still in progress. */
-  public static Optional<Volume> moving(ClusterState state, String name, Volume.Move move) {
+  private static Optional<Volume> moving(ClusterState state, String name, Volume.Move move) {
     return state.volumeByName(name).filter(volume -> move.equals(volume.move()));
-  }
-
-  /** Returns why a volume's latest move failed, or empty if it did not or its event has expired. */
-  public static Optional<String> lastFailure(ClusterState state, Volume volume) {
-    return state
-        .events()
-        .filter(event -> event.object().equals(volume.id()) && event.source().equals(OPERATION))
-        .reduce((_, later) -> later)
-        .filter(event -> event.reason().equals(FAILED))
-        .map(Event::message)
-        // The event of a canceled move starts with the name of the user who canceled it.
-        .map(message -> message.substring(Math.max(0, message.indexOf(FAILURE_PREFIX))));
   }
 }

@@ -7,6 +7,8 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
@@ -61,14 +63,8 @@ public final class VolumeRestoreAdmission {
         .anyMatch(mount ->
             !mount.volumeOptions().isEmpty()
                 || !VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions()))) {
-      throw Rejection.failedPrecondition(describeUnsupported(name));
+      throw Rejection.failedPrecondition(ReasonCode.VOLUME_NOT_REPLACEABLE.of(name).message());
     }
-  }
-
-  /** Returns the error for a volume whose data cannot be exchanged with that of another volume. */
-  public static String describeUnsupported(String name) {
-    return "volume %1$s has a driver or driver options, so it cannot be replaced; run 'skep volume restore --from %1$s NEW_NAME' and copy the files"
-        .formatted(name);
   }
 
   /** Returns the mounts with which the current services declare a volume. */
@@ -182,7 +178,7 @@ public final class VolumeRestoreAdmission {
 
   /** Ends a restore without changing the binding. */
   public static AdmittedRequest fail(
-      ClusterState state, Request request, VolumeRestore restore, String cause) {
+      ClusterState state, Request request, VolumeRestore restore, Reason cause) {
     return finish(state, BackupAdmission.builder(request), restore, restore.fail(cause));
   }
 
@@ -198,7 +194,7 @@ public final class VolumeRestoreAdmission {
           "volume " + name + " is already switching to the restored data",
           "Its previous data is kept in volume " + restore.stagingVolume() + ".");
     }
-    return fail(state, request, restore, "it was canceled");
+    return fail(state, request, restore, ReasonCode.VOLUME_OPERATION_CANCELED.of());
   }
 
   private static AdmittedRequest finish(
@@ -206,7 +202,11 @@ public final class VolumeRestoreAdmission {
     ownerOf(state, before)
         .ifPresent(backup -> {
           tx.update(backup, backup.replace(after));
-          tx.event(backup, after.eventReason(), after.message());
+          if (after.failure() == null) {
+            tx.event(backup, after.eventReason(), after.message());
+          } else {
+            tx.event(backup, after.eventReason(), after.failure());
+          }
         });
     return tx.build();
   }

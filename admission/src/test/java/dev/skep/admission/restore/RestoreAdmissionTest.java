@@ -146,7 +146,7 @@ class RestoreAdmissionTest {
     ScheduledBackup restored = restoreOn("new", "10.0.0.9").backup(backup.id()).orElseThrow();
 
     assertThat(restored.operations()).isEmpty();
-    assertThat(restored.restores().getFirst().message()).contains("may have exchanged its data");
+    assertThat(restored.restores().getFirst().outcome()).contains("may have exchanged its data");
   }
 
   @Test

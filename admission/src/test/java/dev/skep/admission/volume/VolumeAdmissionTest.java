@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.AdmissionFixture.Operation;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
@@ -107,14 +108,16 @@ class VolumeAdmissionTest {
   void canceledMoveCannotCompleteALaterMoveToTheSameNode() {
     Volume.Move canceled = startMove("b");
     cluster.request((state, request) -> MoveAdmission.cancel(state, request, "data"));
-    assertThat(MoveAdmission.lastFailure(cluster.state(), data()).orElseThrow())
+    assertThat(data().moveFailure())
+        .isNotNull()
+        .extracting(Reason::message)
         .isEqualTo("the move to node b failed: it was canceled");
     startMove("b");
 
     cluster.request((state, request) -> MoveAdmission.complete(state, request, "data", canceled));
 
     assertThat(data().node()).isEqualTo(id("a"));
-    assertThat(MoveAdmission.lastFailure(cluster.state(), data())).isEmpty();
+    assertThat(data().moveFailure()).isNull();
   }
 
   @Test

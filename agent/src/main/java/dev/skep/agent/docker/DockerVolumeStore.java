@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * The volumes of a Docker Engine, which may be on another node.
@@ -97,11 +98,26 @@ public final class DockerVolumeStore implements VolumeStore {
 
   @Override
   public void remove(String name) throws RuntimeFailure {
+    remove(name, _ -> true);
+  }
+
+  @Override
+  public void removeIfUnchanged(StoredVolume observed) throws RuntimeFailure {
+    remove(observed.name(), volume -> volume.isUnchangedSince(observed));
+  }
+
+  /**
+   * The engine has no conditional deletion, but it keeps a volume to which a container refers. The
+   * containers are listed before the check, so those of a later volume are never removed.
+   */
+  private void remove(String name, Predicate<StoredVolume> expected) throws RuntimeFailure {
+    List<Container> containers = containersOf(name);
     Optional<StoredVolume> volume = inspect(name);
     if (volume.isEmpty()) {
       return;
+    } else if (!expected.test(volume.get())) {
+      throw new RuntimeFailure.Rejected("another operation has changed volume " + name);
     }
-    List<Container> containers = containersOf(name);
     for (Container container : containers) {
       boolean ours =
           isHelper(container) || Labels.isTask(nameOf(container), orEmpty(container.getLabels()));

@@ -48,6 +48,14 @@ public interface VolumeStore extends AutoCloseable {
   void remove(String name) throws RuntimeFailure;
 
   /**
+   * Deletes a volume as {@link #remove} does, but not one that has taken its place.
+   *
+   * @throws RuntimeFailure.Rejected also unless the volume {@linkplain
+   *     StoredVolume#isUnchangedSince is unchanged} since it was observed
+   */
+  void removeIfUnchanged(StoredVolume observed) throws RuntimeFailure;
+
+  /**
    * Creates an empty, incomplete volume with the name, labels and options of another volume.
    *
    * @param copy a unique ID that consists of letters, digits and hyphens

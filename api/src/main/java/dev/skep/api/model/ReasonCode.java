@@ -170,6 +170,73 @@ public enum ReasonCode {
       "volume, node",
       "waiting for the previous task to stop using volume {volume} on node {node}"),
 
+  // ---- failures of volume moves and restores
+
+  VOLUME_MOVE_FAILED(
+      "The latest move of the volume has failed. The volume is still bound to its previous node.",
+      "node",
+      "the move to node {node} failed: {causes}"),
+  VOLUME_RESTORE_FAILED(
+      "The restore has failed before it changed the volume.",
+      "volume",
+      "the restore failed, and volume {volume} is unchanged: {causes}"),
+  VOLUME_SWITCH_FAILED(
+      "The restore has failed while it switched to the restored data. Either the volume or the "
+          + "staging volume has the previous data.",
+      "volume, staging",
+      "the restore failed, and volume {volume} may have exchanged its data with volume "
+          + "{staging}: {causes}"),
+  VOLUME_ALREADY_REPLACED(
+      "The move has failed after it deleted the volume that `--replace` gave up.",
+      "",
+      "{causes}; the target's earlier copy was already deleted"),
+  VOLUME_OPERATION_CANCELED("A user has canceled the move or restore.", "", "it was canceled"),
+  VOLUME_OPERATION_NODE_UNAVAILABLE(
+      "A node of the move or restore is not available.", "node", "node {node} {causes}"),
+  CLUSTER_RESTORED(
+      "The operation was in progress when the cluster state was saved.",
+      "",
+      "the cluster was restored from a backup"),
+  BACKUP_TIMEOUT_EXCEEDED(
+      "The operation has not finished within the timeout of its backup.",
+      "timeout",
+      "not finished within {timeout}; increase the backup's 'timeout'"),
+  VOLUME_MOVE_STALLED(
+      "The move has made no progress. `step` is `stopping`, `copying`, or `flushing`.",
+      "minutes, step",
+      "no progress for {minutes} minutes while {step}"),
+  VOLUME_NOT_ON_NODE(
+      "The volume to move does not exist on its node.",
+      "volume, node",
+      "node {node}: volume {volume} does not exist"),
+  VOLUME_NOT_MOVABLE(
+      "The volume refers to a server, a device, or a host directory.",
+      "volume, node",
+      "node {node}: volume {volume} keeps its data outside of the Docker Engine; copy the data "
+          + "yourself, then remove the volume with 'skep volume rm'"),
+  VOLUME_NOT_REPLACEABLE(
+      "A restore cannot exchange the data of a volume that has a driver or driver options.",
+      "volume",
+      "volume {volume} has a driver or driver options, so it cannot be replaced; run '{remedy1}' "
+          + "and copy the files",
+      safe("skep volume restore --from {volume} NEW_NAME", "restore the data to a new volume")),
+  VOLUME_EXISTS_ON_TARGET(
+      "The target of the move has a volume with the same name that may not be deleted.",
+      "volume, node",
+      "node {node}: a volume named {volume} already exists"),
+  VOLUME_USED_BY_CONTAINER(
+      "A container that skep does not stop is using the volume.",
+      "container, node",
+      "node {node}: container {container} is using the volume; stop it first"),
+  VOLUME_COPY_DELETED(
+      "The copied or restored data has disappeared from the node.",
+      "node",
+      "node {node}: the new data was deleted, for example by a prune"),
+  VOLUME_STEP_FAILED(
+      "A step of the move or restore has failed on a node. `error` has the details.",
+      "error",
+      "{error}"),
+
   // ---- addresses and ports
 
   NETWORK_MISSING(

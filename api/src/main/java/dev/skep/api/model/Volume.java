@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param releasedNodes the nodes whose copy of the volume was given up, oldest first and at most
  *     {@link #MAX_RELEASED_NODES}. The scheduler ignores these copies when it binds the volume.
  * @param hold the hold of a backup or restore, or null. It affects tasks in the same way as a move.
+ * @param moveFailure why the latest move failed, or null. A new move or binding clears it.
  */
 @Withers
 public record Volume(
@@ -38,7 +39,8 @@ public record Volume(
     boolean missing,
     @Nullable Move move,
     List<Id> releasedNodes,
-    @Nullable Hold hold)
+    @Nullable Hold hold,
+    @Nullable Reason moveFailure)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
@@ -88,7 +90,7 @@ public record Volume(
 
   /** Creates a volume that is not bound to a node. */
   public static Volume unbound(Metadata meta) {
-    return new Volume(meta, null, "", false, false, null, List.of(), null);
+    return new Volume(meta, null, "", false, false, null, List.of(), null, null);
   }
 
   /** Creates a volume that is bound to the given node. */
@@ -121,7 +123,8 @@ public record Volume(
   /** Returns a copy that is bound to the given node and has no move in progress. */
   public Volume boundTo(Node target) {
     List<Id> released = releasedNodes.stream().filter(id -> !id.equals(target.id())).toList();
-    return new Volume(meta, target.id(), target.meta().name(), false, false, null, released, hold);
+    return new Volume(
+        meta, target.id(), target.meta().name(), false, false, null, released, hold, null);
   }
 
   /** Returns an unbound copy that also ignores the data on the given nodes. */

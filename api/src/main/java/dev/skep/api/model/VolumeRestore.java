@@ -6,6 +6,7 @@ import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
 import java.time.Instant;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The restore of a snapshot. The data is written to a staging volume and verified. Only then do the
@@ -18,7 +19,8 @@ import java.util.Locale;
  * @param node the node that receives the data
  * @param phase the current phase or the outcome
  * @param startedAt the time of the request
- * @param message the description of the outcome, or empty
+ * @param message the description of a successful restore, or empty
+ * @param failure why the restore failed, or null
  */
 @Withers
 public record VolumeRestore(
@@ -29,10 +31,24 @@ public record VolumeRestore(
     Id node,
     Phase phase,
     Instant startedAt,
-    String message)
+    String message,
+    @Nullable Reason failure)
     implements VolumeRestoreBuilder.With {
   public VolumeRestore {
     message = Strings.storedLine(Immutable.string(message), Event.MAX_MESSAGE_LENGTH);
+  }
+
+  /** Creates a restore without a failure. */
+  public VolumeRestore(
+      Id id,
+      String volume,
+      String source,
+      String snapshot,
+      Id node,
+      Phase phase,
+      Instant startedAt,
+      String message) {
+    this(id, volume, source, snapshot, node, phase, startedAt, message, null);
   }
 
   /** The phases of a restore, in order. */
@@ -67,18 +83,22 @@ public record VolumeRestore(
     return volume + "-pre-restore-" + id.toString().substring(0, 8);
   }
 
+  /** Returns the description of the outcome, or an empty string while the restore is active. */
+  public String outcome() {
+    return failure == null ? message : failure.message();
+  }
+
   /** Returns the reason of the event that reports the outcome. */
   public String eventReason() {
     return phase == Phase.SUCCEEDED ? "VolumeRestored" : "VolumeRestoreFailed";
   }
 
-  /** Returns a copy that has failed, with a message that includes the effect on the volume. */
-  public VolumeRestore fail(String cause) {
-    String effect =
+  /** Returns a copy that has failed, with a reason that includes the effect on the volume. */
+  public VolumeRestore fail(Reason cause) {
+    Reason effect =
         isCancelable()
-            ? "is unchanged"
-            : "may have exchanged its data with volume " + stagingVolume();
-    return withPhase(Phase.FAILED)
-        .withMessage("the restore failed, and volume %s %s: %s".formatted(volume, effect, cause));
+            ? ReasonCode.VOLUME_RESTORE_FAILED.of(volume)
+            : ReasonCode.VOLUME_SWITCH_FAILED.of(volume, stagingVolume());
+    return withPhase(Phase.FAILED).withFailure(effect.causedBy(cause));
   }
 }

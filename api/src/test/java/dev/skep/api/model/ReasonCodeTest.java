@@ -40,6 +40,8 @@ class ReasonCodeTest {
       |---|---|
       | `waitReason` of a task, service, or network | Why the object is not progressing. `waitingOn` is its message. |
       | `update.reason` of a service | The state of the latest update. If the update has failed, its cause is the failure. |
+      | `moveFailure` of a volume | Why its latest move failed. `moveError` is its message. |
+      | `restores[].failure` of a backup | Why the restore failed. |
       | `detail` of a `skep watch` entry | The wait reason or failure that the entry reports. |
 
       ## Format

@@ -4,6 +4,8 @@ import dev.skep.api.Id;
 import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobHistory.State;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.VolumeRestore;
@@ -73,7 +75,8 @@ public final class BackupController implements Controller<Id, BackupController.V
     backup = backup.withHistory(due.history().trim(backup.spec().job().history()));
     for (VolumeRestore restore : before.activeRestores().toList()) {
       Optional<VolumeRestore> failed = findFailure(view, restore, now).map(restore::fail);
-      failed.ifPresent(it -> mutations.add(event(before, it.eventReason(), it.message())));
+      failed.ifPresent(it ->
+          mutations.add(event(before, it.eventReason(), Objects.requireNonNull(it.failure()))));
       backup = backup.replace(failed.orElse(restore));
     }
     if (!backup.equals(before)) {
@@ -128,11 +131,11 @@ public final class BackupController implements Controller<Id, BackupController.V
       finished =
           run.finish(error.isEmpty() ? State.SUCCEEDED : State.FAILED, now, error.orElse(""));
     } else {
-      Optional<String> timeout = findTimeout(backup, Objects.requireNonNull(run.startedAt()), now);
+      Optional<Reason> timeout = findTimeout(backup, Objects.requireNonNull(run.startedAt()), now);
       if (timeout.isEmpty()) {
         return backup;
       }
-      finished = run.finish(State.TIMED_OUT, now, timeout.get());
+      finished = run.finish(State.TIMED_OUT, now, timeout.get().message());
     }
     ScheduledBackup after = backup.withHistory(backup.history().replace(finished));
     if (finished.state() != State.SUCCEEDED) {
@@ -151,24 +154,27 @@ public final class BackupController implements Controller<Id, BackupController.V
     return failed.stream().findFirst().map(first -> first.target() + others + ": " + first.error());
   }
 
-  private static Optional<String> findTimeout(ScheduledBackup backup, Instant start, Instant now) {
+  private static Optional<Reason> findTimeout(ScheduledBackup backup, Instant start, Instant now) {
     return Optional.of(backup.spec().timeout())
         .filter(timeout -> !start.plus(timeout).isAfter(now))
-        .map(timeout ->
-            "not finished within %s; increase the backup's 'timeout'"
-                .formatted(ComposeValues.of("timeout", timeout)));
+        .map(
+            timeout -> ReasonCode.BACKUP_TIMEOUT_EXCEEDED.of(ComposeValues.of("timeout", timeout)));
   }
 
-  private static Optional<String> findFailure(View view, VolumeRestore restore, Instant now) {
+  private static Optional<Reason> findFailure(View view, VolumeRestore restore, Instant now) {
     @Nullable Node node = view.state().node(restore.node()).orElse(null);
     if (node == null) {
-      return Optional.of("its node has left the cluster");
+      return Optional.of(unavailable(restore.node().toString(), ReasonCode.NODE_REMOVED));
     }
     // An interrupted switch of the data that is in use must be completed when the node returns.
     boolean inPlace = BackupTargets.locate(view.state(), restore.volume()).contains(node);
     if (node.isDown() && (restore.isCancelable() || !inPlace)) {
-      return Optional.of("node " + node.meta().name() + " is down");
+      return Optional.of(unavailable(node.meta().name(), ReasonCode.NODE_DOWN));
     }
     return findTimeout(view.backup(), restore.startedAt(), now).filter(_ -> restore.isCancelable());
+  }
+
+  private static Reason unavailable(String node, ReasonCode cause) {
+    return ReasonCode.VOLUME_OPERATION_NODE_UNAVAILABLE.of(node).causedBy(cause.of(""));
   }
 }

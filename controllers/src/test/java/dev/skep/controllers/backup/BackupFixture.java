@@ -17,7 +17,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * A cluster with one node, {@code a}, and a backup of the volume {@code data}. The test acts as the
- * worker.
+ * leader's background task.
  */
 record BackupFixture(ClusterFixture fixture, VolumeCluster cluster) {
   static final Duration DOWNTIME = Duration.ofMinutes(5);

@@ -317,6 +317,7 @@ class CliVolumeBackupTest {
 
     assertThat(error(3, "volume", "restore", name)).contains("is unchanged", "no space left");
 
+    assertThat(cli.runOk("get", "backup", name, "-o", "json")).contains("VolumeRestoreFailed");
     Polling.until(() -> volumesOn(SELF).size() == 1);
     assertThat(manager.volumes(SELF).get(name)).isEqualTo(NEWER);
     assertThat(running()).extracting(Task::id).containsExactly(task);
@@ -341,7 +342,7 @@ class CliVolumeBackupTest {
     cli.runOk("volume", "restore", "--detach", name);
 
     VolumeRestore restore = awaitRestore();
-    assertThat(restore.message()).contains("may have exchanged", restore.stagingVolume());
+    assertThat(restore.outcome()).contains("may have exchanged", restore.stagingVolume());
     awaitRunningOn(SELF);
     assertThat(manager.volumes(SELF).get(restore.stagingVolume())).isEqualTo(NEWER);
   }

@@ -192,6 +192,7 @@ class CliVolumesTest {
 
     awaitRunningOn(SELF);
     assertThat(cli.runOk("volume", "inspect", "--pretty", "data")).contains("node node-2 is down");
+    assertThat(cli.runOk("volume", "ls", "-o", "json")).contains("VolumeMoveFailed", "NodeDown");
   }
 
   @Test
@@ -222,6 +223,24 @@ class CliVolumesTest {
     cli.runOk("volume", "move", "data", "node-2");
     awaitRunningOn(OTHER);
     assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
+  }
+
+  @Test
+  void nextLeaderVerifiesAndKeepsACopyThatIsAlreadyComplete() throws InterruptedException {
+    startBlockedMove();
+    mover.close();
+    FakeVolumeStore target = manager.volumes(OTHER);
+    target.put("data", ROWS);
+    target.markComplete(target.inspect("data").orElseThrow().copy());
+    target.setDisk(_ -> {
+      throw new RuntimeFailure.Rejected("the data is copied again");
+    });
+
+    mover = startMover();
+
+    awaitRunningOn(OTHER);
+    assertThat(target.get("data")).isEqualTo(ROWS);
+    assertThat(target.hasHelpers()).isFalse();
   }
 
   @Test

@@ -64,6 +64,7 @@ public record BackupView(
    *     or {@code failed}
    * @param startedAt the time of the request
    * @param message the description of the outcome, or empty
+   * @param failure the code and arguments of the message if the restore failed, or null
    */
   public record Restore(
       String id,
@@ -73,5 +74,6 @@ public record BackupView(
       String node,
       String phase,
       Instant startedAt,
-      String message) {}
+      String message,
+      @Nullable ReasonView failure) {}
 }

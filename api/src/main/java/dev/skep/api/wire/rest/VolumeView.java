@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param node the hostname of that node, or empty
  * @param move the move in progress, or null
  * @param moveError why the latest move failed, or empty
+ * @param moveFailure the code and arguments of {@code moveError}, or null
  * @param hold {@code being backed up} or {@code being restored} while that keeps the tasks stopped,
  *     or empty
  * @param startingServices the services that follow the binding and have a task that is not running
@@ -25,6 +26,7 @@ public record VolumeView(
     String node,
     @Nullable Move move,
     String moveError,
+    @Nullable ReasonView moveFailure,
     String hold,
     List<String> startingServices,
     String startError,

@@ -29,6 +29,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Route;
@@ -383,6 +384,9 @@ class StoreCodecTest {
                 plain.meta(), spec, JobHistory.EMPTY.enqueue(time), results, restores, time)));
     all.add(new Mutation.Put(volume.withHold(new Volume.Hold(operation, time))));
     all.add(new Mutation.Put(volume.withHold(new Volume.Hold(operation, null))));
+    Reason canceled = ReasonCode.VOLUME_OPERATION_CANCELED.of();
+    all.add(new Mutation.Put(volume.withMoveFailure(canceled)));
+    all.add(new Mutation.Put(plain.withRestores(List.of(restores.getFirst().fail(canceled)))));
     all.add(new Mutation.Put(Samples.task("db", 1).withDisplacement(true)));
     all.add(new Mutation.Delete(Kind.BACKUP, plain.id()));
     assertMatchesGoldenFile(entryOf(all), "backups-1.cbor");

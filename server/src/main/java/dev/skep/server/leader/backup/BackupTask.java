@@ -1,17 +1,15 @@
 package dev.skep.server.leader.backup;
 
+import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.ScheduledBackup;
-import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.server.leader.runtime.LeaderTask;
-import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
 import dev.skep.server.leader.volume.NodeVolumes;
 import java.time.InstantSource;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -54,30 +52,10 @@ public final class BackupTask implements LeaderTask<Id> {
   }
 
   @Override
-  public Activity start(Id operation, TermContext term) {
-    OperationContext context = new OperationContext(term, connector, operation);
-    BackupJob backupJob = new BackupJob(context, manager);
-    RestoreJob restoreJob = new RestoreJob(context);
-    return new Activity() {
-      @Override
-      public NextStep step() throws InterruptedException {
-        ClusterState state = context.state();
-        Optional<ScheduledBackup> backup = context.backup(state);
-        Optional<VolumeRestore> restore = backup.flatMap(it -> it.restore(operation));
-        if (backup.isEmpty()) {
-          return NextStep.ON_CHANGE;
-        } else if (restore.isPresent()) {
-          restoreJob.step(backup.get(), restore.get());
-        } else {
-          backupJob.step(state, backup.get());
-        }
-        return NextStep.NOW;
-      }
-
-      @Override
-      public void cleanUp() {
-        restoreJob.cleanUp();
-      }
-    };
+  public Activity start(Id operation, TermContext context) {
+    return BackupAdmission.ownerOf(context.state(), operation)
+        .flatMap(backup -> backup.restore(operation))
+        .<Activity>map(restore -> new RestoreActivity(context, connector, restore))
+        .orElseGet(() -> new BackupActivity(context, connector, manager, operation));
   }
 }

@@ -7,6 +7,8 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 
@@ -51,6 +53,16 @@ public final class NodeVolumes implements AutoCloseable {
     }
   }
 
+  /** Connects to the node with the given ID, and fails if it has left the cluster. */
+  public static NodeVolumes connect(Connector connector, ClusterState state, Id node) {
+    return new NodeVolumes(
+        connector,
+        state
+            .node(node)
+            .orElseThrow(
+                () -> new VolumeException("node " + node + " has left the cluster", false)));
+  }
+
   /** Runs a call and returns its result. */
   public <T> T get(Query<T> query) {
     try {
@@ -83,13 +95,11 @@ public final class NodeVolumes implements AutoCloseable {
   public StoredVolume requireMovable(String name) {
     StoredVolume volume =
         get(volumes -> volumes.inspect(name))
-            .orElseThrow(() -> failure("volume " + name + " does not exist", false));
+            .orElseThrow(() ->
+                new VolumeException(
+                    ReasonCode.VOLUME_NOT_ON_NODE.of(name, hostname).message(), false));
     if (!volume.isMovable()) {
-      throw failure(
-          ("volume %s keeps its data outside of the Docker Engine; copy the data yourself, then"
-                  + " remove the volume with 'skep volume rm'")
-              .formatted(name),
-          false);
+      throw new VolumeException(ReasonCode.VOLUME_NOT_MOVABLE.of(name, hostname).message(), false);
     }
     return volume;
   }

@@ -18,20 +18,37 @@ import java.util.Optional;
  */
 record VolumeCopy(String name, NodeVolumes source, NodeVolumes target, Runnable onProgress) {
   /**
-   * Deletes any volume with this name on the target, and leaves a verified but incomplete copy.
+   * Creates a verified but incomplete copy. The target must not have the volume.
    *
    * @param copy the unique ID of the copy
    */
-  void run(String copy) {
+  void create(String copy) {
     StoredVolume original = source.requireMovable(name);
-    requireIdleSource();
-    target.run(volumes -> volumes.remove(name));
     target.run(volumes -> volumes.createCopy(original, copy));
+    run(copy, true);
+  }
+
+  /** Compares the existing copy with the given ID with the original. */
+  void verify(String copy) {
+    run(copy, false);
+  }
+
+  private void run(String copy, boolean write) {
     Archive from = source.get(volumes -> volumes.attach(name, false));
-    Archive to = target.get(volumes -> volumes.attach(name, true));
+    Archive to = target.get(volumes -> volumes.attach(name, write));
+    // An archive becomes unusable if its volume is replaced. After this check, a deposed leader can
+    // therefore not write to the copy of its successor.
+    if (target
+        .get(volumes -> volumes.inspect(name))
+        .filter(it -> it.copy().equals(copy) && (it.incomplete() || !write))
+        .isEmpty()) {
+      throw target.failure("another operation has changed volume " + name, false);
+    }
     try {
-      transfer(from, to);
-      verify(from, to);
+      if (write) {
+        transfer(from, to);
+      }
+      compare(from, to);
     } catch (IOException e) {
       throw new VolumeException("cannot read the files: " + e.getMessage(), false);
     }
@@ -68,7 +85,7 @@ record VolumeCopy(String name, NodeVolumes source, NodeVolumes target, Runnable 
   }
 
   /** Reads the original again, which also detects writes during the transfer. */
-  private void verify(Archive from, Archive to) throws IOException {
+  private void compare(Archive from, Archive to) throws IOException {
     try (Download original = new Download(source, from, onProgress);
         Download copy = new Download(target, to, onProgress)) {
       Optional<String> difference;

@@ -1,8 +1,15 @@
 package dev.skep.server.leader.volume;
 
+import dev.skep.api.store.StoreException;
+import dev.skep.controllers.volume.StepFailure;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** Thrown when an operation on a node's volume fails. The message is intended for the user. */
 public final class VolumeException extends RuntimeException {
   private static final long serialVersionUID = 1L;
+
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeException.class);
 
   private final boolean unreachable;
 
@@ -15,5 +22,17 @@ public final class VolumeException extends RuntimeException {
   /** Returns whether the node did not respond, in which case a later attempt may succeed. */
   public boolean isUnreachable() {
     return unreachable;
+  }
+
+  /** Returns the user-facing form of a step's exception, and logs it if it is unexpected. */
+  public static StepFailure failureOf(Throwable exception) {
+    return switch (exception) {
+      case VolumeException e -> new StepFailure(String.valueOf(e.getMessage()), e.unreachable);
+      case StoreException _ -> new StepFailure("the leader has changed or lost its quorum", true);
+      default -> {
+        LOG.error("a step of a backup, restore or volume move failed", exception);
+        yield new StepFailure("internal error; see the leader's daemon log for details", false);
+      }
+    };
   }
 }

@@ -4,11 +4,9 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.server.leader.runtime.LeaderTask;
-import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the volume moves that are in progress. The keys are the names of the volumes, so a later
@@ -43,28 +41,6 @@ public final class VolumeMoveTask implements LeaderTask<String> {
 
   @Override
   public Activity start(String name, TermContext context) {
-    return new Activity() {
-      private @Nullable MoveJob latest;
-
-      @Override
-      public NextStep step() throws InterruptedException {
-        cleanUp();
-        @Nullable Volume volume = context.state().volumeByName(name).orElse(null);
-        if (volume == null || volume.node() == null || volume.move() == null) {
-          return NextStep.ON_CHANGE;
-        }
-        latest = new MoveJob(context, connector, name, volume.node(), volume.move());
-        latest.run();
-        return NextStep.NOW;
-      }
-
-      @Override
-      public void cleanUp() throws InterruptedException {
-        if (latest != null) {
-          latest.cleanUp();
-          latest = null;
-        }
-      }
-    };
+    return new MoveActivity(context, connector, name);
   }
 }

@@ -8,6 +8,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.compose.ManifestSpecs;
 import dev.skep.api.wire.rest.BackupView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.controllers.health.ClusterHealth;
 import java.util.List;
 
@@ -61,6 +62,7 @@ public final class BackupViews {
         VolumeLookup.hostname(state, restore.node()),
         restore.phase().wireName(),
         restore.startedAt(),
-        restore.message());
+        restore.outcome(),
+        restore.failure() == null ? null : ReasonView.of(restore.failure()));
   }
 }

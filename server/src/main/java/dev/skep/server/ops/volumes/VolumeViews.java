@@ -1,10 +1,10 @@
 package dev.skep.server.ops.volumes;
 
-import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.agent.runtime.VolumeStore.VolumeSize;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -13,6 +13,7 @@ import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.VolumeView;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -134,7 +135,8 @@ public final class VolumeViews {
         boundId,
         bound.map(node -> hostname(volume, node)).orElse(""),
         volume.map(this::move).orElse(null),
-        volume.flatMap(found -> MoveAdmission.lastFailure(state, found)).orElse(""),
+        volume.map(Volume::moveFailure).map(Reason::message).orElse(""),
+        volume.map(Volume::moveFailure).map(ReasonView::of).orElse(null),
         volume.filter(found -> found.hold() != null).map(Volume::activity).orElse(""),
         List.copyOf(starting.getOrDefault(name, Set.of())),
         startErrors.getOrDefault(name, ""),

@@ -61,6 +61,11 @@ case $command in
     restic prune --quiet
     ;;
   restore)
+    # The staging volume of a deposed leader's restore may have the previous data by now.
+    if [ -n "$(ls -A "$2")" ]; then
+      echo "the staging volume is not empty" >&2
+      exit 1
+    fi
     # Without a lock, a restore works with read-only credentials and after a crash during a prune.
     restic restore --no-lock --verify --target /restore "$1"
     sync -f "$2"
@@ -69,6 +74,11 @@ case $command in
     # The engine cannot rename volumes, so this renames their directories. It can be repeated after a crash at any line.
     volume=$1 staging=$2 incoming=$1/skep-incoming-$3 marker=$1/skep-restored-$3
     if [ ! -e "$marker" ] && [ ! -e "$incoming" ]; then
+      # If the volume was deleted and created again since the exchange, the staging volume has the previous data.
+      if [ -e "$staging/skep-exchanged" ]; then
+        echo "the restored data was deleted, for example by a prune" >&2
+        exit 1
+      fi
       if [ -L "$volume/_data" ] || [ "$(stat -c %d "$volume/_data")" != "$(stat -c %d "$staging/_data")" ]; then
         echo "both volumes must be directories on the same file system" >&2
         exit 1
@@ -77,6 +87,7 @@ case $command in
     fi
     if [ -e "$incoming" ]; then
       : >"$marker"
+      : >"$staging/skep-exchanged"
       if [ -e "$volume/_data" ]; then mv "$volume/_data" "$staging/_data"; fi
       mv "$incoming" "$volume/_data"
     fi

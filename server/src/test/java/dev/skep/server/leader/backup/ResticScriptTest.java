@@ -62,6 +62,29 @@ class ResticScriptTest {
     assertThat(root.resolve("volume/_data/previous")).exists();
   }
 
+  @Test
+  void previousDataIsNotSwitchedBackIntoAVolumeThatWasCreatedAgain() throws IOException {
+    assertThat(exchange(0)).isTrue();
+    Files.move(root.resolve("volume"), root.resolve("pruned"));
+    Files.createDirectories(root.resolve("volume/_data"));
+
+    assertThat(exchange(0)).isFalse();
+
+    assertThat(root.resolve("staging/_data").toFile().list()).containsExactly("previous");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"staging/_data, false", "staging/_data/restored, true"})
+  void downloadWritesOnlyToAnEmptyVolume(String directory, boolean writes) {
+    String script = "restic() { echo \"$1\"; }; sync() { :; }\n" + ResticClient.SCRIPT;
+
+    ExecResult result =
+        Command.of("sh", "-c", script, "sh", "restore", "id", root + "/" + directory).run();
+
+    assertThat(result.succeeded()).isEqualTo(writes);
+    assertThat(result.stdout()).isEqualTo(writes ? "restore\n" : "");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "The specified bucket does not exist, true",

@@ -126,7 +126,18 @@ public final class FakeVolumeStore implements VolumeStore {
   }
 
   @Override
-  public void createCopy(StoredVolume original, String copy) {
+  public void removeIfUnchanged(StoredVolume observed) throws RuntimeFailure {
+    if (inspect(observed.name()).filter(volume -> !volume.isUnchangedSince(observed)).isPresent()) {
+      throw new RuntimeFailure.Rejected("the volume has changed");
+    }
+    remove(observed.name());
+  }
+
+  @Override
+  public void createCopy(StoredVolume original, String copy) throws RuntimeFailure {
+    if (archives.containsKey(original.name())) {
+      throw new RuntimeFailure.Rejected("the volume already exists");
+    }
     incompleteCopies.add(copy);
     copies.put(original.name(), copy);
     put(original.name(), new byte[0]);

@@ -9,6 +9,11 @@ import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.backup.BackupPlanner;
 import dev.skep.controllers.backup.BackupStep;
+import dev.skep.controllers.volume.StepFailure;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.leader.runtime.LeaderTask;
+import dev.skep.server.leader.runtime.NextStep;
+import dev.skep.server.leader.runtime.TermContext;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Duration;
@@ -16,18 +21,26 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
 /** Performs the steps that {@link BackupPlanner} chooses for one run. */
-final class BackupJob {
+final class BackupActivity implements LeaderTask.Activity {
   /**
    * Time before the expiry of a hold at which restic is stopped, so that it reads no live files.
    */
   private static final Duration HOLD_MARGIN = Duration.ofSeconds(2);
 
-  private final OperationContext context;
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
+
+  /** Maximum retries of a step, which take about a minute. Nodes reconnect within seconds. */
+  private static final int MAX_RETRIES = 30;
+
+  private final TermContext context;
+  private final NodeVolumes.Connector connector;
   private final BackupTask.Manager manager;
+  private final Id run;
 
   /** The nodes on which the repository has been opened. */
   private final Set<Id> opened = new HashSet<>();
@@ -35,35 +48,47 @@ final class BackupJob {
   /** The nodes that could not open it. Their other volumes fail without waiting for a timeout. */
   private final Map<Id, VolumeException> unusable = new HashMap<>();
 
-  BackupJob(OperationContext context, BackupTask.Manager manager) {
+  private int retries;
+
+  BackupActivity(
+      TermContext context, NodeVolumes.Connector connector, BackupTask.Manager manager, Id run) {
     this.context = context;
+    this.connector = connector;
     this.manager = manager;
+    this.run = run;
   }
 
-  /** Performs one step and records its result. */
-  void step(ClusterState state, ScheduledBackup backup) throws InterruptedException {
-    BackupStep step = BackupPlanner.next(state, backup);
+  @Override
+  public NextStep step() throws InterruptedException {
+    ClusterState state = context.state();
+    Optional<ScheduledBackup> backup = BackupAdmission.ownerOf(state, run);
+    if (backup.isEmpty() || !context.isActive()) {
+      return NextStep.ON_CHANGE;
+    }
+    BackupStep step = BackupPlanner.next(state, backup.get());
     try {
-      perform(state, backup, step);
+      perform(state, backup.get(), step);
     } catch (RuntimeException e) {
-      VolumeException failure = OperationContext.classify(e);
-      if (failure.isUnreachable() && context.awaitRetry()) {
-        return;
+      StepFailure failure = VolumeException.failureOf(e);
+      if (failure.unreachable() && ++retries <= MAX_RETRIES) {
+        context.sleep(RETRY_DELAY);
+        return NextStep.NOW;
       }
-      String error = String.valueOf(failure.getMessage());
+      String error = failure.error();
       if (step instanceof BackupStep.Prune) {
         recordPrune(step, "saved, but old snapshots were not removed: " + error);
       } else {
         record(step.targets().stream().map(target -> Result.failed(target, error)).toList());
       }
     }
+    return NextStep.NOW;
   }
 
   private void perform(ClusterState planned, ScheduledBackup backup, BackupStep step)
       throws InterruptedException {
     switch (step) {
       case BackupStep.Wait _ ->
-          context.term().await(state -> !state.revision().equals(planned.revision()));
+          context.await(state -> !state.revision().equals(planned.revision()));
       case BackupStep.Fail fail -> throw new VolumeException(fail.cause(), fail.temporary());
       case BackupStep.Stop stop ->
           onNode(
@@ -71,16 +96,11 @@ final class BackupJob {
               stop.node().id(),
               restic -> {
                 stop.commands().forEach(call -> runHook(restic.node(), call));
-                context.commit((state, request) ->
+                commit((state, request) ->
                     !stillApplies(state, stop)
                         ? new TransactionBuilder(request, ScheduledBackup.EVENT_SOURCE).build()
                         : BackupAdmission.hold(
-                            state,
-                            request,
-                            context.id(),
-                            stop.node(),
-                            stop.targets(),
-                            stop.downtime()));
+                            state, request, run, stop.node(), stop.targets(), stop.downtime()));
               });
       case BackupStep.Save save ->
           onNode(
@@ -114,8 +134,7 @@ final class BackupJob {
 
   /** While the commands ran, the node may have been paused or an update may have started. */
   private boolean stillApplies(ClusterState state, BackupStep.Stop stop) {
-    return context
-        .backup(state)
+    return BackupAdmission.ownerOf(state, run)
         .map(backup -> BackupPlanner.next(state, backup))
         .filter(step -> step instanceof BackupStep.Stop && step.targets().equals(stop.targets()))
         .isPresent();
@@ -134,8 +153,8 @@ final class BackupJob {
     if (unusable.containsKey(id)) {
       throw unusable.get(id);
     }
-    try (NodeVolumes node = context.connect(id)) {
-      ResticClient restic = context.restic(backup, node);
+    try (NodeVolumes node = NodeVolumes.connect(connector, context.state(), id)) {
+      ResticClient restic = new ResticClient(context.cluster(), backup, node, run);
       if (opened.contains(id)) {
         action.run(restic);
       } else {
@@ -191,12 +210,17 @@ final class BackupJob {
   }
 
   private void record(List<Result> results) throws InterruptedException {
-    context.commit(
-        (state, request) -> BackupAdmission.record(state, request, context.id(), results));
+    commit((state, request) -> BackupAdmission.record(state, request, run, results));
   }
 
   private void recordPrune(BackupStep step, String error) throws InterruptedException {
-    context.commit((state, request) ->
-        BackupAdmission.recordPrune(state, request, context.id(), step.targets(), error));
+    commit((state, request) ->
+        BackupAdmission.recordPrune(state, request, run, step.targets(), error));
+  }
+
+  /** Commits progress, but only in this term, because the next leader repeats the step. */
+  private void commit(AdmissionFunction admission) throws InterruptedException {
+    retries = 0;
+    context.commitWithRetry(ScheduledBackup.EVENT_SOURCE, admission);
   }
 }

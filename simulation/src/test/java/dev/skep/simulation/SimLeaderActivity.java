@@ -1,0 +1,188 @@
+package dev.skep.simulation;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.api.Id;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.StoredVolume;
+import dev.skep.controllers.volume.StepFailure;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+
+/**
+ * The work of a manager on one backup run, restore or move during one term. Nothing interrupts a
+ * step, so the step of a deposed leader can have its effect long after the election.
+ */
+abstract class SimLeaderActivity {
+  static final long POLL_INTERVAL = 300;
+  static final long RETRY_DELAY = 2_000;
+
+  /** Maximum duration of a slow step in milliseconds, which exceeds the allowed downtime. */
+  private static final long SLOW_STEP = 40_000;
+
+  final SimWorld world;
+  final SimManager manager;
+  final long term;
+  private final SimProcess process;
+  private final String actor;
+
+  /** Thrown by an engine call that fails. */
+  static final class EngineException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final boolean unreachable;
+
+    EngineException(String message, boolean unreachable) {
+      super(message, null, false, false);
+      this.unreachable = unreachable;
+    }
+  }
+
+  SimLeaderActivity(SimWorld world, SimManager manager, String actor) {
+    this.world = world;
+    this.manager = manager;
+    this.actor = actor;
+    term = manager.store().state().term();
+    process = manager.store().process();
+  }
+
+  /** Performs the next step, and schedules the one after it. */
+  abstract void step();
+
+  final ClusterState state() {
+    return manager.store().state();
+  }
+
+  final void stepAfter(long millis) {
+    schedule(millis, this::step);
+  }
+
+  /** Runs an action later, unless the manager crashes first. */
+  final void schedule(long millis, Runnable action) {
+    process.schedule(millis, action);
+  }
+
+  /** Commits a request in this term, and then performs the next step. */
+  final void submit(
+      String description, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
+    Operation inTerm =
+        Operation.of(
+            description,
+            (state, request) -> {
+              if (state.term() != term || !process.isAlive()) {
+                throw Rejection.temporary("the leader has changed");
+              }
+              AdmittedRequest admitted = admission.apply(state, request);
+              return admitted.withTransaction(admitted.transaction().withTerm(term));
+            },
+            _ -> {});
+    new Submission(world, actor, inTerm, _ -> stepAfter(POLL_INTERVAL)).admit();
+  }
+
+  /** Makes engine calls after the duration of a step. */
+  final void call(Runnable calls, Consumer<StepFailure> onFailure) {
+    schedule(
+        stepTime(),
+        () -> {
+          try {
+            calls.run();
+          } catch (EngineException e) {
+            note("failed: " + e.getMessage());
+            onFailure.accept(new StepFailure(String.valueOf(e.getMessage()), e.unreachable));
+          }
+        });
+  }
+
+  /** Has a quorum confirm the term. */
+  final void confirm(Runnable onSuccess, Consumer<StepFailure> onFailure) {
+    manager
+        .store()
+        .latest()
+        .whenComplete((state, failure) ->
+            schedule(
+                0,
+                failure == null && state.term() == term
+                    ? onSuccess
+                    : () -> onFailure.accept(new StepFailure("no quorum", true))));
+  }
+
+  /** Returns the host of a node, or throws if the manager cannot reach its engine. */
+  final SimHost connect(Id node) {
+    return world
+        .hostOf(node)
+        .filter(host -> isReachable(host) && host.engine().isAvailable())
+        .orElseThrow(() -> new EngineException("the node is unreachable", true));
+  }
+
+  /** Occasionally fails a call that has had its effect. */
+  final void respond() {
+    if (isUnlucky(0.08)) {
+      throw new EngineException("the call failed", world.random().withProbability(0.5));
+    }
+  }
+
+  final Optional<StoredVolume> inspect(Id node, String name) {
+    return connect(node).engine().volume(name).map(SimVolume::inspect);
+  }
+
+  final List<String> containers(Id node, String name) {
+    return connect(node).engine().isInUse(name) ? List.of("task") : List.of();
+  }
+
+  final SimVolume createCopy(Id node, String name, String copy) {
+    SimEngine engine = connect(node).engine();
+    if (engine.volume(name).isPresent()) {
+      throw new EngineException("volume " + name + " already exists", false);
+    }
+    return engine.createCopy(name, copy);
+  }
+
+  /** Deletes a volume under the same conditions as a real engine, and calls a check first. */
+  final void deleteIfUnchanged(Id node, StoredVolume observed, Consumer<SimVolume> check) {
+    SimHost host = connect(node);
+    host.engine()
+        .volume(observed.name())
+        .ifPresent(volume -> {
+          if (!volume.inspect().isUnchangedSince(observed) || host.engine().isInUse(volume.name)) {
+            throw new EngineException("volume " + volume.name + " has changed or is in use", false);
+          }
+          note("deletes " + volume.inspect() + " on " + host.name());
+          check.accept(volume);
+          host.engine().removeVolume(volume.name);
+        });
+  }
+
+  final boolean isDeposed() {
+    return world.consensus().state().term() != term;
+  }
+
+  final boolean isReachable(SimHost host) {
+    return world.network().areConnected(manager.host(), host);
+  }
+
+  final long stepTime() {
+    return world.random().between(10, isUnlucky(0.15) ? SLOW_STEP : 1_500);
+  }
+
+  /** Sometimes crashes this manager or starts an election while a step is in progress. */
+  final void disturb(double probability) {
+    if (!isDeposed() && isUnlucky(probability)) {
+      if (world.random().withProbability(0.3)) {
+        schedule(world.random().between(0, 1_500), () -> world.faultInjector().crash(manager));
+      } else {
+        world.faultInjector().changeLeader();
+      }
+    }
+  }
+
+  final boolean isUnlucky(double probability) {
+    return !world.isFaultFree() && world.random().withProbability(probability);
+  }
+
+  final void note(String message) {
+    world.trace().log(actor, manager.host().name() + " in term " + term + " " + message);
+  }
+}

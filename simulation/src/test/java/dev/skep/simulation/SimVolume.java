@@ -1,0 +1,70 @@
+package dev.skep.simulation;
+
+import dev.skep.api.value.StoredVolume;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A volume on a simulated engine. Its content is the ground truth, which no planner can see. */
+final class SimVolume {
+  final String name;
+
+  /** The ID of the copy that created the volume, or empty. */
+  final String copy;
+
+  /** The time of its creation, in milliseconds. */
+  final long createdAt;
+
+  /** The IDs of the restores that have exchanged this volume's data. */
+  final Set<String> exchanges = new HashSet<>();
+
+  boolean incomplete;
+  Content content = Content.EMPTY;
+
+  /** One version of a volume's files. Versions are compared by identity. */
+  static final class Content {
+    /** The content of a new volume, and of a transfer that has not finished. */
+    static final Content EMPTY = new Content(null, false);
+
+    private final @Nullable Content previous;
+    private final boolean snapshot;
+
+    private Content(@Nullable Content previous, boolean snapshot) {
+      this.previous = previous;
+      this.snapshot = snapshot;
+    }
+
+    /** Returns the result of a download, which the repository still has. */
+    static Content snapshot() {
+      return new Content(null, true);
+    }
+
+    boolean isSnapshot() {
+      return snapshot;
+    }
+
+    /** Returns the content after a container has written to it. */
+    Content modified() {
+      return new Content(this, false);
+    }
+
+    /** Returns whether this is the given version or a later one. */
+    boolean includes(Content other) {
+      return this == other || (previous != null && previous.includes(other));
+    }
+  }
+
+  /** Creates an empty volume, which is incomplete if it has a copy ID. */
+  SimVolume(String name, String copy, long createdAt) {
+    this.name = name;
+    this.copy = copy;
+    this.createdAt = createdAt;
+    incomplete = !copy.isEmpty();
+  }
+
+  /** Returns what the engine's API shows. */
+  StoredVolume inspect() {
+    return new StoredVolume(name, Map.of(), Map.of(), true, copy, incomplete, "");
+  }
+}

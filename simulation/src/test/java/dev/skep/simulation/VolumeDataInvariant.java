@@ -1,0 +1,136 @@
+package dev.skep.simulation;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.Change;
+import dev.skep.simulation.SimVolume.Content;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Checks that the last complete copy of a volume is never deleted, except by a user, and that a
+ * move or restore succeeds only with the right data. It inspects the content of the volumes.
+ */
+final class VolumeDataInvariant implements Invariant {
+  private static final String NAME = "the last complete copy of a volume is never deleted";
+
+  private final SimWorld world;
+  private final List<Deletion> deletedByUsers = new ArrayList<>();
+  private final Set<String> observed = new TreeSet<>();
+
+  private record Deletion(SimVolume volume, long millis) {}
+
+  VolumeDataInvariant(SimWorld world) {
+    this.world = world;
+  }
+
+  /** Returns the outcomes that have occurred. */
+  Set<String> observed() {
+    return observed;
+  }
+
+  void observe(String outcome) {
+    observed.add(outcome);
+  }
+
+  @Override
+  public void onVolumeDeleted(SimHost host, SimVolume volume) {
+    deletedByUsers.add(new Deletion(volume, world.eventQueue().millis()));
+  }
+
+  /**
+   * Checks a volume that a move is about to delete.
+   *
+   * <p>No user can rely on an incomplete copy, or on a volume that {@code --replace} gave up. Any
+   * complete volume with the same name justifies their deletion, even one that a user has deleted
+   * since the inspection. The data of any other volume must still exist elsewhere.
+   *
+   * @param inspectedAt the time of the latest inspection, in milliseconds
+   */
+  void checkMoveDeletes(SimVolume volume, Volume.Move move, long inspectedAt) {
+    boolean replaced =
+        move.replace()
+            && volume.createdAt <= inspectedAt
+            && !volume.copy.startsWith(move.attempt().toString());
+    if (volume.incomplete || replaced) {
+      Stream<SimVolume> deletedSince =
+          deletedByUsers.stream().filter(it -> it.millis() >= inspectedAt).map(Deletion::volume);
+      requireOtherCopy(
+          volume,
+          Stream.concat(existing(), deletedSince).filter(it -> it.name.equals(volume.name)));
+    } else {
+      requireOtherCopy(volume, existing().filter(other -> other.content.includes(volume.content)));
+    }
+  }
+
+  /** Checks a volume that a restore is about to delete. A download can be repeated. */
+  void checkRestoreDeletes(SimVolume volume) {
+    if (!volume.content.isSnapshot() || !volume.exchanges.isEmpty()) {
+      requireOtherCopy(volume, existing().filter(other -> other.content.includes(volume.content)));
+    }
+  }
+
+  private static void requireOtherCopy(SimVolume volume, Stream<SimVolume> copies) {
+    if (volume.content != Content.EMPTY
+        && copies.noneMatch(other -> other != volume && !other.incomplete)) {
+      throw new InvariantViolation(NAME, "no other volume has the data of " + volume.inspect());
+    }
+  }
+
+  private Stream<SimVolume> existing() {
+    return world.hosts().stream().flatMap(host -> host.engine().volumes().stream());
+  }
+
+  @Override
+  public void check(Commit commit) {
+    for (Change change : commit.committed().changes()) {
+      switch (change) {
+        case Change.Updated(Volume before, Volume after)
+            when before.move() != null && before.move().target().equals(after.node()) ->
+            checkMoved(before, before.move().target());
+        case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
+            before
+                .activeRestores()
+                .flatMap(restore -> after.restore(restore.id()).stream())
+                .filter(restore -> restore.phase() == VolumeRestore.Phase.SUCCEEDED)
+                .forEach(this::checkRestored);
+        default -> {}
+      }
+    }
+  }
+
+  /** A user can delete either volume just before the commit. */
+  private void checkMoved(Volume volume, Id target) {
+    observe("move succeeded");
+    Optional<SimVolume> original = find(Objects.requireNonNull(volume.node()), volume.name());
+    if (find(target, volume.name())
+        .filter(copy ->
+            copy.incomplete || original.filter(it -> it.content != copy.content).isPresent())
+        .isPresent()) {
+      throw new InvariantViolation("a move binds a volume to a copy of its data", volume.name());
+    }
+  }
+
+  private void checkRestored(VolumeRestore restore) {
+    if (find(restore.node(), restore.volume())
+        .filter(volume ->
+            volume.incomplete
+                || !volume.content.isSnapshot()
+                || !volume.exchanges.contains(restore.id().toString()))
+        .isPresent()) {
+      throw new InvariantViolation(
+          "a successful restore leaves the snapshot in the volume", restore.toString());
+    }
+  }
+
+  private Optional<SimVolume> find(Id node, String name) {
+    return world.hostOf(node).flatMap(host -> host.engine().volume(name));
+  }
+}

@@ -1,0 +1,134 @@
+package dev.skep.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.volume.VolumeAdmission;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Moves and restores volumes with the real planners while faults are injected. Users also run
+ * backups, cancel operations, scale services, and release, remove and prune volumes.
+ */
+class VolumeSimulationTest implements FeatureSimulation {
+  private static final long FAULT_PHASE_DURATION = 500_000;
+
+  /** Time in milliseconds for the cluster to recover, and for hung operations to time out. */
+  private static final long SETTLE_TIME = 120_000;
+
+  /** The volumes. Each has a service with the same name. */
+  private static final List<String> VOLUMES = List.of("db", "files", "queue");
+
+  private static final String BACKUP_NAME = "nightly";
+  private static final ScheduledBackup BACKUP =
+      BackupOperations.backup(BACKUP_NAME, "/local", "db");
+
+  @Test
+  void lastCompleteCopyIsNeverDeletedDespiteFaults() {
+    checkSeeds(0, 3, "move succeeded", "restore succeeded");
+  }
+
+  @Override
+  public Set<String> run(SimWorld world) {
+    Scenario scenario = new Scenario(world);
+    scenario.run();
+    return scenario.tasks.observed();
+  }
+
+  private static final class Scenario {
+    private final SimWorld world;
+    private final SimRandom random;
+    private final SimVolumeTasks tasks;
+
+    Scenario(SimWorld world) {
+      this.world = world;
+      random = world.random();
+      tasks = new SimVolumeTasks(world);
+    }
+
+    void run() {
+      world.startWithoutOperators();
+      ServiceOperations services = new ServiceOperations(world, world.generator());
+      VOLUMES.forEach(name -> submit(services.create(BackupOperations.service(name, 1, name))));
+      submit(BackupOperations.apply(BACKUP, true));
+      tasks.start();
+      world.eventQueue().schedule(15_000, this::act);
+      world.runUntil(FAULT_PHASE_DURATION);
+      world.stopFaults();
+      world.runUntil(FAULT_PHASE_DURATION + SETTLE_TIME);
+      assertThat(state().backups().flatMap(ScheduledBackup::activeRestores))
+          .as("every restore ends")
+          .isEmpty();
+      assertThat(state().volumes()).as("every move and hold ends").noneMatch(Volume::blocksTasks);
+    }
+
+    private void act() {
+      if (world.isFaultFree()) {
+        return;
+      }
+      String volume = random.pick(VOLUMES);
+      // With few nodes, an operation often finds the copies that earlier ones have left.
+      SimHost host = random.pick(world.hosts().subList(2, 5));
+      switch (random.below(20)) {
+        case 0, 1, 2, 3, 4, 5 ->
+            submit(VolumeOperations.startMove(volume, host.name(), random.withProbability(0.7)));
+        case 6, 7 -> submit(VolumeOperations.cancelMove(volume));
+        case 8, 9 -> submit(BackupOperations.restore(BACKUP_NAME, volume, host.name()));
+        case 10 -> submit(BackupOperations.cancelRestore(volume));
+        case 11 -> submit(BackupOperations.run(BACKUP_NAME));
+        case 12 ->
+            submit(
+                random.withProbability(0.3) ? replaceBackup() : VolumeOperations.release(volume));
+        case 13, 14, 15 -> submit(ServiceOperations.scale(volume, random.below(2)));
+        case 16 -> world.faultInjector().pruneVolumes();
+        default -> remove(volume, host);
+      }
+      world.eventQueue().schedule(random.between(100, 4_000), this::act);
+    }
+
+    /** Deleting a backup ends its restores in any phase. */
+    private Operation replaceBackup() {
+      return BackupOperations.delete(BACKUP_NAME)
+          .then(() -> submit(BackupOperations.apply(BACKUP, true)));
+    }
+
+    /** Follows {@code skep volume rm --node}. */
+    private void remove(String name, SimHost host) {
+      Node node;
+      try {
+        node = VolumeAdmission.selectForRemoval(state(), name, host.name(), false).getFirst();
+      } catch (RejectedException _) {
+        return;
+      }
+      SimEngine engine = host.engine();
+      if (host.isUp() && engine.isAvailable() && !engine.isInUse(name)) {
+        engine
+            .volume(name)
+            .ifPresent(volume -> {
+              world.trace().log("anna", "removes volume " + name + " on " + host.name());
+              engine.removeVolume(name);
+              world.invariants().onVolumeDeleted(host, volume);
+              submit(
+                  Operation.of(
+                      "record the removal of " + name,
+                      (state, request) -> VolumeAdmission.recordRemoval(state, request, name, node),
+                      _ -> {}));
+            });
+      }
+    }
+
+    private void submit(Operation operation) {
+      new Submission(world, "anna", operation, _ -> {}).admit();
+    }
+
+    private ClusterState state() {
+      return world.consensus().state();
+    }
+  }
+}
