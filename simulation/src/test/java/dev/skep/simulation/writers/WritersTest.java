@@ -148,6 +148,7 @@ class WritersTest {
           "Volume.provisional",
           "Volume.missing",
           "Volume.move",
+          "Volume.moveFailure",
           "Volume.releasedNodes",
           "ScheduledBackup.spec",
           "ScheduledBackup.results",

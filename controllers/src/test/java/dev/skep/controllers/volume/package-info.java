@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.controllers.volume;
+
+import org.jspecify.annotations.NullMarked;
