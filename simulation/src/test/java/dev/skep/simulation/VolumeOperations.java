@@ -61,7 +61,7 @@ final class VolumeOperations {
         expected -> {});
   }
 
-  /** Completes or cancels a move at once. {@link VolumeSimulationTest} simulates its steps. */
+  /** Completes or cancels a move immediately. {@link VolumeSimulationTest} simulates its steps. */
   private Operation endMove(Volume volume) {
     Volume.Move move = Objects.requireNonNull(volume.move());
     if (world.random().withProbability(0.2)) {

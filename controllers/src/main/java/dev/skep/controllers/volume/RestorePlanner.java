@@ -96,7 +96,7 @@ public final class RestorePlanner {
     };
   }
 
-  /** Plans with the latest observation if it was made in the current phase. */
+  /** Plans with the latest observation if it is from the current phase. */
   private RestoreStep inspect(Function<Observation, RestoreStep> plan) {
     @Nullable Observation observed = progress.observed();
     return observed != null && progress.restore().phase() == restore.phase()
