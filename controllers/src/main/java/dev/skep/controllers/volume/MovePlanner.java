@@ -100,7 +100,7 @@ public final class MovePlanner {
     String activity =
         switch (progress.stage()) {
           case STARTED, DELETED, DETACHED -> hasTasks() ? "stopping" : "copying";
-          case COPIED, MARKED -> "flushing";
+          case COPIED, MARKING, MARKED -> "flushing";
         };
     return Optional.of(ReasonCode.VOLUME_MOVE_STALLED.of(STALL_TIMEOUT.toMinutes(), activity));
   }
@@ -122,6 +122,7 @@ public final class MovePlanner {
           targetNode().description().hasLocalVolume(name)
               ? new MoveStep.Wait()
               : new MoveStep.MarkComplete(progress.verifiedCopy());
+      case MARKING -> new MoveStep.MarkComplete(progress.verifiedCopy());
       case MARKED -> observed.map(this::finish).orElseGet(MoveStep.Inspect::new);
     };
   }

@@ -46,6 +46,8 @@ public record MoveProgress(
     DELETED,
     /** The copy is verified, but not marked as complete. */
     COPIED,
+    /** An attempt to mark the copy has failed, but may have had its effect. */
+    MARKING,
     /** The copy is verified and marked as complete. */
     MARKED,
     /** The move has ended, and its helper containers are removed. */
@@ -81,7 +83,10 @@ public record MoveProgress(
                 now));
   }
 
-  /** Returns the progress after a step has succeeded. Add an observation to the result. */
+  /**
+   * Returns the progress after a step has succeeded. After an inspection, the caller adds the
+   * observation.
+   */
   public MoveProgress after(MoveStep step, Instant now) {
     MoveProgress next = withObserved(null).withFailure(null);
     return switch (step) {
@@ -99,6 +104,7 @@ public record MoveProgress(
   public MoveProgress afterFailure(MoveStep step, StepFailure cause, Instant now) {
     boolean transfer = step instanceof MoveStep.Copy || step instanceof MoveStep.Verify;
     return (step instanceof MoveStep.Delete delete && cause.unreachable() ? deleting(delete) : this)
+        .withStage(step instanceof MoveStep.MarkComplete ? Stage.MARKING : stage)
         .withObserved(null)
         .withFailure(transfer ? new StepFailure(cause.error(), false) : cause)
         .withFailingSince(failingSince == null ? now : failingSince);

@@ -62,7 +62,10 @@ public record RestoreProgress(
     return new RestoreProgress(restore, term, Stage.STARTED, null, null, 0);
   }
 
-  /** Returns the progress after a step has succeeded. Add an observation to the result. */
+  /**
+   * Returns the progress after a step has succeeded. After an inspection, the caller adds the
+   * observation.
+   */
   public RestoreProgress after(RestoreStep step) {
     RestoreProgress next = withObserved(null).withFailure(null);
     return switch (step) {

@@ -181,6 +181,16 @@ class MovePlannerTest {
   }
 
   @Test
+  void copyIsMarkedAgainIfTheResponseWasLost() {
+    progress = progress.after(new MoveStep.Copy(ATTEMPT + "-2"), now);
+    progress = progress.afterFailure(next(), UNREACHABLE, now);
+    cluster.hasVolumes("b", "data");
+
+    perform(next(), "Retry");
+    perform(next(), "MarkComplete");
+  }
+
+  @Test
   void moveWithoutProgressFails() {
     now = now.plus(MovePlanner.STALL_TIMEOUT).minusSeconds(1);
     perform(next(), "Wait");
