@@ -13,6 +13,7 @@ import dev.skep.server.leader.runtime.TermContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +108,10 @@ final class MoveActivity implements LeaderTask.Activity {
       }
     } finally {
       task.cancel(true);
+    }
+    if (task.state() == Future.State.FAILED
+        && task.exceptionNow() instanceof InterruptedException canceled) {
+      throw canceled;
     }
     return switch (task.state()) {
       case SUCCESS -> task.resultNow();
