@@ -16,6 +16,7 @@ import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.rest.CliFixture.CliResult;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
@@ -74,6 +75,15 @@ class CliVolumesTest {
 
   private void awaitRunningOn(Id node) {
     Polling.until(() -> running().stream().map(Task::node).toList().equals(List.of(node)));
+  }
+
+  /** Advances the clock in small steps, because the driver treats a large one as a stall. */
+  private void failOtherNode() {
+    manager.failNode(OTHER);
+    Polling.until(() -> {
+      manager.skipTime(Duration.ofMillis(200));
+      return node(OTHER).isDown();
+    });
   }
 
   /** Runs a command that is rejected, and returns its error message. */
@@ -188,7 +198,7 @@ class CliVolumesTest {
   void serviceResumesIfTheTargetGoesDown() throws InterruptedException {
     startBlockedMove();
 
-    manager.failNode(OTHER);
+    failOtherNode();
 
     awaitRunningOn(SELF);
     assertThat(cli.runOk("volume", "inspect", "--pretty", "data")).contains("node node-2 is down");
@@ -319,8 +329,7 @@ class CliVolumesTest {
   void releaseWarnsAboutTheDataThatTheTaskGets() {
     cli.runOk("volume", "move", "data", "node-2");
     assertThat(error("volume", "release", "data")).contains("in use by service db");
-    manager.failNode(OTHER);
-    Polling.until(() -> node(OTHER).status().state() == Node.State.DOWN);
+    failOtherNode();
     assertThat(rows()).contains("data node-2 bound (node down) - db");
 
     assertThat(cli.skep("volume", "release", "data").err())
