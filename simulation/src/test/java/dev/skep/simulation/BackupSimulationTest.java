@@ -51,7 +51,7 @@ class BackupSimulationTest implements FeatureSimulation {
 
   @Test
   void taskStartsAfterDeletedVolumeIsRestored() {
-    checkSeed(108);
+    checkSeed(120);
   }
 
   @Override

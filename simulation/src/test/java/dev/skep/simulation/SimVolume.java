@@ -25,28 +25,28 @@ final class SimVolume {
   /** One version of a volume's files. Versions are compared by identity. */
   static final class Content {
     /** The content of a new volume, and of a transfer that has not finished. */
-    static final Content EMPTY = new Content(null, false);
+    static final Content EMPTY = new Content(null, "");
 
     private final @Nullable Content previous;
-    private final boolean snapshot;
+    private final String restore;
 
-    private Content(@Nullable Content previous, boolean snapshot) {
+    private Content(@Nullable Content previous, String restore) {
       this.previous = previous;
-      this.snapshot = snapshot;
+      this.restore = restore;
     }
 
-    /** Returns the result of a download, which the repository still has. */
-    static Content snapshot() {
-      return new Content(null, true);
+    /** Returns the download of the restore with the given ID, which the repository still has. */
+    static Content download(String restore) {
+      return new Content(null, restore);
     }
 
-    boolean isSnapshot() {
-      return snapshot;
+    boolean isDownloadOf(String id) {
+      return restore.equals(id);
     }
 
     /** Returns the content after a container has written to it. */
     Content modified() {
-      return new Content(this, false);
+      return new Content(this, "");
     }
 
     /** Returns whether this is the given version or a later one. */

@@ -70,7 +70,11 @@ final class SimVolumeRestore extends SimLeaderActivity {
       case RestoreStep.Delete delete ->
           perform(
               step,
-              () -> deleteIfUnchanged(node, delete.observed(), invariant::checkRestoreDeletes));
+              () ->
+                  deleteIfUnchanged(
+                      node,
+                      delete.observed(),
+                      volume -> invariant.checkRestoreDeletes(volume, id)));
       case RestoreStep.Download download ->
           call(
               () -> {
@@ -107,7 +111,7 @@ final class SimVolumeRestore extends SimLeaderActivity {
     if (volume.content != SimVolume.Content.EMPTY) {
       throw new EngineException("the staging volume is not empty", false);
     }
-    volume.content = SimVolume.Content.snapshot();
+    volume.content = SimVolume.Content.download(id);
   }
 
   /** Follows the {@code exchange} command of restic.sh. */

@@ -70,9 +70,9 @@ final class VolumeDataInvariant implements Invariant {
     }
   }
 
-  /** Checks a volume that a restore is about to delete. A download can be repeated. */
-  void checkRestoreDeletes(SimVolume volume) {
-    if (!volume.content.isSnapshot() || !volume.exchanges.isEmpty()) {
+  /** Checks a volume that a restore is about to delete. Its own download can be repeated. */
+  void checkRestoreDeletes(SimVolume volume, String restore) {
+    if (!volume.content.isDownloadOf(restore)) {
       requireOtherCopy(volume, existing().filter(other -> other.content.includes(volume.content)));
     }
   }
@@ -120,10 +120,8 @@ final class VolumeDataInvariant implements Invariant {
 
   private void checkRestored(VolumeRestore restore) {
     if (find(restore.node(), restore.volume())
-        .filter(volume ->
-            volume.incomplete
-                || !volume.content.isSnapshot()
-                || !volume.exchanges.contains(restore.id().toString()))
+        .filter(
+            volume -> volume.incomplete || !volume.content.isDownloadOf(restore.id().toString()))
         .isPresent()) {
       throw new InvariantViolation(
           "a successful restore leaves the snapshot in the volume", restore.toString());

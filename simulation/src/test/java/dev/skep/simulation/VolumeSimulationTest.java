@@ -31,7 +31,17 @@ class VolumeSimulationTest implements FeatureSimulation {
 
   @Test
   void lastCompleteCopyIsNeverDeletedDespiteFaults() {
-    checkSeeds(0, 3, "move succeeded", "restore succeeded");
+    checkSeeds(
+        0,
+        3,
+        "move succeeded",
+        "move Delete",
+        "move cleanup Delete",
+        "deposed leader deletes",
+        "restore succeeded",
+        "restore Keep",
+        "restore Delete",
+        "restore cleanup Delete");
   }
 
   @Override
