@@ -158,7 +158,9 @@ final class GitOpsScenario {
         .extracting(GitSourceView.Sync::outcome)
         .containsExactly("RolledBack", "Rejected");
     assertThat(appliedBy("front")).containsOnlyOnce(user(broken));
-    assertThat(events()).containsOnlyOnce("UpdateRolledBack").containsOnlyOnce("CommitRolledBack");
+    assertThat(events())
+        .containsOnlyOnce("summary=UpdateRolledBack")
+        .containsOnlyOnce("CommitRolledBack");
     assertVersion(2);
 
     awaitConverged(pushVersion(3), 3);
