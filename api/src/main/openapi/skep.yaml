@@ -3824,7 +3824,7 @@ components:
             - `done`: all slots are in the desired state, or they were before a later change.
             - `starting`: tasks are being created, started, or restarted.
             - `waiting-for-dependency`: a `depends_on` condition is not met.
-            - `unschedulable`: a task has no node, or an update keeps the old tasks because no node is suitable.
+            - `unschedulable`: no node is suitable for a task, for an update that keeps the old tasks, or for a global service.
             - `rejected`: the Docker Engine rejected the configuration of the remaining tasks, which are retried.
             - `port-unavailable`: the tasks have started, but no node can open a published port.
             - `stuck`: the remaining slots have failed and have no replacement. This state also occurs briefly between
@@ -3835,6 +3835,9 @@ components:
         message:
           type: string
           description: The reason why the state is not `done`. Otherwise empty.
+        reason:
+          description: The failure of the change or the wait reason of the service, unless the state is `done`.
+          oneOf: [{ $ref: "#/components/schemas/ReasonView" }, { type: "null" }]
         done:
           type: integer
           format: int64

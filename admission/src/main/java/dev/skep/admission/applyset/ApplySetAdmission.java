@@ -241,6 +241,7 @@ public final class ApplySetAdmission {
 
   private void write(String reason) {
     members.checkSize();
+    members.warnAboutAdoptions();
     Optional<ApplySet> set = members.write();
     if (set.isPresent() && !tx.changesNothing()) {
       long changed = tx.changes().stream().filter(ObjectChange::isChange).count();

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -48,6 +49,9 @@ final class ApplySetMembers {
 
   private final Map<Key, Member> after = new TreeMap<>(ORDER);
   private final Set<Key> processed = new HashSet<>();
+
+  /** The kinds and names of the existing objects that join the set. */
+  private final Set<String> adopted = new TreeSet<>();
 
   private record Key(Kind kind, Id object) {}
 
@@ -117,6 +121,9 @@ final class ApplySetMembers {
       otherOwner(resource).ifPresent(owner -> takeFrom(owner, resource));
     } else {
       checkNotOwnedByOtherSet(resource);
+      if (exists(Member.of(resource)) && !after.containsKey(key(resource))) {
+        adopted.add(resource.kind().displayName() + " " + resource.meta().name());
+      }
     }
     processed.add(key(resource));
     after.put(key(resource), Member.of(resource));
@@ -220,6 +227,16 @@ final class ApplySetMembers {
               ? "pruning " + removal
               : "--prune " + removal + "; check the files, -R and --set";
       tx.warn(new AdmissionWarning(warning, true));
+    }
+  }
+
+  /** Reports the existing objects that join the set, which a diff would otherwise not show. */
+  void warnAboutAdoptions() {
+    if (!adopted.isEmpty()) {
+      String warning =
+          "set %s adopts %s; pruning the set removes these objects once its files no longer define them"
+              .formatted(name, Strings.truncate(String.join(", ", adopted), MAX_NAMES_LENGTH));
+      tx.warn(new AdmissionWarning(warning, false));
     }
   }
 

@@ -36,6 +36,10 @@ public enum ReasonCode {
           + "nodes that are excluded for each reason.",
       "filters, nodes",
       "no suitable node[ ({filters}); 0/{nodes} nodes are available: {causes}]"),
+  NO_ELIGIBLE_NODE(
+      "A global service or job has no node to run on.",
+      "",
+      "no available node satisfies the placement constraints"),
 
   // ---- causes that exclude nodes; the count is omitted if the enclosing reason names the node
 

@@ -1,6 +1,7 @@
 package dev.skep.cli.progress;
 
 import dev.skep.api.wire.rest.ProgressView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonException;
@@ -9,7 +10,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -72,6 +75,15 @@ public final class ConvergenceCheck implements WaitCheck<List<ProgressView>> {
     return groups.stream()
         .flatMap(ServiceGroup::services)
         .anyMatch(service -> service.is(ProgressView.ROLLED_BACK));
+  }
+
+  /** Returns the reasons of the services that have not converged as of the last poll, by name. */
+  public Map<String, ReasonView> reasons() {
+    Map<String, ReasonView> reasons = new TreeMap<>();
+    for (ProgressView service : groups.stream().flatMap(ServiceGroup::services).toList()) {
+      Optional.ofNullable(service.reason()).ifPresent(it -> reasons.put(service.service(), it));
+    }
+    return reasons;
   }
 
   /** Returns a line for each service that has not converged, and then the causes of failures. */

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -161,6 +162,20 @@ class WaitingCommandsTest {
     assertThat(run(command, "1s")).as(waits.err()).isEqualTo(3);
     assertThat(waits.err()).contains("Error: timed out after 1 s: ").containsPattern(CONTINUATION);
     assertThat(waits.elapsed()).isEqualTo(Duration.ofSeconds(1));
+  }
+
+  /** A manager without a quorum answers other reads from its outdated state. */
+  @ParameterizedTest
+  @MethodSource("commands")
+  void pollsRequireAQuorum(String command) {
+    run(command, "1s");
+
+    // A drain reads the tasks after the node, so they are at least as recent.
+    assertThat(daemon.requests())
+        .filteredOn(request -> request.matches("GET /(?!info)(?!.*tasks).*"))
+        .filteredOn(request -> Collections.frequency(daemon.requests(), request) > 1)
+        .isNotEmpty()
+        .allMatch(request -> request.contains("fresh=true"));
   }
 
   @ParameterizedTest

@@ -22,6 +22,7 @@ final class ProgressSamples {
         false,
         state,
         done ? "" : message,
+        null,
         done ? 1 : 0,
         1,
         !state.equals(ProgressView.STARTING),

@@ -309,8 +309,7 @@ final class ServiceHealth {
   private HealthView settled() {
     if (requiredSlots == 0
         && (spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob)) {
-      String message = "no available node satisfies the placement constraints";
-      return degraded("Unschedulable", message, changedAt());
+      return degraded("Unschedulable", ReasonCode.NO_ELIGIBLE_NODE.of().message(), changedAt());
     } else if (!spec.isJob() && slots.size() != requiredSlots) {
       return progressing("Scaling", count(slots.size(), "running"), changedAt());
     } else if (requiredSlots == 0) {

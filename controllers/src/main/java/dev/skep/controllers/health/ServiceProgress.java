@@ -14,6 +14,7 @@ import dev.skep.api.state.TaskMessages;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.ProgressView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.controllers.slots.RolloutAttempts;
 import java.time.Duration;
@@ -149,6 +150,7 @@ public final class ServiceProgress {
         spec.isJob() && !spec.isTriggeredJob(),
         progressState,
         progressState.equals(ProgressView.DONE) ? "" : message(),
+        progressState.equals(ProgressView.DONE) ? null : ReasonView.ofNullable(reason()),
         done,
         total,
         slots.stream().allMatch(SlotProgress::isIdle),
@@ -184,7 +186,9 @@ public final class ServiceProgress {
 
   private String stateOfTasks() {
     long finished = done + count(SlotProgress::hasFailed);
-    if (finished >= total && portConflict(ReasonCode.PORT_UNAVAILABLE).isPresent()) {
+    if (hasNoEligibleNode()) {
+      return ProgressView.UNSCHEDULABLE;
+    } else if (finished >= total && portConflict(ReasonCode.PORT_UNAVAILABLE).isPresent()) {
       return ProgressView.PORT_UNAVAILABLE;
     } else if (finished >= total) {
       return done == total ? ProgressView.DONE : ProgressView.STUCK;
@@ -196,6 +200,18 @@ public final class ServiceProgress {
     return waitsFor(ReasonCode.DEPENDENCIES_UNMET)
         ? ProgressView.WAITING_FOR_DEPENDENCY
         : ProgressView.STARTING;
+  }
+
+  /** A global service or job that runs nowhere has not converged, although it lacks no task. */
+  private boolean hasNoEligibleNode() {
+    return global && total == 0 && !spec.isTriggeredJob();
+  }
+
+  private @Nullable Reason reason() {
+    if (outcome.state() != ChangeOutcome.State.CURRENT) {
+      return outcome.reason();
+    }
+    return waitReason.orElse(hasNoEligibleNode() ? ReasonCode.NO_ELIGIBLE_NODE.of() : null);
   }
 
   /** Returns whether an update keeps the old tasks because no node is suitable for new ones. */
@@ -210,6 +226,8 @@ public final class ServiceProgress {
           .formatted(outcome.message(), service.meta().name());
     } else if (outcome.state() != ChangeOutcome.State.CURRENT) {
       return outcome.message();
+    } else if (hasNoEligibleNode()) {
+      return ReasonCode.NO_ELIGIBLE_NODE.of().message();
     }
     return portConflict(ReasonCode.PORT_UNAVAILABLE)
         .map(conflict -> conflict + "; stop that process or publish a different port")

@@ -2,6 +2,7 @@ package dev.skep.controllers.health;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
@@ -60,8 +61,13 @@ record SlotProgress(ClusterState state, List<Task> tasks, Task latest) {
     return newest().state() == TaskState.RUNNING || isWaiting() || isRejected() || hasEnded();
   }
 
+  /** A move, backup or restore does not block the slot, because it ends without an operator. */
   private boolean isWaiting() {
-    return newest().state() != TaskState.RUNNING && state.waitReason(newest().id()).isPresent();
+    return newest().state() != TaskState.RUNNING
+        && state
+            .waitReason(newest().id())
+            .filter(reason -> !reason.is(ReasonCode.Category.VOLUME_BUSY))
+            .isPresent();
   }
 
   /** Returns the last task that terminated without being shut down. */

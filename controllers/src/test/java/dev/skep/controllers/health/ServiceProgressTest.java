@@ -18,11 +18,13 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ProgressView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.controllers.ClusterFixture;
 import java.util.List;
@@ -99,6 +101,25 @@ class ServiceProgressTest {
 
   private void setUpdate(UpdateStatus update) {
     cluster.apply(new Mutation.ReportUpdate(cluster.service("web").id(), update));
+  }
+
+  @Test
+  void globalServiceWithoutAnEligibleNodeHasNotConverged() {
+    cluster.service(
+        "web", 1, mode(new Mode.Global()), SpecModifier.constraints("node.hostname==x"));
+
+    assertThat(progress().state()).isEqualTo(ProgressView.UNSCHEDULABLE);
+    assertThat(progress().reason()).extracting(ReasonView::code).isEqualTo("NoEligibleNode");
+  }
+
+  @Test
+  void taskWhoseVolumeIsBeingMovedIsStillStarting() {
+    web(1, "1 pending");
+    Reason moving = ReasonCode.VOLUME_MOVING.of("data", "a");
+    cluster.apply(new Mutation.SetWaitReason(Kind.TASK, cluster.newestTask("web", 1).id(), moving));
+
+    assertThat(progress().state()).isEqualTo(ProgressView.STARTING);
+    assertThat(progress().idle()).isFalse();
   }
 
   @Test

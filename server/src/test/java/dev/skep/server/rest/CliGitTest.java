@@ -491,6 +491,6 @@ class CliGitTest {
     assertThat(cli.runOk("get", "secret", "-o", "json")).contains("\"sizeBytes\": 7,");
     cli.write("stack.yml", STACK.formatted(InMemoryManager.BROKEN_IMAGE) + secrets);
     assertThat(cli.skep("apply", "-f", "stack.yml", "-s", "shop", "-o", "json", "--wait").out())
-        .contains("\"outcome\": \"rolled-back\"");
+        .contains("\"outcome\": \"rolled-back\"", "\"code\": \"UpdateRolledBack\"");
   }
 }

@@ -186,6 +186,20 @@ class ManifestRoundTripTest {
   }
 
   @Test
+  void applyingAnExportNamesTheObjectsThatItAdopts(@TempDir Path directory) throws IOException {
+    try (CliFixture cluster = new CliFixture(directory)) {
+      cluster.runOk("network", "create", "manual");
+      cluster.write("export.yml", cluster.runOk("get", "network", "manual", "-o", "yaml"));
+
+      for (String command : List.of("diff", "apply")) {
+        assertThat(cluster.skep(command, "-f", "export.yml").err())
+            .contains("set default adopts network manual;");
+      }
+      assertThat(cluster.skep("apply", "-f", "export.yml").err()).isEmpty();
+    }
+  }
+
+  @Test
   void deleteAcceptsEveryKind() {
     String report = original.runOk("delete", "--dry-run", "-f", FIXTURE);
 

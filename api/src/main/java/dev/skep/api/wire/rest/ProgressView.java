@@ -2,6 +2,7 @@ package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The progress of a service toward its spec, in one revision of the cluster state. Its size does
@@ -12,6 +13,8 @@ import java.util.List;
  * @param job whether the service runs to completion as part of a deployment
  * @param state one of the constants of this class
  * @param message the reason why the state is not {@link #DONE}; otherwise empty
+ * @param reason the failure of the change or the wait reason of the service, or null if there is
+ *     neither or the state is {@link #DONE}
  * @param done the number of slots in the desired state, which is at most {@code total}
  * @param total the desired number of slots
  * @param idle whether every slot is running, blocked, finished or without a task
@@ -32,6 +35,7 @@ public record ProgressView(
     boolean job,
     String state,
     String message,
+    @Nullable ReasonView reason,
     long done,
     long total,
     boolean idle,
@@ -54,7 +58,10 @@ public record ProgressView(
   /** A {@code depends_on} condition is not met. */
   public static final String WAITING_FOR_DEPENDENCY = "waiting-for-dependency";
 
-  /** A task has no node, or an update keeps the old tasks because no node is suitable. */
+  /**
+   * No node is suitable for a task, for an update that keeps the old tasks, or for a global
+   * service.
+   */
   public static final String UNSCHEDULABLE = "unschedulable";
 
   /** The Docker Engine rejected the configuration of the remaining tasks, which are retried. */
@@ -110,6 +117,7 @@ public record ProgressView(
         false,
         SUPERSEDED,
         "the service was removed",
+        null,
         0,
         0,
         true,

@@ -59,7 +59,7 @@ public final class AppliedRoutes {
       return List.of();
     }
     String path =
-        "/routes?change="
+        "/routes?fresh=true&change="
             + changes.revision()
             + (stacks.size() == 1 ? "&stack=" + DaemonClient.encode(stacks.getFirst()) : "");
     return daemon.list(path, RouteView.class).stream()

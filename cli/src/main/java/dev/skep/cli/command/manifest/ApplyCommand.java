@@ -146,7 +146,9 @@ public final class ApplyCommand extends ClientCommand {
       waitOptions.withQuiet(true).awaitStacks(this, upload.stacks(), changes);
     } catch (CliException e) {
       if (e.code() == ExitCode.NOT_CONVERGED) {
-        printOutcome(report, waitOptions.failureOutcome(), String.valueOf(e.getMessage()));
+        Map<String, Tree> fields = new LinkedHashMap<>(report.fields());
+        fields.put("reasons", RecordMapper.toTree(waitOptions.failureReasons()));
+        printOutcome(Tree.of(fields), waitOptions.failureOutcome(), String.valueOf(e.getMessage()));
       }
       throw e;
     }

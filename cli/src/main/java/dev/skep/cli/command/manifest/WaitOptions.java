@@ -3,6 +3,7 @@ package dev.skep.cli.command.manifest;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.ProgressView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.ClientCommand;
@@ -27,6 +28,7 @@ public final class WaitOptions {
 
   private boolean quiet = false;
   private String failureOutcome = "";
+  private Map<String, ReasonView> failureReasons = Map.of();
 
   /** Returns the command's waiter. */
   public Waiter waiter(ClientCommand command) {
@@ -85,11 +87,11 @@ public final class WaitOptions {
   }
 
   /**
-   * Returns the query string for requesting the outcome of a commit. With this query, a manager
-   * never returns state from before the commit.
+   * Returns the query string for requesting the outcome of a commit. The state must be fresh,
+   * because a manager without a quorum would keep reporting tasks that have since failed.
    */
   private static String changeQuery(long commit) {
-    return "?change=" + commit;
+    return "?fresh=true&change=" + commit;
   }
 
   /**
@@ -118,6 +120,11 @@ public final class WaitOptions {
   /** Returns why {@link #awaitStacks} failed: rolled-back, timed-out or failed. */
   String failureOutcome() {
     return failureOutcome;
+  }
+
+  /** Returns the reason of each service that has one and has not converged, by service name. */
+  Map<String, ReasonView> failureReasons() {
+    return failureReasons;
   }
 
   /** Returns the names of the services that the stack's files define, keyed by ID. */
@@ -173,6 +180,7 @@ public final class WaitOptions {
     } finally {
       display.close();
       warn(command, check.warnings());
+      failureReasons = check.reasons();
       failureOutcome =
           check.isRolledBack() ? "rolled-back" : check.isStillInProgress() ? "timed-out" : "failed";
     }
