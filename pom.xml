@@ -74,6 +74,7 @@
     <vertx.version>5.1.6</vertx.version>
 
     <skipTests>false</skipTests>
+    <skep.test.proc>none</skep.test.proc>
     <skep.unit.skip>${skipTests}</skep.unit.skip>
     <!-- JUnit tags of the tests that run only on request. The Makefile has a target for each. -->
     <skep.test.excluded>soak,corpus</skep.test.excluded>
@@ -271,8 +272,6 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <arg>-Werror</arg>
-              <arg>-Xlint:all,-processing,-serial,-requires-automatic,-exports,-classfile,-this-escape</arg>
               <!-- Without this option, the JVM generates classes the first time each string concatenation runs. -->
               <arg>-XDstringConcat=inline</arg>
             </compilerArgs>
@@ -280,6 +279,15 @@
               <path><groupId>io.soabase.record-builder</groupId><artifactId>record-builder-processor</artifactId><version>${record-builder.version}</version></path>
             </annotationProcessorPaths>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-testCompile</id>
+              <configuration>
+                <!-- Tests need no generated code, and annotation processing enters each class twice. -->
+                <proc>${skep.test.proc}</proc>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -370,8 +378,9 @@
 
   <profiles>
     <profile>
-      <!-- Checks the formatting and runs Error Prone, which triples the time that compilation takes. -->
+      <!-- Checks the formatting and the compiler's warnings, and runs Error Prone. This takes four times as long as compiling. -->
       <id>lint</id>
+      <properties><skep.test.proc>full</skep.test.proc></properties>
       <build>
         <!-- In the usual directory, classes that an ordinary build has compiled would not be checked. -->
         <directory>${project.basedir}/target/lint</directory>
@@ -392,6 +401,8 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <compilerArgs combine.children="append">
+                <arg>-Werror</arg>
+                <arg>-Xlint:all,-processing,-serial,-requires-automatic,-exports,-classfile,-this-escape</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>

@@ -25,10 +25,7 @@ class SimulatedDemoTest {
 
       String link =
           new SimulatedDemo(
-                  processes,
-                  SkepdCommand.commandLine(),
-                  skep,
-                  Path.of("../examples/voting/stack.yml"))
+                  processes, SkepdCommand.uncached(), skep, Path.of("../examples/voting/stack.yml"))
               .run();
 
       // Browsers resolve the subdomains of localhost themselves, but the JDK does not.

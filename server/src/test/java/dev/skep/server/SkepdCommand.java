@@ -46,12 +46,20 @@ public final class SkepdCommand {
             SkepdCommand::runTraining);
   }
 
+  /** Returns the command line without a class cache, whose creation takes several starts' time. */
+  public static List<String> uncached() {
+    return withClassPath(System.getProperty("java.class.path"));
+  }
+
   /** Returns the command line with a directory whose classes replace those of this build. */
   public static List<String> withOverlay(Path classes) {
+    return withClassPath(classes + File.pathSeparator + System.getProperty("java.class.path"));
+  }
+
+  private static List<String> withClassPath(String classPath) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(JVM_OPTIONS);
-    String classPath = classes + File.pathSeparator + System.getProperty("java.class.path");
     command.addAll(List.of("-cp", classPath, Skepd.class.getName()));
     return command;
   }
