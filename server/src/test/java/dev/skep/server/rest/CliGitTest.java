@@ -58,6 +58,9 @@ class CliGitTest {
   private GitServer.Repository repository;
   private LeaderTaskRunner runner;
 
+  /** The client of the sources that are added next. */
+  private volatile GitClient client = new GitClient();
+
   @BeforeEach
   void start() {
     cli = new CliFixture(directory);
@@ -67,8 +70,7 @@ class CliGitTest {
     GitSyncTask task =
         new GitSyncTask(
             cluster ->
-                new ManifestSynchronizer(
-                    cluster, new GitClient(), ImageLookup.none(), manager.auditLog()),
+                new ManifestSynchronizer(cluster, client, ImageLookup.none(), manager.auditLog()),
             InstantSource.system());
     runner = new LeaderTaskRunner(manager.cluster(), List.of(task), new PrometheusRegistry());
   }
@@ -271,6 +273,7 @@ class CliGitTest {
   void hangingServerTimesOutWithoutDelayingOtherSources() {
     try (GitServer hanging = new GitServer(directory.resolve("hanging"))) {
       hanging.setResponding(false);
+      client = new GitClient(Duration.ofSeconds(5));
       cli.runOk("git", "add", "slow", hanging.create("slow").httpUrl(), "--detach");
       push("shop", "web:1");
       follow("prod");

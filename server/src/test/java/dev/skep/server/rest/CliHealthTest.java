@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,6 +80,10 @@ class CliHealthTest {
   void waitsForANodeToFail() {
     cli.runOk("wait", "node");
     cli.manager().failNode(InMemoryManager.OTHER);
+    // Skip most of the grace period, in steps that the driver does not treat as a stall.
+    for (int i = 0; i < 40; i++) {
+      cli.manager().skipTime(Duration.ofMillis(200));
+    }
     assertThat(cli.runOk("wait", "node", "node-2", "--for", "degraded"))
         .startsWith("node node-2 is Degraded (");
   }

@@ -13,6 +13,8 @@ import org.eclipse.jgit.lib.Ref;
 
 /** Reads Git repositories over HTTP, HTTPS or SSH. All methods block and are thread-safe. */
 public final class GitClient {
+  private static final Duration DEFAULT_IDLE_TIMEOUT = Duration.ofSeconds(20);
+
   /** Total timeout for resolving a ref, which also stops a server that sends data slowly. */
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
@@ -23,6 +25,21 @@ public final class GitClient {
   private static final int MAX_DOWNLOADS = 3;
 
   private final Semaphore downloads = new Semaphore(MAX_DOWNLOADS, true);
+  private final Duration idleTimeout;
+
+  /** Creates a client with the default timeouts. */
+  public GitClient() {
+    this(DEFAULT_IDLE_TIMEOUT);
+  }
+
+  /**
+   * Creates a client.
+   *
+   * @param idleTimeout the timeout for connecting and for each read, in whole seconds
+   */
+  public GitClient(Duration idleTimeout) {
+    this.idleTimeout = idleTimeout;
+  }
 
   /**
    * An SSH host key.
@@ -37,7 +54,7 @@ public final class GitClient {
     return withTimeout(
         POLL_TIMEOUT,
         () -> {
-          try (GitConnection connection = new GitConnection(remote)) {
+          try (GitConnection connection = new GitConnection(remote, idleTimeout)) {
             return GitConnection.commitOf(connection.resolve(remote.spec().ref()));
           }
         });
@@ -54,7 +71,7 @@ public final class GitClient {
         withTimeout(
             FETCH_TIMEOUT,
             () -> {
-              try (GitConnection connection = new GitConnection(remote)) {
+              try (GitConnection connection = new GitConnection(remote, idleTimeout)) {
                 // A server that hangs usually does so here, where it cannot delay other sources.
                 Ref resolved = connection.resolve(ref);
                 downloads.acquire();
@@ -73,7 +90,8 @@ public final class GitClient {
     return withTimeout(
         POLL_TIMEOUT,
         () -> {
-          try (GitConnection connection = new GitConnection(new GitRemote(spec, "", ""))) {
+          try (GitConnection connection =
+              new GitConnection(new GitRemote(spec, "", ""), idleTimeout)) {
             try {
               connection.resolve(spec.ref());
             } catch (GitException e) {

@@ -13,6 +13,7 @@ import java.net.URL;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -53,9 +54,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One connection to a Git server, which resolves a ref and can then download its commit. */
 final class GitConnection implements AutoCloseable {
-  /** Timeout for connecting, and for each read. */
-  private static final int IDLE_TIMEOUT_SECONDS = 20;
-
   /** JGit's cache outlives the repositories, so it is kept small. */
   private static final int CACHE_BYTES = 2 * 1024 * 1024;
 
@@ -70,14 +68,16 @@ final class GitConnection implements AutoCloseable {
   }
 
   private final GitRemote remote;
+  private final Duration idleTimeout;
   private final URIish url;
   private final HostKeyVerifier hostKeys;
   private final BoundedRepository repository = new BoundedRepository();
   private final Deque<Runnable> cleanup = new ArrayDeque<>();
   private @Nullable FetchConnection connection;
 
-  GitConnection(GitRemote remote) throws GitException {
+  GitConnection(GitRemote remote, Duration idleTimeout) throws GitException {
     this.remote = remote;
+    this.idleTimeout = idleTimeout;
     try {
       url = new URIish(remote.spec().url());
     } catch (URISyntaxException e) {
@@ -140,7 +140,7 @@ final class GitConnection implements AutoCloseable {
   private Transport transport() throws IOException, GeneralSecurityException, GitException {
     Transport transport = Transport.open(repository, url);
     cleanup.push(transport::close);
-    transport.setTimeout(IDLE_TIMEOUT_SECONDS);
+    transport.setTimeout(Math.toIntExact(idleTimeout.toSeconds()));
     transport.setDepth(1);
     transport.setTagOpt(TagOpt.NO_TAGS);
     switch (transport) {
