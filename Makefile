@@ -41,7 +41,7 @@ build: ## Compile and package all modules without running tests
 	@$(MAVEN) -T 1C -DskipTests package
 
 test: ## Run the unit tests, the simulations, and a three-manager cluster (needs no root)
-	@$(MAVEN) $(TEST_TIMEOUT) -T 2C package
+	@$(MAVEN) $(TEST_TIMEOUT) -T 1.5C package
 
 lint: ## Check the formatting, and run Error Prone and NullAway
 	@$(MAVEN) -q -T 1C -Plint test-compile

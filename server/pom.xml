@@ -219,7 +219,7 @@
         <configuration>
           <!-- This module is built last, when no other module uses the CPUs. Alphabetical order
                starts the slowest test, SimulatedDemoTest, early. -->
-          <forkCount>4</forkCount>
+          <forkCount>3</forkCount>
           <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SlowReaderTest {
   private static final String TIME = "2026-12-21T16:24:20.865428705Z ";
   private static final int LINE_BYTES = 1024;
+  private static final long MAX_SENT_BYTES = 64 << 20;
 
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
 
@@ -41,7 +42,8 @@ class SlowReaderTest {
   private void write(HttpServerResponse response) {
     String text = TIME + "a".repeat(LINE_BYTES) + "\n";
     Buffer line = Buffer.buffer().appendInt(1 << 24).appendInt(text.length()).appendString(text);
-    while (!response.writeQueueFull()) {
+    // The queue of a closed connection never becomes full.
+    while (!response.writeQueueFull() && sent.get() < MAX_SENT_BYTES) {
       response.write(line.copy());
       sent.addAndGet(line.length());
     }
