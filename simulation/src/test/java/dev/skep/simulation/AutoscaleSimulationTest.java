@@ -118,15 +118,15 @@ class AutoscaleSimulationTest implements FeatureSimulation {
               expected -> expect(expected, spec)));
       round();
       act();
-      runFor(FAULT_PHASE_DURATION);
+      world.runFor(FAULT_PHASE_DURATION);
       world.stopFaults();
-      runFor(SETTLE_TIME);
+      world.runFor(SETTLE_TIME);
       long replicas = replicas(world.consensus().state());
       if (replicas != ideal()) {
         assertThat(demand / (double) replicas).as("load relative to target").isBetween(0.9, 1.1);
       }
       long commits = world.commits();
-      runFor(STEADY_STATE_DURATION);
+      world.runFor(STEADY_STATE_DURATION);
       assertThat(world.commits()).as("commits under steady load").isEqualTo(commits);
     }
 
@@ -251,10 +251,6 @@ class AutoscaleSimulationTest implements FeatureSimulation {
 
     private void submit(String actor, Operation operation) {
       new Submission(world, actor, operation, _ -> {}).admit();
-    }
-
-    private void runFor(long millis) {
-      world.runUntil(world.eventQueue().millis() + millis);
     }
   }
 }

@@ -74,13 +74,13 @@ class BackupSimulationTest implements FeatureSimulation {
 
     void run() {
       world.startWithoutOperators();
-      SERVICES.forEach(spec -> submit(services.create(spec)));
+      SERVICES.forEach(spec -> world.submit(services.create(spec)));
       BACKUPS.forEach(backup -> apply(backup, false));
       tasks.start();
       act();
-      runFor(FAULT_PHASE_DURATION);
+      world.runFor(FAULT_PHASE_DURATION);
       world.stopFaults();
-      runFor(SETTLE_TIME);
+      world.runFor(SETTLE_TIME);
       assertThat(state().backups().flatMap(ScheduledBackup::activeRestores))
           .as("every restore ends")
           .isEmpty();
@@ -89,9 +89,9 @@ class BackupSimulationTest implements FeatureSimulation {
       for (Volume volume : state().volumes().filter(Volume::missing).toList()) {
         restore(BACKUPS.getFirst(), volume.name(), volume.hostname());
       }
-      runFor(SETTLE_TIME);
+      world.runFor(SETTLE_TIME);
       BACKUPS.forEach(backup -> apply(backup, true));
-      runFor(SETTLE_TIME / 3);
+      world.runFor(SETTLE_TIME / 3);
       assertThat(state().backups().map(backup -> backup.history().runs().getLast()))
           .as("runs succeed without faults")
           .hasSameSizeAs(BACKUPS)
@@ -112,39 +112,31 @@ class BackupSimulationTest implements FeatureSimulation {
       String name = backup.meta().name();
       String volume = random.pick(VOLUMES);
       switch (random.below(9)) {
-        case 0 -> submit(BackupOperations.cancel(name));
-        case 1 -> submit(BackupOperations.delete(name).then(() -> apply(backup, false)));
+        case 0 -> world.submit(BackupOperations.cancel(name));
+        case 1 -> world.submit(BackupOperations.delete(name).then(() -> apply(backup, false)));
         case 2 -> updateImage(random.pick(SERVICES), SpecGenerator.image(random.below(3)));
         case 3, 4 -> restore(backup, volume, random.pick(world.hosts()).name());
-        case 5 -> submit(BackupOperations.cancelRestore(volume));
-        default -> submit(BackupOperations.run(name));
+        case 5 -> world.submit(BackupOperations.cancelRestore(volume));
+        default -> world.submit(BackupOperations.run(name));
       }
       world.eventQueue().schedule(random.between(100, 15_000), this::act);
     }
 
     private void updateImage(ServiceSpec spec, String image) {
       TaskSpec task = spec.task().withContainer(spec.task().container().withImage(image));
-      submit(services.update(spec.name(), current -> current.withTask(task)));
+      world.submit(services.update(spec.name(), current -> current.withTask(task)));
     }
 
     private void restore(ScheduledBackup backup, String volume, String node) {
-      submit(BackupOperations.restore(backup.meta().name(), volume, node));
+      world.submit(BackupOperations.restore(backup.meta().name(), volume, node));
     }
 
     private void apply(ScheduledBackup backup, boolean suspend) {
-      submit(BackupOperations.apply(backup, suspend));
-    }
-
-    private void submit(Operation operation) {
-      new Submission(world, "anna", operation, _ -> {}).admit();
+      world.submit(BackupOperations.apply(backup, suspend));
     }
 
     private ClusterState state() {
       return world.consensus().state();
-    }
-
-    private void runFor(long millis) {
-      world.runUntil(world.eventQueue().millis() + millis);
     }
   }
 }

@@ -3,8 +3,6 @@ package dev.skep.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.certificate.CertificateAdmission;
-import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.model.Ingress;
@@ -16,12 +14,10 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Samples;
-import dev.skep.api.store.Leadership;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -65,7 +61,6 @@ class CertificateSimulationTest implements FeatureSimulation {
     private final SimWorld world;
     private final SimCertificateAuthority authority;
     private final CertificateInvariant invariant;
-    private long lastStartedTerm;
 
     Scenario(SimWorld world) {
       this.world = world;
@@ -78,22 +73,22 @@ class CertificateSimulationTest implements FeatureSimulation {
       world.startWithoutOperators();
       ServiceSpec spec =
           Samples.spec(WEB, 0).withRoutes(HOSTS.stream().map(host -> Route.of(host, 80)).toList());
-      submit(
+      world.submit(
           Operation.of(
               "create the service",
               (state, request) -> ServiceAdmission.create(state, request, spec),
               expected ->
                   expected.put(OperationInvariant.service(WEB), OperationInvariant.of(spec))));
-      startTasks();
+      world.onEachTerm(this::startTasks);
       scheduleAction();
-      runFor(FAULT_PHASE_DURATION);
+      world.runFor(FAULT_PHASE_DURATION);
       world.stopFaults();
-      runFor(SETTLE_TIME);
+      world.runFor(SETTLE_TIME);
       // The backoff after repeated failures is longer than a seed.
       HOSTS.stream().filter(this::hasFailure).forEach(this::renew);
-      runFor(SETTLE_TIME / 3);
+      world.runFor(SETTLE_TIME / 3);
       checkCertificates();
-      runFor(SimCertificateAuthority.LIFETIME.toMillis());
+      world.runFor(SimCertificateAuthority.LIFETIME.toMillis());
       checkCertificates();
     }
 
@@ -131,17 +126,9 @@ class CertificateSimulationTest implements FeatureSimulation {
           .instant();
     }
 
-    private void startTasks() {
-      for (SimManager manager : world.managers()) {
-        Leadership.View view = manager.store().leadership().view();
-        if (manager.store().isResponsive() && view.isSelf() && view.term() > lastStartedTerm) {
-          lastStartedTerm = view.term();
-          for (String host : HOSTS) {
-            new SimCertificateTask(world, manager, authority, invariant, host).step();
-          }
-        }
-      }
-      world.eventQueue().schedule(500, this::startTasks);
+    private void startTasks(SimManager leader) {
+      HOSTS.forEach(
+          host -> new SimCertificateTask(world, leader, authority, invariant, host).step());
     }
 
     private void scheduleAction() {
@@ -169,7 +156,7 @@ class CertificateSimulationTest implements FeatureSimulation {
     }
 
     private void route(String host, List<Route> routes) {
-      submit(
+      world.submit(
           "set the routes of " + host + " to " + routes.stream().map(Route::tls).toList(),
           (state, request) ->
               ServiceAdmission.update(
@@ -185,7 +172,7 @@ class CertificateSimulationTest implements FeatureSimulation {
     }
 
     private void renew(String host) {
-      submit(
+      world.submit(
           "renew " + host,
           (state, request) -> CertificateAdmission.requestRenewal(state, request, host));
     }
@@ -195,26 +182,13 @@ class CertificateSimulationTest implements FeatureSimulation {
           new Ingress(
               Metadata.of(Samples.id("ingress"), Ingress.NAME, Map.of()),
               Ingress.Spec.DEFAULTS.withAcme(Ingress.Acme.DEFAULTS.withDirectory(directory)));
-      submit(
+      world.submit(
           "use the ACME server " + directory,
           (_, request) -> {
             TransactionBuilder tx = new TransactionBuilder(request, "apply");
             tx.create(ingress);
             return tx.build();
           });
-    }
-
-    private void submit(
-        String description, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
-      submit(Operation.of(description, admission, _ -> {}));
-    }
-
-    private void submit(Operation operation) {
-      new Submission(world, "anna", operation, _ -> {}).admit();
-    }
-
-    private void runFor(long millis) {
-      world.runUntil(world.eventQueue().millis() + millis);
     }
 
     private ClusterState state() {

@@ -34,14 +34,13 @@ class FailedUpdateSimulationTest implements FeatureSimulation {
     world.stopFaults();
     world.faultSettings().pullStallRate = 0.5;
     world.faultSettings().pullStallTimeout = Integer.MAX_VALUE;
-    submit(world, services.create(spec("web", image, CONTESTED_PORT)));
+    world.submit(services.create(spec("web", image, CONTESTED_PORT)));
     world.runUntil(PHASE_DURATION / 8);
     world.faultSettings().pullStallRate = 0;
     world.runUntil(PHASE_DURATION);
 
-    Runnable takePort = () -> submit(world, services.create(spec("other", image, CONTESTED_PORT)));
-    submit(
-        world,
+    Runnable takePort = () -> world.submit(services.create(spec("other", image, CONTESTED_PORT)));
+    world.submit(
         services
             .update("web", _ -> spec("web", SimRepository.CRASHING_IMAGE, CONTESTED_PORT + 1))
             .then(() -> world.eventQueue().schedule(world.random().between(0, 8_000), takePort)));
@@ -62,9 +61,5 @@ class FailedUpdateSimulationTest implements FeatureSimulation {
         Samples.spec(name, 2, SpecModifier.ingressPort(80, port)),
         SpecModifier.image(image),
         SpecModifier.onFailure(UpdatePolicy.FailureAction.ROLLBACK, 0));
-  }
-
-  private static void submit(SimWorld world, Operation operation) {
-    new Submission(world, "anna", operation, _ -> {}).admit();
   }
 }

@@ -2,19 +2,14 @@ package dev.skep.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.decision.Request;
 import dev.skep.admission.gitsync.GitSourceAdmission;
 import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.Leadership;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -60,7 +55,6 @@ class GitSyncSimulationTest implements FeatureSimulation {
     private final SimWorld world;
     private final SimRepository repository;
     private final GitSyncInvariant invariant;
-    private long lastStartedTerm;
 
     Scenario(SimWorld world) {
       this.world = world;
@@ -72,12 +66,12 @@ class GitSyncSimulationTest implements FeatureSimulation {
     void run() {
       world.startWithoutOperators();
       DesiredGitSource desired = new DesiredGitSource(SimGitSyncTask.SOURCE, Map.of(), SPEC);
-      submit(
+      world.submit(
           "add the source",
           (state, request) -> GitSourceAdmission.create(state, request, desired, Map.of()));
-      startSyncTasks();
+      world.onEachTerm(leader -> new SimGitSyncTask(world, leader, repository).step());
       act();
-      runFor(FAULT_PHASE_DURATION);
+      world.runFor(FAULT_PHASE_DURATION);
       world.stopFaults();
       assertThat(settle().outcome()).isNotEqualTo(GitSync.Outcome.PROGRESSING);
 
@@ -85,29 +79,18 @@ class GitSyncSimulationTest implements FeatureSimulation {
       assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.CONVERGED);
       assertThat(source().drift()).isEmpty();
       long commits = world.commits();
-      runFor(STEADY_STATE_DURATION);
+      world.runFor(STEADY_STATE_DURATION);
       assertThat(world.commits()).as("commits while nothing changes").isEqualTo(commits);
     }
 
     /** Returns the sync of the branch's head after it has had time to finish. */
     private GitSync settle() {
-      runFor(SETTLE_TIME);
+      world.runFor(SETTLE_TIME);
       GitSync sync = source().latest().orElseThrow();
       assertThat(sync.commit().id()).isEqualTo(repository.head().id());
       assertThat(sync.generation()).isEqualTo(source().generation());
       assertThat(source().error()).isNull();
       return sync;
-    }
-
-    private void startSyncTasks() {
-      for (SimManager manager : world.managers()) {
-        Leadership.View view = manager.store().leadership().view();
-        if (manager.store().isResponsive() && view.isSelf() && view.term() > lastStartedTerm) {
-          lastStartedTerm = view.term();
-          new SimGitSyncTask(world, manager, repository).step();
-        }
-      }
-      world.eventQueue().schedule(500, this::startSyncTasks);
     }
 
     private void act() {
@@ -117,31 +100,18 @@ class GitSyncSimulationTest implements FeatureSimulation {
       SimRandom random = world.random();
       switch (random.below(8)) {
         case 0 ->
-            submit(
+            world.submit(
                 "request a sync",
                 (state, request) ->
                     GitSourceAdmission.sync(state, request, SimGitSyncTask.SOURCE, false));
         case 1, 2, 3 ->
-            submit(
+            world.submit(
                 ServiceOperations.scale(
                     SimRepository.service(random.pick(SimRepository.STACKS)),
                     random.between(1, 3)));
         default -> repository.pushAnything();
       }
       world.eventQueue().schedule(random.between(100, 30_000), this::act);
-    }
-
-    private void submit(
-        String description, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
-      submit(Operation.of(description, admission, _ -> {}));
-    }
-
-    private void submit(Operation operation) {
-      new Submission(world, "anna", operation, _ -> {}).admit();
-    }
-
-    private void runFor(long millis) {
-      world.runUntil(world.eventQueue().millis() + millis);
     }
 
     private GitSource source() {

@@ -37,16 +37,16 @@ class RevertedUpdateSimulationTest implements FeatureSimulation {
     ServiceOperations services = new ServiceOperations(world, world.generator());
     world.startWithoutOperators();
     world.stopFaults();
-    submit(world, services.create(ORIGINAL));
+    world.submit(services.create(ORIGINAL));
     world.runUntil(2 * PHASE_DURATION);
     Set<Id> original = desiredTasks(world);
 
     world.faultSettings().pullStallRate = 1;
     SpecModifier change = SpecModifier.reservation(new Amount(1_000_000, 0, 0, Map.of()));
-    submit(world, services.update("web", change::apply));
+    world.submit(services.update("web", change::apply));
     world.runUntil(3 * PHASE_DURATION);
     boolean overlapped = desiredTasks(world).size() > original.size();
-    submit(world, services.update("web", _ -> ORIGINAL));
+    world.submit(services.update("web", _ -> ORIGINAL));
     world.runUntil(4 * PHASE_DURATION);
 
     assertThat(desiredTasks(world)).as("a reverted update keeps healthy tasks").isEqualTo(original);
@@ -61,9 +61,5 @@ class RevertedUpdateSimulationTest implements FeatureSimulation {
         .filter(Task::shouldRun)
         .map(Task::id)
         .collect(Collectors.toSet());
-  }
-
-  private static void submit(SimWorld world, Operation operation) {
-    new Submission(world, "anna", operation, _ -> {}).admit();
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
@@ -10,10 +11,12 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.CommitResult;
+import dev.skep.api.store.Leadership;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.runtime.StandardControllers;
@@ -21,6 +24,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +36,7 @@ final class SimWorld {
   private static final int MANAGERS = 3;
   private static final int MIN_HOSTS = 5;
   private static final long PROGRESS_CHECK_INTERVAL = 3_000;
+  private static final long LEADER_POLL_INTERVAL = 500;
 
   /** Maximum initial offset of the unsynchronized host clocks, in milliseconds. */
   private static final long MAX_CLOCK_SKEW = 5_000;
@@ -246,6 +252,39 @@ final class SimWorld {
         throw violation;
       }
     }
+  }
+
+  /** Runs the events of the next milliseconds, as {@link #runUntil} does. */
+  void runFor(long millis) {
+    runUntil(eventQueue.millis() + millis);
+  }
+
+  /** Submits a user's operation, and retries it until it is committed or rejected. */
+  void submit(Operation operation) {
+    new Submission(this, "anna", operation, _ -> {}).admit();
+  }
+
+  /** Submits a user's request whose effect {@link OperationInvariant} does not track. */
+  void submit(String description, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
+    submit(Operation.of(description, admission, _ -> {}));
+  }
+
+  /** Calls an action with the leader of each term, shortly after its election. */
+  void onEachTerm(Consumer<SimManager> action) {
+    pollLeader(0, action);
+  }
+
+  private void pollLeader(long previousTerm, Consumer<SimManager> action) {
+    long term = previousTerm;
+    for (SimManager manager : managers) {
+      Leadership.View view = manager.store().leadership().view();
+      if (manager.store().isResponsive() && view.isSelf() && view.term() > term) {
+        term = view.term();
+        action.accept(manager);
+      }
+    }
+    long latestTerm = term;
+    eventQueue.schedule(LEADER_POLL_INTERVAL, () -> pollLeader(latestTerm, action));
   }
 
   private void committed(CommitResult committed) {

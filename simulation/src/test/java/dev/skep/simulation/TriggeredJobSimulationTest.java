@@ -64,18 +64,18 @@ class TriggeredJobSimulationTest implements FeatureSimulation {
     void run() {
       world.startWithoutOperators();
       act();
-      runFor(FAULT_PHASE_DURATION);
+      world.runFor(FAULT_PHASE_DURATION);
       world.stopFaults();
-      runFor(SETTLE_TIME);
+      world.runFor(SETTLE_TIME);
       for (ServiceSpec job : JOBS) {
         deploy(job);
-        runFor(5_000);
+        world.runFor(5_000);
         setSuspended(job.name(), false);
       }
-      runFor(60_000);
+      world.runFor(60_000);
 
       Instant from = state().time().truncatedTo(ChronoUnit.MINUTES).plusSeconds(120);
-      runFor(SETTLE_TIME);
+      world.runFor(SETTLE_TIME);
       for (ServiceSpec job : JOBS) {
         for (Instant due : List.of(from, from.plusSeconds(60))) {
           assertThat(invariant.queuedAt(job.name(), due))
@@ -85,9 +85,9 @@ class TriggeredJobSimulationTest implements FeatureSimulation {
         setSuspended(job.name(), true);
       }
 
-      runFor(SETTLE_TIME / 2);
+      world.runFor(SETTLE_TIME / 2);
       long commits = world.commits();
-      runFor(SETTLE_TIME / 2);
+      world.runFor(SETTLE_TIME / 2);
       assertThat(world.commits()).as("commits while all jobs are suspended").isEqualTo(commits);
       assertThat(state().tasks()).noneMatch(Task::shouldRun);
     }
@@ -106,7 +106,7 @@ class TriggeredJobSimulationTest implements FeatureSimulation {
         }
         case 1 -> setSuspended(job.name(), random.withProbability(0.3));
         default ->
-            submit(
+            world.submit(
                 Operation.of(
                     "run " + job.name(),
                     (state, request) -> JobAdmission.run(state, request, job.name()),
@@ -116,7 +116,7 @@ class TriggeredJobSimulationTest implements FeatureSimulation {
     }
 
     private void deploy(ServiceSpec job) {
-      submit(
+      world.submit(
           Operation.of(
               "deploy " + job.name(),
               (state, request) ->
@@ -129,23 +129,15 @@ class TriggeredJobSimulationTest implements FeatureSimulation {
     }
 
     private void setSuspended(String job, boolean suspended) {
-      submit(
+      world.submit(
           Operation.of(
               (suspended ? "suspend " : "resume ") + job,
               (state, request) -> JobAdmission.setSuspended(state, request, job, suspended),
               _ -> {}));
     }
 
-    private void submit(Operation operation) {
-      new Submission(world, "anna", operation, _ -> {}).admit();
-    }
-
     private ClusterState state() {
       return world.consensus().state();
-    }
-
-    private void runFor(long millis) {
-      world.runUntil(world.eventQueue().millis() + millis);
     }
   }
 }

@@ -65,8 +65,9 @@ class VolumeSimulationTest implements FeatureSimulation {
     void run() {
       world.startWithoutOperators();
       ServiceOperations services = new ServiceOperations(world, world.generator());
-      VOLUMES.forEach(name -> submit(services.create(BackupOperations.service(name, 1, name))));
-      submit(BackupOperations.apply(BACKUP, true));
+      VOLUMES.forEach(
+          name -> world.submit(services.create(BackupOperations.service(name, 1, name))));
+      world.submit(BackupOperations.apply(BACKUP, true));
       tasks.start();
       world.eventQueue().schedule(15_000, this::act);
       world.runUntil(FAULT_PHASE_DURATION);
@@ -87,15 +88,16 @@ class VolumeSimulationTest implements FeatureSimulation {
       SimHost host = random.pick(world.hosts().subList(2, 5));
       switch (random.below(20)) {
         case 0, 1, 2, 3, 4, 5 ->
-            submit(VolumeOperations.startMove(volume, host.name(), random.withProbability(0.7)));
-        case 6, 7 -> submit(VolumeOperations.cancelMove(volume));
-        case 8, 9 -> submit(BackupOperations.restore(BACKUP_NAME, volume, host.name()));
-        case 10 -> submit(BackupOperations.cancelRestore(volume));
-        case 11 -> submit(BackupOperations.run(BACKUP_NAME));
+            world.submit(
+                VolumeOperations.startMove(volume, host.name(), random.withProbability(0.7)));
+        case 6, 7 -> world.submit(VolumeOperations.cancelMove(volume));
+        case 8, 9 -> world.submit(BackupOperations.restore(BACKUP_NAME, volume, host.name()));
+        case 10 -> world.submit(BackupOperations.cancelRestore(volume));
+        case 11 -> world.submit(BackupOperations.run(BACKUP_NAME));
         case 12 ->
-            submit(
+            world.submit(
                 random.withProbability(0.3) ? replaceBackup() : VolumeOperations.release(volume));
-        case 13, 14, 15 -> submit(ServiceOperations.scale(volume, random.below(2)));
+        case 13, 14, 15 -> world.submit(ServiceOperations.scale(volume, random.below(2)));
         case 16 -> world.faultInjector().pruneVolumes();
         default -> remove(volume, host);
       }
@@ -105,7 +107,7 @@ class VolumeSimulationTest implements FeatureSimulation {
     /** Deleting a backup ends its restores in any phase. */
     private Operation replaceBackup() {
       return BackupOperations.delete(BACKUP_NAME)
-          .then(() -> submit(BackupOperations.apply(BACKUP, true)));
+          .then(() -> world.submit(BackupOperations.apply(BACKUP, true)));
     }
 
     /** Follows {@code skep volume rm --node}. */
@@ -124,17 +126,13 @@ class VolumeSimulationTest implements FeatureSimulation {
               world.trace().log("anna", "removes volume " + name + " on " + host.name());
               engine.removeVolume(name);
               world.invariants().onVolumeDeleted(host, volume);
-              submit(
+              world.submit(
                   Operation.of(
                       "record the removal of " + name,
                       (state, request) -> VolumeAdmission.recordRemoval(state, request, name, node),
                       _ -> {}));
             });
       }
-    }
-
-    private void submit(Operation operation) {
-      new Submission(world, "anna", operation, _ -> {}).admit();
     }
 
     private ClusterState state() {
