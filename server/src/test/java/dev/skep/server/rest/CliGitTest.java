@@ -273,10 +273,13 @@ class CliGitTest {
   void hangingServerTimesOutWithoutDelayingOtherSources() {
     try (GitServer hanging = new GitServer(directory.resolve("hanging"))) {
       hanging.setResponding(false);
-      client = new GitClient(Duration.ofSeconds(5));
-      cli.runOk("git", "add", "slow", hanging.create("slow").httpUrl(), "--detach");
+      cli.runOk("git", "add", "stuck", hanging.create("stuck").httpUrl(), "--detach");
       push("shop", "web:1");
       follow("prod");
+
+      // Only a source that must fail gets a timeout that a busy machine can exceed.
+      client = new GitClient(Duration.ofSeconds(1));
+      cli.runOk("git", "add", "slow", hanging.create("slow").httpUrl(), "--detach");
       awaitStatus("slow", "Timeout", "check the server");
     }
   }

@@ -320,7 +320,8 @@ class NativeApiTest {
         daemon.patch("/nodes/" + node.id() + "?force=true", drain);
       }
       awaitRunningCount(watch, "0");
-      assertThat(daemon.get("/services/app_web/progress", ProgressView.class).done()).isZero();
+      // The task may have run on the second node after the count was first zero.
+      Polling.until(() -> daemon.get("/services/app_web/progress", ProgressView.class).done() == 0);
     }
   }
 

@@ -166,6 +166,8 @@ class NotificationTaskTest {
     emitEvent("one");
     assertThat(next().event()).isEqualTo("1");
     leader.depose();
+    // A step that has already begun could still send the next event.
+    await().atMost(Duration.ofMinutes(1)).until(() -> leader.metric("active") == 0);
     emitEvent("two");
     emitEvent("three");
     leader.elect();
