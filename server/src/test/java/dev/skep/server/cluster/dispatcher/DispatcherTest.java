@@ -64,6 +64,7 @@ import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
 import dev.skep.api.wire.agent.SessionMessage.Welcome;
 import dev.skep.api.wire.codec.SessionCodec;
 import dev.skep.controllers.Observations;
+import dev.skep.server.cluster.store.ControllableStore;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -9,6 +9,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.TaskReport;
+import dev.skep.server.cluster.store.ControllableStore;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -35,6 +35,7 @@ import dev.skep.server.cluster.dispatcher.client.WebSocketConnector;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.TestCertificateAuthority;
+import dev.skep.server.cluster.store.ControllableStore;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ClientWebSocket;

@@ -242,9 +242,9 @@ class LeaderTaskRunnerTest {
   @Test
   void commitFailsIfTheTermEndsAfterItsEvaluation() {
     TermContext context = TestLeader.contextOf(leader.access());
-    leader.beforeCommit =
+    leader.store.beforeCommit =
         () -> {
-          leader.beforeCommit = () -> {};
+          leader.store.beforeCommit = () -> {};
           leader.elect();
         };
 
@@ -268,7 +268,7 @@ class LeaderTaskRunnerTest {
   @Test
   void commitWithRetryOutlastsALostQuorum() throws Exception {
     TermContext context = startedContext();
-    leader.quorumFailures.set(1);
+    leader.store.quorumFailures.set(1);
 
     context.commitWithRetry("test", WRITE);
 
@@ -323,6 +323,7 @@ class LeaderTaskRunnerTest {
     remove("a");
 
     expect("clean up a");
+    assertThat(task.observed).isEmpty();
   }
 
   @Test

@@ -3,19 +3,16 @@ package dev.skep.server.leader.runtime;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.state.Revision;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
-import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
-import dev.skep.api.store.StoreException;
-import dev.skep.api.store.Subscription;
 import dev.skep.api.util.Backoff;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.store.ControllableStore;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.DataPointSnapshot;
@@ -26,11 +23,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 
 /**
  * A manager with an in-memory store, whose elections the test controls. It starts as the leader.
@@ -45,17 +38,12 @@ public final class TestLeader implements AutoCloseable {
   private final SecureRandom random = new SecureRandom();
   private final Store delegate;
   private final ClusterAccess access;
-  private final List<Consumer<Leadership.View>> listeners = new CopyOnWriteArrayList<>();
   private final List<LeaderTaskRunner> runners = new CopyOnWriteArrayList<>();
-  private volatile Leadership.View view = new Leadership.View(1, Optional.of(SELF), true);
 
   final PrometheusRegistry registry = new PrometheusRegistry();
 
-  /** The number of upcoming commits through admission that fail for lack of a quorum. */
-  final AtomicInteger quorumFailures = new AtomicInteger();
-
-  /** Runs between the evaluation of an admission function and its commit. */
-  volatile Runnable beforeCommit = () -> {};
+  /** The store that tasks use. Its failures do not affect {@link #commit(Mutation...)}. */
+  final ControllableStore store;
 
   public TestLeader() {
     this(InstantSource.system());
@@ -63,8 +51,9 @@ public final class TestLeader implements AutoCloseable {
 
   public TestLeader(InstantSource clock) {
     delegate = new InMemoryStore(SELF, clock, Runnable::run);
+    store = new ControllableStore(delegate, ControllableStore.leaderView(SELF));
     EnvelopeCipher cipher = new EnvelopeCipher(ClusterKey.generate(random), random);
-    access = new ClusterAccess(new ElectedStore(), cipher, clock, random);
+    access = new ClusterAccess(store, cipher, clock, random);
   }
 
   /** Returns a context for calling the steps of a task directly, without wake-ups. */
@@ -127,7 +116,7 @@ public final class TestLeader implements AutoCloseable {
 
   /** Wakes up all activities, for example after the test has advanced the clock. */
   public void wakeUp() {
-    setView(view.term(), view.isSelf());
+    store.setView(store.leadership().view());
   }
 
   /** Starts the next term in the state without a change of this manager's view, and returns it. */
@@ -140,58 +129,13 @@ public final class TestLeader implements AutoCloseable {
   }
 
   void setView(long term, boolean isSelf) {
-    view = new Leadership.View(term, Optional.of(isSelf ? SELF : Samples.id("other")), isSelf);
-    listeners.forEach(listener -> listener.accept(view));
+    store.setView(
+        new Leadership.View(term, Optional.of(isSelf ? SELF : Samples.id("other")), isSelf));
   }
 
   @Override
   public void close() {
     runners.forEach(LeaderTaskRunner::close);
     delegate.close();
-  }
-
-  private final class ElectedStore implements Store, Leadership {
-    @Override
-    public ClusterState state() {
-      return delegate.state();
-    }
-
-    @Override
-    public CompletionStage<ClusterState> latest() {
-      return delegate.latest();
-    }
-
-    @Override
-    public CompletionStage<CommitResult> commit(Transaction transaction) {
-      beforeCommit.run();
-      return quorumFailures.getAndUpdate(left -> Math.max(0, left - 1)) > 0
-          ? CompletableFuture.failedStage(new StoreException.NoQuorum())
-          : delegate.commit(transaction);
-    }
-
-    @Override
-    public Subscription watch(Revision after, Consumer<CommitResult> consumer) {
-      return delegate.watch(after, consumer);
-    }
-
-    @Override
-    public Leadership leadership() {
-      return this;
-    }
-
-    @Override
-    public View view() {
-      return view;
-    }
-
-    @Override
-    public AutoCloseable listen(Consumer<View> listener) {
-      listeners.add(listener);
-      listener.accept(view);
-      return () -> listeners.remove(listener);
-    }
-
-    @Override
-    public void close() {}
   }
 }

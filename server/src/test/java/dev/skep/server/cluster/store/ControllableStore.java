@@ -1,4 +1,4 @@
-package dev.skep.server.cluster.dispatcher;
+package dev.skep.server.cluster.store;
 
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
@@ -18,39 +18,42 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /** A store whose leadership and failures are controlled by the test. */
-final class ControllableStore implements Store {
-  final AtomicInteger commits = new AtomicInteger();
+public final class ControllableStore implements Store {
+  public final AtomicInteger commits = new AtomicInteger();
 
   /** Number of upcoming commits that are applied but report an unknown outcome. */
-  final AtomicInteger unknownOutcomes = new AtomicInteger();
+  public final AtomicInteger unknownOutcomes = new AtomicInteger();
 
   /** Number of upcoming commits that fail without being applied, because there is no quorum. */
-  final AtomicInteger quorumFailures = new AtomicInteger();
+  public final AtomicInteger quorumFailures = new AtomicInteger();
 
   /** Whether this manager can confirm its leadership with a quorum. */
-  volatile boolean hasQuorum = true;
+  public volatile boolean hasQuorum = true;
 
   /** Commits are delayed until this future completes. */
-  volatile CompletableFuture<Void> commitGate = CompletableFuture.completedFuture(null);
+  public volatile CompletableFuture<Void> commitGate = CompletableFuture.completedFuture(null);
+
+  /** Runs at the start of each commit. */
+  public volatile Runnable beforeCommit = () -> {};
 
   private final Store delegate;
   private final List<Consumer<Leadership.View>> listeners = new CopyOnWriteArrayList<>();
   private volatile Leadership.View view;
 
-  ControllableStore(Store delegate, Leadership.View view) {
+  public ControllableStore(Store delegate, Leadership.View view) {
     this.delegate = delegate;
     this.view = view;
   }
 
-  static Leadership.View leaderView(Id self) {
+  public static Leadership.View leaderView(Id self) {
     return new Leadership.View(1, Optional.of(self), true);
   }
 
-  static Leadership.View followerView(Id leader) {
+  public static Leadership.View followerView(Id leader) {
     return new Leadership.View(1, Optional.of(leader), false);
   }
 
-  void setView(Leadership.View newView) {
+  public void setView(Leadership.View newView) {
     view = newView;
     listeners.forEach(listener -> listener.accept(newView));
   }
@@ -69,6 +72,7 @@ final class ControllableStore implements Store {
 
   @Override
   public CompletionStage<CommitResult> commit(Transaction transaction) {
+    beforeCommit.run();
     commits.incrementAndGet();
     if (quorumFailures.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0) {
       return CompletableFuture.failedStage(new StoreException.NoQuorum());
