@@ -106,7 +106,7 @@ public record MoveProgress(
     return (step instanceof MoveStep.Delete delete && cause.unreachable() ? deleting(delete) : this)
         .withStage(step instanceof MoveStep.MarkComplete ? Stage.MARKING : stage)
         .withObserved(null)
-        .withFailure(transfer ? new StepFailure(cause.error(), false) : cause)
+        .withFailure(transfer ? new StepFailure(cause.error(), false, cause.reason()) : cause)
         .withFailingSince(failingSince == null ? now : failingSince);
   }
 

@@ -9,9 +9,11 @@ import dev.skep.api.model.ReasonCode;
  * @param error the message for the user
  * @param unreachable whether a node or the quorum did not respond. The step may then have had its
  *     effect, and a later attempt may succeed.
+ * @param reason the reason to store if the failure ends the move or restore
  */
-public record StepFailure(String error, boolean unreachable) {
-  Reason reason() {
-    return ReasonCode.VOLUME_STEP_FAILED.of(error);
+public record StepFailure(String error, boolean unreachable, Reason reason) {
+  /** Creates a failure that has no specific reason code. */
+  public StepFailure(String error, boolean unreachable) {
+    this(error, unreachable, ReasonCode.VOLUME_STEP_FAILED.of(error));
   }
 }

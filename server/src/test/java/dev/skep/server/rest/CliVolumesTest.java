@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the volume commands, from the CLI to in-memory volumes. The service {@code db} initially
@@ -170,6 +172,24 @@ class CliVolumesTest {
             "node node-2: no space left on device", "did not change volume data on node node-1");
 
     awaitResumedWithoutLeftovers();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void copyThatIsPrunedDuringTheTransferHasItsOwnReason(boolean recreatedEmpty) {
+    FakeVolumeStore target = manager.volumes(OTHER);
+    target.setDisk(_ -> {
+      target.remove("data");
+      if (recreatedEmpty) {
+        return FakeVolumeStore.archive("", _ -> {});
+      }
+      throw new RuntimeFailure.Rejected("No such container");
+    });
+
+    assertThat(failure("volume", "move", "data", "node-2")).contains("the new data was deleted");
+
+    assertThat(cli.runOk("volume", "ls", "-o", "json")).contains("VolumeCopyDeleted");
+    awaitRunningOn(SELF);
   }
 
   @Test

@@ -95,13 +95,19 @@ public final class NodeVolumes implements AutoCloseable {
   public StoredVolume requireMovable(String name) {
     StoredVolume volume =
         get(volumes -> volumes.inspect(name))
-            .orElseThrow(() ->
-                new VolumeException(
-                    ReasonCode.VOLUME_NOT_ON_NODE.of(name, hostname).message(), false));
+            .orElseThrow(
+                () -> new VolumeException(ReasonCode.VOLUME_NOT_ON_NODE.of(name, hostname)));
     if (!volume.isMovable()) {
-      throw new VolumeException(ReasonCode.VOLUME_NOT_MOVABLE.of(name, hostname).message(), false);
+      throw new VolumeException(ReasonCode.VOLUME_NOT_MOVABLE.of(name, hostname));
     }
     return volume;
+  }
+
+  /** Fails if the node no longer has the copy of a volume with the given ID. */
+  void requireCopy(String name, String copy) {
+    if (get(volumes -> volumes.inspect(name)).filter(it -> it.copy().equals(copy)).isEmpty()) {
+      throw new VolumeException(ReasonCode.VOLUME_COPY_DELETED.of(hostname));
+    }
   }
 
   /** Returns an exception whose message names this node. */

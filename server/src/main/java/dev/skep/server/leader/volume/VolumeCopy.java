@@ -34,6 +34,18 @@ record VolumeCopy(String name, NodeVolumes source, NodeVolumes target, Runnable 
   }
 
   private void run(String copy, boolean write) {
+    try {
+      writeAndCompare(copy, write);
+    } catch (VolumeException e) {
+      // A deleted copy shows up as an error of whichever call comes next.
+      if (!e.isUnreachable()) {
+        target.requireCopy(name, copy);
+      }
+      throw e;
+    }
+  }
+
+  private void writeAndCompare(String copy, boolean write) {
     Archive from = source.get(volumes -> volumes.attach(name, false));
     Archive to = target.get(volumes -> volumes.attach(name, write));
     // An archive becomes unusable if its volume is replaced. After this check, a deposed leader can
