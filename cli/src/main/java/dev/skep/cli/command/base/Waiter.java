@@ -9,6 +9,10 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,11 +41,16 @@ public final class Waiter {
   /** The delay between attempts during an outage. Each attempt can start an SSH connection. */
   private static final Duration OUTAGE_INTERVAL = Duration.ofMillis(500);
 
+  /** The time that an attempt during an outage is given even if less of the timeout remains. */
+  private static final Duration MIN_ATTEMPT = Duration.ofSeconds(1);
+
   private final Invocation invocation;
   private final Optional<Duration> timeout;
   private Instant timeoutStart;
   private boolean hasPolled;
-  private @Nullable Instant outageStart;
+  private @Nullable Outage outage;
+
+  private record Outage(Instant start, DaemonException lastError) {}
 
   /**
    * Creates a waiter and starts its timeout.
@@ -111,7 +120,7 @@ public final class Waiter {
                       .formatted(
                           timeout.orElseThrow().toSeconds(), pending.reason().get(), suffix));
           case WaitStatus.Pending<T> _ -> sleep(interval(Duration.between(start, now)), now);
-          case null -> sleep(OUTAGE_INTERVAL, now);
+          case null -> sleep(OUTAGE_INTERVAL, invocation.clock().instant());
         }
       }
     } finally {
@@ -122,25 +131,51 @@ public final class Waiter {
   /** Returns the status, or empty during an outage that is still tolerated. */
   private <T> Optional<WaitStatus<T>> poll(WaitCheck<T> check, Instant now, String suffix) {
     try {
-      WaitStatus<T> status = check.poll(now);
+      WaitStatus<T> status =
+          outage != null && hasTimeout() ? retry(check, now, outage, suffix) : check.poll(now);
       hasPolled = true;
-      outageStart = null;
+      outage = null;
       return Optional.of(status);
     } catch (DaemonException e) {
       if (!isOutage(e)) {
         throw e;
       }
       check.onOutage();
-      Instant since = outageStart == null ? now : outageStart;
-      if (hasTimeout() ? isExpired(now) : !now.isBefore(since.plus(MAX_OUTAGE))) {
+      Instant since = outage == null ? now : outage.start();
+      Instant end = invocation.clock().instant();
+      if (hasTimeout() ? isExpired(end) : !end.isBefore(since.plus(MAX_OUTAGE))) {
         throw new CliException(ExitCode.UNREACHABLE, e.getMessage() + suffix);
       }
-      if (outageStart == null) {
+      if (outage == null) {
         invocation.out().flush();
         invocation.printNotice("warning: " + e.getMessage() + " (retrying)");
       }
-      outageStart = since;
+      outage = new Outage(since, e);
       return Optional.empty();
+    }
+  }
+
+  /**
+   * Polls during an outage, and gives up at the deadline. A manager without a quorum holds each
+   * request for several seconds. Other polls are not limited, because a slow response still has the
+   * status to report.
+   */
+  private <T> WaitStatus<T> retry(WaitCheck<T> check, Instant now, Outage known, String suffix) {
+    Duration remaining = Duration.between(now, timeoutStart.plus(timeout.orElseThrow()));
+    FutureTask<WaitStatus<T>> attempt = new FutureTask<>(() -> check.poll(now));
+    Thread.ofVirtual().name("skep-wait-poll").start(attempt);
+    try {
+      return attempt.get(
+          Math.max(remaining.toMillis(), MIN_ATTEMPT.toMillis()), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException e) {
+      throw new CliException(ExitCode.UNREACHABLE, known.lastError().getMessage() + suffix);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw CliException.failed("interrupted");
+    } finally {
+      attempt.cancel(true);
     }
   }
 
@@ -172,7 +207,7 @@ public final class Waiter {
         timeout.map(limit -> Duration.between(now, timeoutStart.plus(limit))).orElse(interval);
     invocation.out().flush();
     try {
-      invocation.sleeper().sleep(min(interval, remaining));
+      invocation.sleeper().sleep(remaining.isNegative() ? Duration.ZERO : min(interval, remaining));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw CliException.failed("interrupted");

@@ -62,4 +62,9 @@ public final class SimulatedWaits {
   public String err() {
     return err.toString(UTF_8);
   }
+
+  /** Advances the clock, as a slow request would. */
+  public void advance(Duration duration) {
+    now = now.plus(duration);
+  }
 }

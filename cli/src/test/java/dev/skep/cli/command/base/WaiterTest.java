@@ -9,6 +9,7 @@ import dev.skep.cli.progress.WaitCheck;
 import dev.skep.cli.progress.WaitStatus;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -112,5 +113,34 @@ class WaiterTest {
             CliException.class, e -> assertThat(e.code()).isEqualTo(ExitCode.UNREACHABLE));
     assertThat(waits.elapsed()).isBetween(Waiter.MAX_OUTAGE, Waiter.MAX_OUTAGE.plusSeconds(2));
     assertThat(waiter.await("", doneAfter(DAY))).isEqualTo("done");
+  }
+
+  @Test
+  void attemptThatBlocksDuringAnOutageEndsAtTheDeadline() {
+    Waiter waiter = waits.waiter(Optional.of(Duration.ofSeconds(1)));
+    WaitCheck<String> blocking =
+        _ -> {
+          while (!waits.elapsed().isZero() && !Thread.currentThread().isInterrupted()) {
+            LockSupport.park();
+          }
+          throw error(ErrorResponse.NO_QUORUM);
+        };
+
+    assertThatThrownBy(() -> waiter.await("It continues.", blocking))
+        .hasMessage("unavailable\nIt continues.")
+        .isInstanceOfSatisfying(
+            CliException.class, e -> assertThat(e.code()).isEqualTo(ExitCode.UNREACHABLE));
+  }
+
+  @Test
+  void pollThatFailsAfterTheDeadlineIsNotRepeated() {
+    WaitCheck<String> slow =
+        _ -> {
+          waits.advance(Duration.ofSeconds(4));
+          throw error(ErrorResponse.NO_QUORUM);
+        };
+
+    assertThat(waits.await(Duration.ofSeconds(3), slow)).startsWith("unavailable");
+    assertThat(waits.elapsed()).hasSeconds(4);
   }
 }
