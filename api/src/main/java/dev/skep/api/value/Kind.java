@@ -1,5 +1,8 @@
 package dev.skep.api.value;
 
+import java.util.Set;
+import java.util.stream.Stream;
+
 /** The resource kinds. Their names are part of the storage format and the CLI. */
 public enum Kind {
   CLUSTER,
@@ -28,5 +31,19 @@ public enum Kind {
   /** Returns the lowercase name shown to users, for example {@code service}. */
   public String displayName() {
     return name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ');
+  }
+
+  /** Returns the name in arguments and manifests, for example {@code decryption-key}. */
+  public String argumentName() {
+    return displayName().replace(' ', '-');
+  }
+
+  /**
+   * Returns the kinds that events can be about, which watches and notifications can select. The
+   * other kinds are internal records.
+   */
+  public static Stream<Kind> withEvents() {
+    Set<Kind> internal = Set.of(SERVICE_REVISION, REMOVED_STACK, BLOB, ACME_ACCOUNT);
+    return Stream.of(values()).filter(kind -> !internal.contains(kind));
   }
 }

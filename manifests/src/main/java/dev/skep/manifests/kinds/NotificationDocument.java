@@ -79,7 +79,7 @@ final class NotificationDocument {
     return new Notification.Spec(
         url,
         spec.texts("kinds").stream()
-            .map(kindName -> Kind.valueOf(kindName.toUpperCase(Locale.ROOT)))
+            .map(kindName -> Kind.valueOf(kindName.toUpperCase(Locale.ROOT).replace('-', '_')))
             .toList(),
         spec.texts("names"),
         spec.texts("reasons"),

@@ -94,7 +94,7 @@ final class WatchStream {
 
   private static WatchFilter filter(ClusterState state, RequestContext context) {
     return new WatchFilter(
-        context.queryParam("ref").map(ref -> WatchTargets.resolve(state, ref)),
+        context.queryParam("ref").map(ref -> WatchTargets.matcher(state, ref)),
         context.isSet("summary"),
         context.isSet("warnings"));
   }

@@ -9,6 +9,7 @@ import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -24,7 +25,22 @@ final class WatchTargets {
           .distinct()
           .toList();
 
+  private static final String TASK_PREFIX = Kind.TASK.argumentName() + "/";
+
   private WatchTargets() {}
+
+  /**
+   * Returns a matcher for the ID and scope of the objects that a watch selects. Unlike {@link
+   * #resolve}, it supports a single task, which has the same scope as other tasks of its service.
+   */
+  static BiPredicate<Id, EventScope> matcher(ClusterState state, String target) {
+    if (target.startsWith(TASK_PREFIX)) {
+      Id task = ServiceRoutes.task(state, target.substring(TASK_PREFIX.length())).id();
+      return (object, _) -> object.equals(task);
+    }
+    Predicate<EventScope> matcher = resolve(state, target);
+    return (_, scope) -> matcher.test(scope);
+  }
 
   /**
    * Returns a matcher for the events of an object. A deleted object is found for as long as the
@@ -36,9 +52,7 @@ final class WatchTargets {
    */
   static Predicate<EventScope> resolve(ClusterState state, String target) {
     Optional<Kind> explicit =
-        Stream.concat(IMPLICIT_KINDS.stream(), ManifestKind.all().map(ManifestKind::storedKind))
-            .filter(kind -> target.startsWith(kind.displayName() + "/"))
-            .findFirst();
+        Kind.withEvents().filter(kind -> target.startsWith(kind.argumentName() + "/")).findFirst();
     List<Kind> kinds = explicit.map(List::of).orElse(IMPLICIT_KINDS);
     String ref = explicit.isPresent() ? target.substring(target.indexOf('/') + 1) : target;
     return candidates(state, kinds)

@@ -2,8 +2,10 @@ package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.value.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,5 +62,19 @@ class CliNotificationsTest {
     CliFixture.CliResult result = cli.skep("apply", "-f", "n.yml");
     assertThat(result.code()).isEqualTo(1);
     assertThat(result.err()).contains("n.yml:5:").contains(problem);
+  }
+
+  @Test
+  void everyKindWithEventsCanBeSelectedAndExported() throws IOException {
+    List<String> kinds = Kind.withEvents().map(Kind::argumentName).toList();
+    cli.write(
+        "n.yml",
+        "{apiVersion: skep.dev/v1, kind: Notification, metadata: {name: every},"
+            + " spec: {url: 'https://127.0.0.1:1', reasons: [None], kinds: %s}}".formatted(kinds));
+    cli.runOk("apply", "-f", "n.yml");
+
+    assertThat(cli.runOk("get", "notification", "every", "-o", "yaml"))
+        .contains(kinds)
+        .contains("volume", "token", "decryption-key");
   }
 }

@@ -3,6 +3,7 @@ package dev.skep.server.rest;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ReasonCode;
@@ -237,6 +238,38 @@ class CliWatchTest {
         .singleElement()
         .asString()
         .contains("network shop_default: NetworkAllocated");
+  }
+
+  @Test
+  void everyKindWithEventsCanBeWatched() {
+    for (Kind kind : Kind.withEvents().toList()) {
+      assertThat(skep("watch " + kind.argumentName() + "/missing")).isEqualTo(1);
+      assertThat(text(err)).contains("missing").doesNotContain("/missing");
+    }
+    for (Kind kind : List.of(Kind.VOLUME, Kind.TOKEN, Kind.DECRYPTION_KEY, Kind.SET)) {
+      Id id = Samples.id(kind.name());
+      manager.commit(
+          new Mutation.EmitEvent(Event.of("test", kind, id, "data", "Created", kind.name())),
+          new Mutation.EmitEvent(Event.of("test", kind, id, "data", "Removed", END)));
+
+      assertThat(watch(kind.argumentName() + "/data --after " + start))
+          .singleElement()
+          .asString()
+          .contains(kind.name());
+    }
+  }
+
+  @Test
+  void taskWatchOmitsTheOtherTasksOfTheService() {
+    deploy("shop", "web:1");
+    Task task = ServiceRoutes.task(manager.store().state(), "shop_web.2");
+    manager.commit(
+        new Mutation.EmitEvent(
+            Event.of("test", Kind.TASK, task.id(), "shop_web.2", "TaskFailed", END)));
+
+    assertThat(watch("task/shop_web.2 --all --after " + start))
+        .isNotEmpty()
+        .allMatch(line -> line.contains("shop_web.2"));
   }
 
   @Test

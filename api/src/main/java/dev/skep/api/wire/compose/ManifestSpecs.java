@@ -113,7 +113,7 @@ public final class ManifestSpecs {
     return new JsonObjectBuilder()
         .put("url", Tree.of(spec.url()))
         .putIfNotEmpty(
-            "kinds", Tree.ofStrings(spec.kinds().stream().map(Kind::displayName).toList()))
+            "kinds", Tree.ofStrings(spec.kinds().stream().map(Kind::argumentName).toList()))
         .putIfNotEmpty("names", Tree.ofStrings(spec.names()))
         .putIfNotEmpty("reasons", Tree.ofStrings(spec.reasons()))
         .putIfNotEmpty("headers", Tree.ofStringMap(spec.headers()))

@@ -11,18 +11,18 @@ import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 
 /**
  * Selects the entries of a watch stream.
  *
- * @param scope matches the stack, service or node to watch; empty for the whole cluster
+ * @param scope selects objects by their ID and scope; empty for the whole cluster
  * @param summary whether to select only events, leader elections and task starts, and to omit
  *     intermediate steps and frequent repeats
  * @param warnings whether to select only warnings
  */
 public record WatchFilter(
-    Optional<Predicate<EventScope>> scope, boolean summary, boolean warnings) {
+    Optional<BiPredicate<Id, EventScope>> scope, boolean summary, boolean warnings) {
   /** Selects everything. */
   public static final WatchFilter ALL = new WatchFilter(Optional.empty(), false, false);
 
@@ -31,7 +31,7 @@ public record WatchFilter(
     String reason = entry.event().reason();
     return (!warnings || EventReasons.isWarning(reason))
         && !(summary && EventReasons.isIntermediate(reason))
-        && scope.map(matcher -> matcher.test(entry.scope())).orElse(true);
+        && scope.map(matcher -> matcher.test(entry.event().object(), entry.scope())).orElse(true);
   }
 
   /** Returns whether a change is selected, given the state after its commit. */
@@ -43,8 +43,7 @@ public record WatchFilter(
         && (!summary || isMilestone(state, change))
         && (scope.isEmpty()
             || subject(state, change)
-                .map(resource -> EventScope.of(resource, state::service))
-                .filter(scope.get())
+                .filter(it -> scope.get().test(it.id(), EventScope.of(it, state::service)))
                 .isPresent());
   }
 
