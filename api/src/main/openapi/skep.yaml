@@ -3707,7 +3707,7 @@ components:
     StackViewDetail:
       description: A stack together with its manifest.
       type: object
-      required: [stack, manifest]
+      required: [stack, manifest, drift]
       properties:
         stack:
           $ref: "#/components/schemas/StackView"
@@ -3718,6 +3718,22 @@ components:
         spec:
           type: [object, "null"]
           description: The same manifest as an object, if the client may read it.
+        drift:
+          type: array
+          items: { $ref: "#/components/schemas/StackViewDrift" }
+          description: The services that differ from the manifest, if the client may read it.
+    StackViewDrift:
+      description: A service that was changed or removed after its stack was last applied.
+      type: object
+      required: [service, fields]
+      properties:
+        service:
+          type: string
+          description: The service name.
+        fields:
+          type: array
+          items: { type: string }
+          description: The paths of the changed fields, or empty if the service was removed.
     StackViewRevision:
       description: A revision of a stack, which can be used as a rollback target.
       type: object

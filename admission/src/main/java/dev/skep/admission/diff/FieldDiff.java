@@ -1,5 +1,6 @@
 package dev.skep.admission.diff;
 
+import dev.skep.admission.service.ForcedUpdates;
 import dev.skep.api.Id;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -57,6 +58,20 @@ public final class FieldDiff {
     return changes.isEmpty()
         ? List.of(new FieldChange("order", "current order of entries", "order in the file", ""))
         : changes;
+  }
+
+  /**
+   * Returns the paths of the fields that have changed since the service revision {@code applied}.
+   * Changes that an apply would keep, which are autoscaling and forced updates, do not count.
+   */
+  public static List<String> drifted(ClusterState state, Service service, Id applied) {
+    ServiceSpec live = state.spec(service.id()).orElseThrow();
+    return state.serviceRevision(applied).stream()
+        .map(revision -> revision.spec().keepAutoscaledReplicas(live))
+        .map(spec -> ForcedUpdates.withCurrentCounter(state, spec))
+        .flatMap(spec -> changed(state, service, spec, null).stream())
+        .map(FieldChange::path)
+        .toList();
   }
 
   /**

@@ -186,6 +186,64 @@ class ManifestRoundTripTest {
   }
 
   @Test
+  void exportWarnsAboutChangesSinceTheLastApply(@TempDir Path directory) throws IOException {
+    try (CliFixture cluster = new CliFixture(directory)) {
+      cluster.write("stack.yml", "services: {web: {image: 'a:1'}, db: {image: 'a:1'}}");
+      cluster.runOk("apply", "-f", "stack.yml", "-s", "app");
+      cluster.runOk("service", "update", "-d", "--force", "app_web");
+      assertThat(cluster.skep("get", "all", "-o", "yaml").err()).isEmpty();
+
+      cluster.runOk("service", "scale", "-d", "app_web=3");
+      cluster.runOk("service", "rm", "app_db");
+
+      for (String objects : List.of("all", "stacks", "stack app")) {
+        assertThat(cluster.skep(("get " + objects + " -o yaml").split(" ")).err())
+            .contains("stack app is exported", "app_db (removed), app_web (deploy.replicas);");
+      }
+      cluster.runOk("service", "scale", "-d", "app_web=1");
+      assertThat(cluster.skep("get", "all", "-o", "yaml").err()).doesNotContain("app_web");
+    }
+  }
+
+  @Test
+  void eachApplySetCanBeExportedAndAppliedAgain(@TempDir Path directory) throws IOException {
+    try (CliFixture cluster = new CliFixture(directory)) {
+      cluster.write(
+          "infra.yml",
+          """
+          {apiVersion: skep.dev/v1, kind: Network, metadata: {name: shared}}
+          ---
+          {apiVersion: skep.dev/v1, kind: Node, metadata: {name: node-1, labels: {disk: ssd}}}
+          ---
+          {apiVersion: skep.dev/v1, kind: Cluster, metadata: {name: default}, spec: {taskHistoryLimit: 7}}
+          """);
+      cluster.write("stack.yml", "{name: app, services: {web: {image: 'a:1'}}}");
+      cluster.runOk("apply", "--set", "infra", "-f", "infra.yml");
+      cluster.runOk("apply", "--set", "apps", "-f", "stack.yml");
+      cluster.runOk("network", "create", "manual");
+      CliResult whole = cluster.skep("get", "all", "-o", "yaml");
+
+      Map<String, String> exports = new LinkedHashMap<>();
+      for (String set : List.of("default", "apps", "infra")) {
+        assertThat(whole.err()).contains("skep get all -o yaml --set " + set + " > ");
+        exports.put(set, cluster.runOk("get", "all", "-o", "yaml", "--set", set));
+        cluster.write("export.yml", exports.get(set));
+        cluster.runOk("apply", "--set", set, "--prune", "-f", "export.yml");
+      }
+
+      assertThat(cluster.runOk("get", "all", "-o", "yaml")).isEqualTo(whole.out());
+      assertThat(exports.get("default"))
+          .contains("manual", "availability", "heartbeatPeriod")
+          .doesNotContain("shared", "ssd", "taskHistoryLimit", "kind: Stack");
+      assertThat(exports.get("infra"))
+          .contains("shared", "ssd", "taskHistoryLimit")
+          .doesNotContain("manual", "availability", "heartbeatPeriod", "kind: Stack");
+      assertThat(cluster.skep("get", "all", "-o", "yaml", "--set", "typo").err())
+          .contains("no such set: typo");
+    }
+  }
+
+  @Test
   void applyingAnExportNamesTheObjectsThatItAdopts(@TempDir Path directory) throws IOException {
     try (CliFixture cluster = new CliFixture(directory)) {
       cluster.runOk("network", "create", "manual");

@@ -31,8 +31,26 @@ public record StackView(
    * @param stack the stack summary
    * @param manifest the most recently applied manifest, as YAML
    * @param spec the same manifest as an object, or null if the client may not read it
+   * @param drift the services that differ from the manifest, sorted by name; empty if the client
+   *     may not read the manifest
    */
-  public record Detail(StackView stack, String manifest, @Nullable Tree spec) {}
+  public record Detail(StackView stack, String manifest, @Nullable Tree spec, List<Drift> drift) {
+    public Detail {
+      drift = Immutable.list(drift);
+    }
+  }
+
+  /**
+   * A service that was changed or removed after its stack was last applied.
+   *
+   * @param service the service name
+   * @param fields the paths of the changed fields, or empty if the service was removed
+   */
+  public record Drift(String service, List<String> fields) {
+    public Drift {
+      fields = Immutable.list(fields);
+    }
+  }
 
   /**
    * A revision of a stack, which can be used as a rollback target.

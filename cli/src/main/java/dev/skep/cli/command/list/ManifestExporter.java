@@ -2,12 +2,16 @@ package dev.skep.cli.command.list;
 
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.StackView;
 import dev.skep.manifests.kinds.DocumentWriter;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -35,14 +39,43 @@ public record ManifestExporter(Function<String, Tree> fetch) {
     String name = listing.nameOf(object);
     boolean byId = kind == ManifestKind.NODE && !name.equals(ref);
     Tree spec = object.at("spec").isNull() ? detail.at("spec") : object.at("spec");
-    return note + document(kind, byId ? object.at("id").text() : name, object, spec);
+    return note + document(kind, byId ? object.at("id").text() : name, object.at("labels"), spec);
   }
 
   /** Returns the manifests of all objects of some kinds, except those that belong to a stack. */
   public String exportAll(List<ManifestKind> kinds) {
+    return exportAll(kinds, ExportScope.ALL);
+  }
+
+  /** Like {@link #exportAll(List)}, but returns only the objects and fields in a scope. */
+  public String exportAll(List<ManifestKind> kinds, ExportScope scope) {
     return kinds.stream()
-        .flatMap(this::documents)
+        .flatMap(kind -> documents(kind, scope))
         .collect(Collectors.joining(DocumentWriter.SEPARATOR));
+  }
+
+  /** Returns the names of the stacks in a scope that have a manifest. */
+  public List<String> stacks(ExportScope scope) {
+    return fetch.apply(Listing.STACKS.path()).items().stream()
+        .filter(stack -> stack.at("id").isPresent())
+        .map(Listing.STACKS::nameOf)
+        .filter(name -> scope.includes(ManifestKind.STACK, name))
+        .toList();
+  }
+
+  /**
+   * Returns the changes to a stack's services that its export omits, one item for each service,
+   * such as {@code shop_web (deploy.replicas)}.
+   */
+  public List<String> omittedChanges(String stack) {
+    Tree drift = fetch.apply(Listing.STACKS.path(stack)).at("drift");
+    return RecordMapper.readAll(drift, StackView.Drift.class).stream()
+        .map(it ->
+            "%s (%s)"
+                .formatted(
+                    it.service(),
+                    it.fields().isEmpty() ? "removed" : String.join(", ", it.fields())))
+        .toList();
   }
 
   /**
@@ -50,11 +83,7 @@ public record ManifestExporter(Function<String, Tree> fetch) {
    * them. The proxy is not included, because skep creates it.
    */
   public List<String> servicesWithoutManifest() {
-    Set<String> stacks =
-        fetch.apply(Listing.STACKS.path()).items().stream()
-            .filter(stack -> stack.at("id").isPresent())
-            .map(Listing.STACKS::nameOf)
-            .collect(Collectors.toSet());
+    Set<String> stacks = Set.copyOf(stacks(ExportScope.ALL));
     return fetch.apply(Listing.SERVICES.path()).items().stream()
         .filter(service -> !stacks.contains(service.at("stack").text()) || !isDeclared(service))
         .map(Listing.SERVICES::nameOf)
@@ -72,7 +101,7 @@ public record ManifestExporter(Function<String, Tree> fetch) {
             .anyMatch(key -> service.at("name").text().equals(stack + "_" + key));
   }
 
-  private Stream<String> documents(ManifestKind kind) {
+  private Stream<String> documents(ManifestKind kind, ExportScope scope) {
     Listing<?> listing = Listing.of(kind);
     List<Tree> objects =
         kind.isSingleton()
@@ -83,19 +112,34 @@ public record ManifestExporter(Function<String, Tree> fetch) {
     return objects.stream()
         // A singleton without an ID does not exist. Exporting its defaults would pin them.
         .filter(object -> object.at("id").isPresent() && !object.at("stack").isPresent())
+        .filter(object -> scope.includes(kind, listing.nameOf(object)))
         .map(object -> {
           String name = listing.nameOf(object);
           // Lists omit the specs that can be large.
           Tree source = object.at("spec").isNull() ? fetch.apply(listing.path(name)) : object;
           // Several nodes can have the same hostname.
           String ref = occurrences.getOrDefault(name, 0L) > 1 ? object.at("id").text() : name;
-          return document(kind, ref, object, source.at("spec"));
+          Tree spec = source.at("spec");
+          if (!ExportScope.isOwnedByField(kind) || spec.isNull()) {
+            return document(kind, ref, object.at("labels"), spec);
+          }
+          return document(
+              kind,
+              ref,
+              select(object.at("labels"), key -> scope.includes(kind, name, "labels." + key)),
+              select(spec, key -> scope.includes(kind, name, key)));
         });
   }
 
-  private static String document(ManifestKind kind, String name, Tree object, Tree spec) {
+  private static Tree select(Tree mapping, Predicate<String> keys) {
+    Map<String, Tree> fields = new LinkedHashMap<>(mapping.fields());
+    fields.keySet().removeIf(keys.negate());
+    return Tree.of(fields);
+  }
+
+  private static String document(ManifestKind kind, String name, Tree labels, Tree spec) {
     String note =
         spec.isNull() ? "# The spec is omitted because you are not allowed to read it.\n" : "";
-    return note + DocumentWriter.write(kind, Tree.of(name), object.at("labels"), spec.fields());
+    return note + DocumentWriter.write(kind, Tree.of(name), labels, spec.fields());
   }
 }

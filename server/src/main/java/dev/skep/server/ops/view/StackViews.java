@@ -1,6 +1,8 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Bytes;
+import dev.skep.api.Id;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
@@ -70,7 +72,7 @@ public final class StackViews {
     if (!redaction.access().manages(stack.meta().name())) {
       String note =
           "# Only administrators and the deployers of this stack can read its manifest.\n";
-      return new StackView.Detail(of(health, stack), note, null);
+      return new StackView.Detail(of(health, stack), note, null, List.of());
     }
     Tree spec =
         StoredManifest.read(
@@ -79,7 +81,24 @@ public final class StackViews {
                 appliedVersion(health.state(), stack, name)
                     .map(version ->
                         new String(decrypt.apply(version).toArray(), StandardCharsets.UTF_8)));
-    return new StackView.Detail(of(health, stack), YamlWriter.write(spec), spec);
+    return new StackView.Detail(
+        of(health, stack), YamlWriter.write(spec), spec, drift(health.state(), stack));
+  }
+
+  private static List<StackView.Drift> drift(ClusterState state, Stack stack) {
+    return stack.current().stream()
+        .flatMap(revision -> revision.services().entrySet().stream())
+        .flatMap(applied -> drift(state, applied.getKey(), applied.getValue()).stream())
+        .sorted(Comparator.comparing(StackView.Drift::service))
+        .toList();
+  }
+
+  private static Optional<StackView.Drift> drift(ClusterState state, String name, Id applied) {
+    Optional<Service> service = state.serviceByName(name).filter(it -> !it.isRemoving());
+    return service.isEmpty()
+        ? Optional.of(new StackView.Drift(name, List.of()))
+        : Optional.of(new StackView.Drift(name, FieldDiff.drifted(state, service.get(), applied)))
+            .filter(drift -> !drift.fields().isEmpty());
   }
 
   /** Returns the version of one of a stack's own configs that the stack's last apply declared. */
