@@ -6,7 +6,7 @@ import dev.skep.api.wire.rest.ApplySetView;
 import java.util.List;
 
 /**
- * Selects the part of an export that can be applied as one apply set. What no set owns is exported
+ * Selects the part of an export that can be applied as one apply set. Unowned objects and fields go
  * with the default set, so that the exports of all sets together cover the cluster.
  *
  * @param set the name of the set to export
