@@ -31,6 +31,8 @@ export class Feed {
   #renderDelay = MIN_RENDER_DELAY_MS;
   #renderScheduled = false;
   #render;
+  /** The IDs of the services whose tasks could not be fetched, each of which has one retry pending. */
+  #retryingServices = new Set();
 
   constructor(render) {
     this.#render = render;
@@ -66,7 +68,7 @@ export class Feed {
       },
       objects: (changes, id) => {
         for (const change of changes) {
-          if (change.kind === 'service' && change.op === 'updated') this.#refreshUpToDate(change);
+          if (this.#isSpecChange(change)) this.#refreshUpToDate(change.id);
           applyChange(this.cluster, change);
         }
         this.#advance(id);
@@ -95,13 +97,16 @@ export class Feed {
     this.scheduleRender();
   }
 
+  #isSpecChange({ kind, op, id, fields }) {
+    const cached = kind === 'service' && op === 'updated' && this.cluster.services.get(id);
+    return cached && 'revision' in fields && cached.revision !== fields.revision;
+  }
+
   /**
    * Refetches the `upToDate` flags of a service's tasks after its spec changes. The watch does not report them
    * because the tasks themselves are not modified.
    */
-  async #refreshUpToDate({ id, fields }) {
-    const cached = this.cluster.services.get(id);
-    if (!cached || cached.revision === fields.revision) return;
+  async #refreshUpToDate(id) {
     try {
       const { data } = await list(`/services/${id}/tasks`);
       for (const { id: task, upToDate } of data) {
@@ -109,7 +114,12 @@ export class Feed {
       }
       this.scheduleRender();
     } catch (error) {
-      if (error.status !== 404) throw error;
+      // The watch reports a deleted service and an expired session.
+      if (error.status < 500 || this.#retryingServices.has(id)) return;
+      this.#retryingServices.add(id);
+      await sleep(MAX_BACKOFF_MS);
+      this.#retryingServices.delete(id);
+      this.#refreshUpToDate(id);
     }
   }
 

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -97,7 +98,9 @@ class DashboardIT {
   @AfterEach
   void assertConsoleIsEmpty() {
     // The label form can request a preview of its incomplete input, which the manager rejects.
-    assertThat(browser.consoleMessages())
+    List<String> messages = browser.consoleMessages();
+    browser.discardConsoleMessages("");
+    assertThat(messages)
         .filteredOn(message -> !message.matches(".*status of 400 .*/nodes/.*[?&]dryRun=true"))
         .isEmpty();
   }
@@ -647,6 +650,33 @@ class DashboardIT {
       browser.awaitText("check that you copied the whole token");
     } finally {
       restoreSession();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"401, 1", "503, 2"})
+  void failedRequestForUpdatedTasksIsRetriedOnlyAfterAnOutage(int status, int requests) {
+    String stack = "services: {idle: {image: 'idle:%d', deploy: {replicas: 0}}}";
+    String name = "status" + status;
+    bed.apply(name, stack.formatted(1));
+    show("");
+    browser.awaitText(name);
+    browser.evaluate(
+        """
+        window.requests = 0;
+        window.realFetch = fetch;
+        window.fetch = async (url, options) =>
+          /services.+tasks$/.test(url) && ++requests === 1
+            ? new Response('', {status: %d})
+            : realFetch(url, options);
+        """
+            .formatted(status));
+    try {
+      bed.apply(name, stack.formatted(2));
+
+      browser.await("the requests", "requests >= " + requests);
+    } finally {
+      browser.evaluate("window.fetch = realFetch; 0");
     }
   }
 
