@@ -5,11 +5,14 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -73,15 +76,35 @@ public final class CertificatePlanner {
   /** The due time of a step that has no reason to wait. */
   private static final Instant IMMEDIATELY = Instant.EPOCH;
 
+  /**
+   * How long after the proxy's creation an order waits for the nodes that are still starting it.
+   */
+  private static final Duration PROXY_START_TIMEOUT = Duration.ofMinutes(2);
+
   private final ClusterState state;
   private final boolean proxyRunning;
 
+  /**
+   * The earliest time of an order. A host can resolve to any node, so its validation can fail until
+   * every node has pulled the proxy's image and started it.
+   */
+  private final Instant proxyStartedAt;
+
   private CertificatePlanner(ClusterState state) {
     this.state = state;
-    this.proxyRunning =
-        state.serviceByName(ProxyService.NAME).stream()
-            .flatMap(proxy -> state.tasksOfService(proxy.id()))
-            .anyMatch(task -> task.shouldRun() && task.state() == TaskState.RUNNING);
+    Optional<Service> proxy = state.serviceByName(ProxyService.NAME);
+    List<TaskState> proxies =
+        proxy.stream()
+            .flatMap(service -> state.tasksOfService(service.id()))
+            .filter(Task::shouldRun)
+            .map(Task::state)
+            .toList();
+    this.proxyRunning = proxies.contains(TaskState.RUNNING);
+    this.proxyStartedAt =
+        proxy
+            .filter(_ -> proxies.stream().anyMatch(TaskState.RUNNING::isAfter))
+            .map(service -> service.meta().createdAt().plus(PROXY_START_TIMEOUT))
+            .orElse(IMMEDIATELY);
   }
 
   /** Returns the action that is due for a host, and the time of the next one. */
@@ -152,7 +175,7 @@ public final class CertificatePlanner {
             .filter(it -> it.source().equals(source))
             .map(Issued::checkAt);
     return Stream.of(
-            obtainAt.flatMap(at -> obtainAction(issuer).map(action -> new Step(action, at))),
+            obtainAt.flatMap(at -> obtainStep(issuer, at)),
             issued.map(Issued::warnAt).map(at -> new Step(Action.WARN, at)),
             checkAt.filter(_ -> proxyRunning).map(at -> new Step(Action.CHECK_RENEWAL, at)))
         .flatMap(Optional::stream)
@@ -164,11 +187,13 @@ public final class CertificatePlanner {
         || (record.failure() != null && !record.failure().source().equals(source));
   }
 
-  private Optional<Action> obtainAction(Route.Issuer issuer) {
+  private Optional<Step> obtainStep(Route.Issuer issuer, Instant at) {
     return switch (issuer) {
-      case ACME -> Optional.of(Action.ORDER).filter(_ -> proxyRunning);
-      case CLUSTER_CA -> Optional.of(Action.SIGN);
-      case USER -> Optional.of(Action.IMPORT);
+      case ACME ->
+          Optional.of(new Step(Action.ORDER, at.isBefore(proxyStartedAt) ? proxyStartedAt : at))
+              .filter(_ -> proxyRunning);
+      case CLUSTER_CA -> Optional.of(new Step(Action.SIGN, at));
+      case USER -> Optional.of(new Step(Action.IMPORT, at));
       case NONE -> Optional.empty();
     };
   }

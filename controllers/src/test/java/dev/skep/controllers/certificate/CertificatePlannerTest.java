@@ -13,6 +13,7 @@ import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.Samples;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.certificate.CertificateGcController.Scope;
 import dev.skep.controllers.certificate.CertificatePlanner.Action;
@@ -53,6 +54,30 @@ class CertificatePlannerTest {
     createAccount();
     assertThat(actions()).isEmpty();
     startProxy();
+    assertThat(actions()).containsExactly(Action.ORDER);
+  }
+
+  @Test
+  void orderWaitsForANodeThatIsSlowToStartTheProxy() {
+    route(ACME);
+    createAccount();
+    cluster.service(ProxyService.NAME, 2).tasks(ProxyService.NAME, "1 running@a", "2 preparing@a");
+    assertThat(actions()).isEmpty();
+
+    cluster.reportTask(cluster.newestTask(ProxyService.NAME, 2), TaskState.RUNNING);
+
+    assertThat(actions()).containsExactly(Action.ORDER);
+  }
+
+  @Test
+  void orderStopsWaitingForANodeThatNeverStartsTheProxy() {
+    route(ACME);
+    createAccount();
+    cluster.service(ProxyService.NAME, 2).tasks(ProxyService.NAME, "1 running@a", "2 preparing@a");
+
+    cluster.advanceTime(Duration.between(cluster.now(), wakeAt().orElseThrow()));
+
+    assertThat(cluster.now()).isBefore(ClusterFixture.START.plusSeconds(180));
     assertThat(actions()).containsExactly(Action.ORDER);
   }
 
