@@ -221,7 +221,10 @@ final class DependencyInvariant implements Invariant {
         state
             .tasksOfService(named.get().id())
             .filter(task -> task.desired() != TaskState.REMOVE)
-            .filter(task -> task.slotNode() == null || nodeSlots.contains(task.slotKey()))
+            .filter(task ->
+                task.slotNode() == null
+                    || nodeSlots.isEmpty()
+                    || nodeSlots.contains(task.slotKey()))
             .toList();
     List<Task> upToDate =
         tasks.stream().filter(task -> hasSameTaskConfig(task, spec, state)).toList();
@@ -239,7 +242,8 @@ final class DependencyInvariant implements Invariant {
             .filter(task -> task.state().isTerminal())
             .map(Task::slotKey)
             .anyMatch(slot -> !met.contains(slot) && !pending.contains(slot));
-    return met.size() >= requiredTaskCount(spec.mode(), dependency.condition(), nodeSlots.size())
+    long nodeCount = Math.max(nodeSlots.size(), dependency.required() ? 1 : 0);
+    return met.size() >= requiredTaskCount(spec.mode(), dependency.condition(), nodeCount)
         || (abandoned && !dependency.required());
   }
 

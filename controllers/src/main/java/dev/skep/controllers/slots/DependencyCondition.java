@@ -62,8 +62,13 @@ record DependencyCondition(
     long requiredCount = requiredCount(spec.mode(), dependency.condition());
     if (spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob) {
       Set<SlotKey> expectedSlots = expectedSlots(state, spec, slots);
-      slots = slots.stream().filter(slot -> expectedSlots.contains(slot.key())).toList();
-      requiredCount = expectedSlots.size();
+      if (expectedSlots.isEmpty()) {
+        // Unlike scaling to zero, a lack of nodes is not a decision to run no task.
+        requiredCount = dependency.required() ? 1 : 0;
+      } else {
+        slots = slots.stream().filter(slot -> expectedSlots.contains(slot.key())).toList();
+        requiredCount = expectedSlots.size();
+      }
     }
     Set<Id> equivalentRevisions = RolloutAttempts.equivalentRevisions(state, service.id(), spec);
     return new DependencyCondition(dependency, service, slots, requiredCount, equivalentRevisions);

@@ -190,6 +190,18 @@ class DependencyGateTest {
     assertThat(gateReason(fixture)).isEmpty();
   }
 
+  @Test
+  void waitsForGlobalJobWithoutAnEligibleNodeUnlessItHasCompleted() {
+    ClusterFixture fixture =
+        ClusterFixture.nodes("a")
+            .node("a", Node.Availability.DRAIN)
+            .service("db", 1, spec -> spec.withMode(new Mode.GlobalJob()))
+            .service("web", 1, dependsOnDb(Condition.SERVICE_COMPLETED_SUCCESSFULLY));
+    assertThat(gateReason(fixture)).contains("0/1 tasks completed");
+
+    assertThat(gateReason(fixture.tasks("db", "a complete@a -> shutdown"))).isEmpty();
+  }
+
   private static Task taskOnNode(ClusterFixture fixture, String node) {
     return fixture.state().tasksOnNode(Samples.id(node)).findFirst().orElseThrow();
   }
