@@ -8,6 +8,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -85,14 +86,24 @@ public final class ServiceWriter {
    * Returns whether the rollback target stays the same after this change. This is the case if the
    * change only forces an update, or if it leaves the task template unchanged while a rollout is
    * incomplete. Otherwise a rollback could return to the spec that caused the rollout to stall.
-   * Scaling an autoscaled service also keeps the target.
+   * Scaling an autoscaled service also keeps the target, and so does a change that would otherwise
+   * roll back automatically to a spec whose update has failed.
    */
   private static boolean keepsRollbackTarget(
       ClusterState state, Service service, ServiceSpec current, ServiceSpec spec) {
     ServiceSpec unforced = spec.withTask(spec.task().withForceUpdate(current.task().forceUpdate()));
     return unforced.equals(current)
         || isAutoscaledCountChange(current, spec)
+        || (spec.update().onFailure() == FailureAction.ROLLBACK && hasFailedUpdate(service))
         || (unforced.hasSameTaskConfig(current) && isRolloutIncomplete(state, service));
+  }
+
+  /** After a failed rollback, the previous spec is no better than the current one. */
+  private static boolean hasFailedUpdate(Service service) {
+    @Nullable UpdateStatus update = service.update();
+    return update != null
+        && service.previousRevision() != null
+        && (update.state() == UpdateStatus.State.PAUSED || update.awaitsRollback());
   }
 
   /** Returns whether two specs are autoscaled and differ at most in the number of replicas. */

@@ -11,6 +11,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
@@ -241,6 +242,26 @@ class ServiceAdmissionTest {
                     : update)));
     fixture.request(scale("web", 5));
     assertThat(fixture.service("web").previousRevision()).isEqualTo(good);
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      value = FailureAction.class,
+      names = {"PAUSE", "ROLLBACK"})
+  void automaticRollbackNeverTargetsAPausedUpdate(FailureAction onFailure) {
+    AdmissionFixture fixture = web(2);
+    Id good = fixture.service("web").revision();
+    fixture.request(update(SpecModifier.image("web:2")));
+    Service failed = fixture.service("web");
+    UpdateStatus paused =
+        UpdateStatus.updating(failed.revision(), fixture.state().time(), 2)
+            .paused(ReasonCode.TASK_FAILED.of(Samples.id("task"), ""));
+    fixture.and(List.of(new Mutation.ReportUpdate(failed.id(), paused)));
+
+    fixture.request(update(SpecModifier.image("web:3"), SpecModifier.onFailure(onFailure, 0)));
+
+    assertThat(fixture.service("web").previousRevision())
+        .isEqualTo(onFailure == FailureAction.ROLLBACK ? good : failed.revision());
   }
 
   /**
