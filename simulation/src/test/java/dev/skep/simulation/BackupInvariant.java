@@ -10,7 +10,6 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.value.TaskState;
 import dev.skep.controllers.backup.BackupPlanner;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,13 +34,10 @@ final class BackupInvariant implements Invariant {
   private final Set<String> observed = new TreeSet<>();
 
   private record Source(SimHost host, List<String> volumes) {
-    /** The cluster no longer knows the containers of orphaned tasks, which stop on reconnection. */
-    boolean isInUse(ClusterState state) {
+    boolean isInUse() {
       return host.engine().containers().stream()
           .filter(container -> container.phase() == SimEngine.Phase.RUNNING)
           .map(SimEngine.Container::task)
-          .filter(task ->
-              state.task(task.id()).filter(it -> it.state() != TaskState.ORPHANED).isPresent())
           .flatMap(task ->
               VolumeInvariant.mountOf(task.spec().container().mounts(), task.slot()).stream())
           .anyMatch(mount -> volumes.contains(mount.source()));
@@ -53,9 +49,9 @@ final class BackupInvariant implements Invariant {
     return observed;
   }
 
-  void onSnapshotStarted(ClusterState state, String snapshot, SimHost host, List<String> volumes) {
+  void onSnapshotStarted(String snapshot, SimHost host, List<String> volumes) {
     openSnapshots.put(snapshot, new Source(host, volumes));
-    markInconsistentSnapshots(state);
+    markInconsistentSnapshots();
   }
 
   void onSnapshotFinished(String snapshot) {
@@ -64,12 +60,12 @@ final class BackupInvariant implements Invariant {
 
   @Override
   public void checkContainers(ClusterState state, List<SimHost> hosts) {
-    markInconsistentSnapshots(state);
+    markInconsistentSnapshots();
   }
 
-  private void markInconsistentSnapshots(ClusterState state) {
+  private void markInconsistentSnapshots() {
     openSnapshots.forEach((snapshot, source) -> {
-      if (source.isInUse(state)) {
+      if (source.isInUse()) {
         inconsistentSnapshots.add(snapshot);
       }
     });

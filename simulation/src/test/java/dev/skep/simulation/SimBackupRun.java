@@ -66,8 +66,14 @@ final class SimBackupRun extends SimLeaderActivity {
   /** Ignores the expiry of the hold, because safety must not depend on the leader's clock. */
   private void save(BackupStep.Save save) {
     SimHost host = world.hostOf(save.node().id()).orElseThrow();
+    if (save.heldUntil().isPresent()
+        && save.targets().stream().anyMatch(host.engine()::hasWriter)) {
+      note("waits for a container that uses " + save.targets());
+      stepAfter(RETRY_DELAY);
+      return;
+    }
     String snapshot = world.random().id().toString();
-    invariant.onSnapshotStarted(world.consensus().state(), snapshot, host, save.targets());
+    invariant.onSnapshotStarted(snapshot, host, save.targets());
     work(() -> {
       invariant.onSnapshotFinished(snapshot);
       record(

@@ -228,6 +228,11 @@ final class SimEngine {
         .anyMatch(it -> volumeOf(it.task).equals(Optional.of(name)));
   }
 
+  boolean hasWriter(String volume) {
+    return containers.values().stream()
+        .anyMatch(it -> it.phase == Phase.RUNNING && volumeOf(it.task).equals(Optional.of(volume)));
+  }
+
   Optional<SimVolume> volume(String name) {
     return Optional.ofNullable(volumes.get(name));
   }

@@ -97,6 +97,19 @@ public final class DockerVolumeStore implements VolumeStore {
   }
 
   @Override
+  public List<String> writingTasks(String name) throws RuntimeFailure {
+    return containersOf(name).stream()
+        .filter(container -> !isStopped(container))
+        .filter(container -> Labels.isTask(nameOf(container), orEmpty(container.getLabels())))
+        .filter(container ->
+            orEmpty(container.getMounts()).stream()
+                .anyMatch(
+                    mount -> name.equals(mount.getName()) && Boolean.TRUE.equals(mount.getRw())))
+        .map(DockerVolumeStore::nameOf)
+        .toList();
+  }
+
+  @Override
   public void remove(String name) throws RuntimeFailure {
     remove(name, _ -> true);
   }

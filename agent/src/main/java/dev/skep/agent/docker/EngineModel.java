@@ -43,7 +43,7 @@ final class EngineModel {
           .addMixIn(Info.class, SystemInfo.class)
           .addMixIn(ContainerConfig.class, InspectedConfig.class)
           .addMixIn(InspectContainerResponse.class, UnreadFields.class)
-          .addMixIn(Container.class, UnreadFields.class)
+          .addMixIn(Container.class, ListedContainer.class)
           .addMixIn(NetworkSettings.class, UnreadFields.class)
           .addMixIn(SwarmNode.class, UnreadFields.class);
 
@@ -55,6 +55,10 @@ final class EngineModel {
    */
   @JsonIgnoreProperties({"HostConfig", "Mounts", "Networks", "Spec", "Description"})
   private interface UnreadFields {}
+
+  /** The mounts in a container listing have only plain values, so they can always be parsed. */
+  @JsonIgnoreProperties("HostConfig")
+  private interface ListedContainer {}
 
   /** The type of every {@link Info} that the mapper reads. */
   @JsonDeserialize(as = SystemInfo.class)

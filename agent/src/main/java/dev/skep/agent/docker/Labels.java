@@ -28,7 +28,7 @@ final class Labels {
    */
   private static final String STOP_GRACE = "dev.skep.stop-grace-period";
 
-  private static final String TASK_NAME = SWARM + "task.name";
+  static final String TASK_NAME = SWARM + "task.name";
 
   private Labels() {}
 

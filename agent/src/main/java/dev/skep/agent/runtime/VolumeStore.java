@@ -40,6 +40,9 @@ public interface VolumeStore extends AutoCloseable {
   /** Returns the names of the running containers that mount a volume. */
   List<String> runningContainers(String name) throws RuntimeFailure;
 
+  /** Returns the names of the running task containers that mount a volume with write access. */
+  List<String> writingTasks(String name) throws RuntimeFailure;
+
   /**
    * Deletes a volume, if it exists, along with the stopped task containers that refer to it.
    *

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
@@ -249,6 +250,29 @@ class DockerEngineTest {
       assertThatThrownBy(volumes::measure)
           .isInstanceOf(RuntimeFailure.Unavailable.class)
           .hasMessageContaining("invalid response");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "running, data, true, 1",
+    "running, data, false, 0",
+    "running, other, true, 0",
+    "exited, data, true, 0"
+  })
+  void findsTheTasksThatWriteToAVolume(String state, String volume, boolean writable, int count)
+      throws RuntimeFailure {
+    String listing =
+        """
+        [{"Names": ["/db.1.t"], "State": "%s", "Labels": {"%s": "n", "%s": "db.1.t"}, "Mounts": [{"Name": "%s", "RW": %s}]}]
+        """;
+    fake.stub(
+        "/containers/json",
+        200,
+        listing.formatted(state, Labels.NODE, Labels.TASK_NAME, volume, writable));
+
+    try (DockerVolumeStore volumes = new DockerVolumeStore(fake.address())) {
+      assertThat(volumes.writingTasks("data")).hasSize(count);
     }
   }
 

@@ -26,6 +26,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -196,6 +198,25 @@ class CliVolumeBackupTest {
     assertThat(running()).extracting(Task::id).containsExactly(task);
     assertThat(cli.runOk("backup", "snapshots", name))
         .contains(backup().results().getFirst().snapshot());
+  }
+
+  @Test
+  void stoppingBackupWaitsForTheContainerOfAnOrphanedTask() throws IOException {
+    deploy(STOP);
+    Queue<String> orphans = new ConcurrentLinkedQueue<>(List.of("db.1.orphaned"));
+    manager
+        .volumes(SELF)
+        .setWritingTasks(volume -> {
+          if (!volume.equals(name) || orphans.isEmpty()) {
+            return List.of();
+          }
+          manager.volumes(SELF).put(name, NEWER);
+          return List.of(orphans.remove());
+        });
+
+    cli.runOk("backup", "run", "--wait", name);
+
+    assertThat(restic.snapshotsOf(name)).containsExactly(NEWER);
   }
 
   @Test

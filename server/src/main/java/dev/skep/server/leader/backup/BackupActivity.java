@@ -108,6 +108,9 @@ final class BackupActivity implements LeaderTask.Activity {
               save.node().id(),
               restic -> {
                 save.commands().forEach(call -> runHook(restic.node(), call));
+                if (save.heldUntil().isPresent()) {
+                  save.targets().forEach(volume -> requireNoWriter(restic.node(), volume));
+                }
                 record(save.targets().stream().map(volume -> save(restic, save, volume)).toList());
               });
       case BackupStep.SaveCluster _ ->
@@ -166,6 +169,20 @@ final class BackupActivity implements LeaderTask.Activity {
         unusable.put(id, e);
       }
       throw e;
+    }
+  }
+
+  /**
+   * The cluster state does not show the container of an orphaned task, which runs until its node
+   * has reconnected and stopped it.
+   */
+  private static void requireNoWriter(NodeVolumes node, String volume) {
+    List<String> writers = node.get(store -> store.writingTasks(volume));
+    if (!writers.isEmpty()) {
+      throw new VolumeException(
+          "container %s still writes to volume %s; run the backup again after it has stopped"
+              .formatted(writers.getFirst(), volume),
+          true);
     }
   }
 

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
@@ -27,6 +28,7 @@ public final class FakeVolumeStore implements VolumeStore {
   private final Set<String> incompleteCopies = ConcurrentHashMap.newKeySet();
   private final Set<String> attached = ConcurrentHashMap.newKeySet();
   private final Consumer<List<String>> inventory;
+  private volatile Function<String, List<String>> writingTasks = _ -> List.of();
   private volatile Disk disk = archive -> archive;
   private volatile Optional<ContainerRunner> containers = Optional.empty();
 
@@ -115,6 +117,16 @@ public final class FakeVolumeStore implements VolumeStore {
   @Override
   public List<String> runningContainers(String name) {
     return List.of();
+  }
+
+  /** Sets the function that returns the running task containers that write to a volume. */
+  public void setWritingTasks(Function<String, List<String>> tasks) {
+    writingTasks = tasks;
+  }
+
+  @Override
+  public List<String> writingTasks(String name) {
+    return writingTasks.apply(name);
   }
 
   @Override
