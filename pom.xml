@@ -84,7 +84,9 @@
     <skep.test.agent/>
     <!-- Tests are short-lived, so using only the C1 compiler and the serial collector halves their CPU time. -->
     <skep.test.effort>-XX:TieredStopAtLevel=1</skep.test.effort>
-    <skep.test.jvm>${skep.test.effort} -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED</skep.test.jvm>
+    <!-- Huge pages, which only Linux has, avoid most page faults. A large code cache avoids full collections. -->
+    <skep.test.memory>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:ReservedCodeCacheSize=256m</skep.test.memory>
+    <skep.test.jvm>${skep.test.effort} ${skep.test.memory} -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED</skep.test.jvm>
   </properties>
 
   <dependencyManagement>
