@@ -1,6 +1,5 @@
 package dev.skep.admission.diff;
 
-import dev.skep.admission.service.ForcedUpdates;
 import dev.skep.api.Id;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -68,7 +67,7 @@ public final class FieldDiff {
     ServiceSpec live = state.spec(service.id()).orElseThrow();
     return state.serviceRevision(applied).stream()
         .map(revision -> revision.spec().keepAutoscaledReplicas(live))
-        .map(spec -> ForcedUpdates.withCurrentCounter(state, spec))
+        .map(spec -> spec.withTask(spec.task().withForceUpdate(live.task().forceUpdate())))
         .flatMap(spec -> changed(state, service, spec, null).stream())
         .map(FieldChange::path)
         .toList();

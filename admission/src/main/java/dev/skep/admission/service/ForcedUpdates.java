@@ -73,8 +73,7 @@ public final class ForcedUpdates {
         });
   }
 
-  /** Returns the spec with the counter that its service currently has. */
-  public static ServiceSpec withCurrentCounter(ClusterState state, ServiceSpec spec) {
+  private static ServiceSpec withCurrentCounter(ClusterState state, ServiceSpec spec) {
     long liveCounter = live(state, spec).map(live -> live.task().forceUpdate()).orElse(0L);
     return incrementCounter(spec, Math.max(0, liveCounter - spec.task().forceUpdate()));
   }
