@@ -3172,6 +3172,10 @@ components:
           type: integer
           format: int32
           description: The UDP port for container traffic between nodes.
+        encryptionPort:
+          type: integer
+          format: int32
+          description: The UDP port for the traffic of encrypted networks.
         encryptNetworks:
           type: boolean
           description: Whether to encrypt all networks, regardless of their options.
@@ -4813,7 +4817,7 @@ components:
     NodeViewManagerStatus:
       description: The Raft status of a manager.
       type: object
-      required: [leader, reachability, address, alarm]
+      required: [leader, reachability, address, raftAddress, alarm]
       properties:
         leader:
           type: boolean
@@ -4825,6 +4829,9 @@ components:
         address:
           type: string
           description: The `host:port` address of the manager's API.
+        raftAddress:
+          type: string
+          description: The `host:port` address at which the other managers reach the manager for Raft replication.
         alarm:
           type: string
           description: >-
@@ -5733,7 +5740,7 @@ components:
     ClusterView:
       description: The cluster's settings.
       type: object
-      required: [id, name, spec, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptNetworks, autoRebalance, autolock, certificateExpiry, rootRotationInProgress, version, createdAt, updatedAt]
+      required: [id, name, spec, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptionPort, encryptNetworks, autoRebalance, autolock, certificateExpiry, rootRotationInProgress, version, createdAt, updatedAt]
       properties:
         id:
           type: string
@@ -5773,6 +5780,10 @@ components:
           type: integer
           format: int32
           description: The UDP port for container traffic between nodes.
+        encryptionPort:
+          type: integer
+          format: int32
+          description: The UDP port for the traffic of encrypted networks.
         encryptNetworks:
           type: boolean
           description: Whether all networks are encrypted, regardless of their options.

@@ -136,7 +136,8 @@ public final class AssignmentCache {
     }
     if (SessionCodec.decode(section(input)) instanceof Networks message) {
       List<NetworkStateLine> lines = NetworkEdit.apply(List.of(), message.edits());
-      return NetworkStateLine.parse(message.revision(), message.port(), lines);
+      return NetworkStateLine.parse(
+          message.revision(), message.port(), message.encryptionPort(), lines);
     }
     throw new IOException("unexpected message type in cache file");
   }
@@ -200,7 +201,8 @@ public final class AssignmentCache {
     section(out, new Reports(0, reports));
     NodeNetworks networks = state.networks();
     List<NetworkEdit> all = List.of(new NetworkEdit(0, 0, NetworkStateLine.of(networks)));
-    section(out, new Networks(0, networks.revision(), networks.port(), all));
+    section(
+        out, new Networks(0, networks.revision(), networks.port(), networks.encryptionPort(), all));
     for (Map.Entry<String, Instant> image : state.images().entrySet()) {
       out.writeUTF(image.getKey());
       out.writeLong(image.getValue().getEpochSecond());

@@ -126,7 +126,9 @@ final class NetworkReconciler {
       if (message.revision() == 0) {
         return true;
       }
-      desired = NetworkStateLine.parse(message.revision(), message.port(), lines);
+      desired =
+          NetworkStateLine.parse(
+              message.revision(), message.port(), message.encryptionPort(), lines);
     }
     reconcileAction.request();
     return true;

@@ -38,7 +38,7 @@ class NetworksTest {
 
   private static Networks networksMessage(long number, long revision, Overlay... overlays) {
     List<NetworkStateLine> lines = NetworkStateLine.of(new NodeNetworks(0, 0, List.of(overlays)));
-    return new Networks(number, revision, 4789, List.of(new NetworkEdit(0, 0, lines)));
+    return new Networks(number, revision, 4789, 7946, List.of(new NetworkEdit(0, 0, lines)));
   }
 
   private static List<String> appliedNetworks(SimulatedNode node) {
@@ -66,11 +66,11 @@ class NetworksTest {
     node.agent.networks(networksMessage(1, 7, FRONT, BACK));
     List<String> back = List.of(node.agent.networkSegments().getLast());
 
-    assertThat(node.agent.networks(new Networks(1, 8, 4789, List.of(), List.of("unknown"))))
+    assertThat(node.agent.networks(new Networks(1, 8, 4789, 7946, List.of(), List.of("unknown"))))
         .isFalse();
     assertThat(appliedNetworks(node)).containsExactly("front", "back");
 
-    assertThat(node.agent.networks(new Networks(1, 8, 4789, List.of(), back))).isTrue();
+    assertThat(node.agent.networks(new Networks(1, 8, 4789, 7946, List.of(), back))).isTrue();
     assertThat(appliedNetworks(node)).containsExactly("back");
   }
 

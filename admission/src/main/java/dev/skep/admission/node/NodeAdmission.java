@@ -55,7 +55,7 @@ public final class NodeAdmission {
       throw Rejection.failedPrecondition("the cluster is already initialized");
     }
     Rejection.check("cluster", NetworkRules.checkPools(spec.addressPools(), spec.subnetSize()));
-    checkPort(spec);
+    checkPorts(spec);
     TransactionBuilder tx = new TransactionBuilder(request, "init");
     Cluster cluster =
         new Cluster(
@@ -75,12 +75,22 @@ public final class NodeAdmission {
     return Id.derive(transaction, "cluster");
   }
 
-  private static void checkPort(Cluster.Spec spec) {
-    int port = spec.dataPathPort();
+  private static void checkPorts(Cluster.Spec spec) {
+    checkPort("data path port", spec.dataPathPort());
+    checkPort("encryption port", spec.encryptionPort());
+    if (spec.dataPathPort() == spec.encryptionPort()) {
+      throw Rejection.invalid(
+          "the data path port and the encryption port are both %s; choose different ports"
+              .formatted(spec.dataPathPort()));
+    }
+  }
+
+  private static void checkPort(String name, int port) {
     if (port < Cluster.Spec.MIN_DATA_PATH_PORT || port > Cluster.Spec.MAX_DATA_PATH_PORT) {
       throw Rejection.invalid(
-          "invalid data path port %s: must be between %s and %s"
-              .formatted(port, Cluster.Spec.MIN_DATA_PATH_PORT, Cluster.Spec.MAX_DATA_PATH_PORT));
+          "invalid %s %s: must be between %s and %s"
+              .formatted(
+                  name, port, Cluster.Spec.MIN_DATA_PATH_PORT, Cluster.Spec.MAX_DATA_PATH_PORT));
     }
   }
 

@@ -90,7 +90,7 @@ final class PortRules {
                     spec.name(),
                     port.published(),
                     settings.dataPathPort(),
-                    Cluster.Spec.encryptionPort(settings.dataPathPort())));
+                    settings.encryptionPort()));
       }
     }
   }

@@ -256,8 +256,8 @@ class NetworkAdmissionTest {
   @ParameterizedTest
   @CsvSource({
     "UDP, 4789, INGRESS, false",
-    "UDP, 4790, HOST, false",
-    "UDP, 4791, HOST, true",
+    "UDP, 7946, HOST, false",
+    "UDP, 4790, HOST, true",
     "TCP, 4789, INGRESS, true",
     "TCP, 2377, INGRESS, false",
     "TCP, 2378, HOST, false",
@@ -357,6 +357,19 @@ class NetworkAdmissionTest {
                 .rejection(initialize(Cluster.Spec.defaults().withDataPathPort(port)))
                 .message())
         .isEqualTo("invalid data path port " + port + ": must be between 1024 and 49151");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "80, invalid encryption port 80: must be between 1024 and 49151",
+    "4789, the data path port and the encryption port are both 4789; choose different ports"
+  })
+  void rejectsUnusableEncryptionPort(int port, String message) {
+    assertThat(
+            AdmissionFixture.empty()
+                .rejection(initialize(Cluster.Spec.defaults().withEncryptionPort(port)))
+                .message())
+        .isEqualTo(message);
   }
 
   private static AdmissionFixture.Operation initialize(Cluster.Spec spec) {

@@ -113,7 +113,7 @@ class OverlayNetworksIT {
   private void assignNetworks(Overlay... overlays) {
     NetworkEdit all =
         new NetworkEdit(0, 0, NetworkStateLine.of(new NodeNetworks(0, 0, List.of(overlays))));
-    node.agent.networks(new Networks(1, ++revision, 4789, List.of(all)));
+    node.agent.networks(new Networks(1, ++revision, 4789, 7946, List.of(all)));
   }
 
   private static List<String> engineNetworks() {

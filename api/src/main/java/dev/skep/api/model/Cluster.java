@@ -75,6 +75,8 @@ public record Cluster(
    * @param dataPathPort the UDP port for container traffic between nodes, from {@link
    *     #MIN_DATA_PATH_PORT} to {@link #MAX_DATA_PATH_PORT}; 0 means {@link
    *     #DEFAULT_DATA_PATH_PORT}
+   * @param encryptionPort the UDP port for the WireGuard tunnels of encrypted networks, in the same
+   *     range; 0 means {@link #DEFAULT_ENCRYPTION_PORT}
    * @param swarmSettings Swarm settings that have no effect in skep, keyed by their path in Swarm's
    *     spec, for example {@code Raft.SnapshotInterval}. They are stored because Docker clients
    *     compare them with the values that they sent.
@@ -91,23 +93,25 @@ public record Cluster(
       Duration certificateExpiry,
       @Nullable Duration orphanedAfter,
       int dataPathPort,
+      int encryptionPort,
       Map<String, Long> swarmSettings,
       boolean encryptNetworks,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean autoRebalance)
       implements ClusterSpecBuilder.With {
-    /** Returns the UDP port for encrypted traffic between nodes, given the data path port. */
-    public static int encryptionPort(int dataPathPort) {
-      return dataPathPort + 1;
-    }
-
     /**
      * Default data path port. It is the IANA port for VXLAN (RFC 7348) and also Swarm's default.
      */
     public static final int DEFAULT_DATA_PATH_PORT = 4_789;
 
     /**
-     * Lowest allowed data path port. As in Swarm, the allowed range excludes privileged and
-     * ephemeral ports.
+     * Default encryption port. Swarm uses it for gossip, whatever its data path port is, so a
+     * firewall that was opened for Swarm allows it.
+     */
+    public static final int DEFAULT_ENCRYPTION_PORT = 7_946;
+
+    /**
+     * Lowest allowed data path or encryption port. As in Swarm, the allowed range excludes
+     * privileged and ephemeral ports.
      */
     public static final int MIN_DATA_PATH_PORT = 1_024;
 
@@ -126,6 +130,7 @@ public record Cluster(
       addressPools = Immutable.list(addressPools);
       swarmSettings = Immutable.map(swarmSettings);
       dataPathPort = dataPathPort == 0 ? DEFAULT_DATA_PATH_PORT : dataPathPort;
+      encryptionPort = encryptionPort == 0 ? DEFAULT_ENCRYPTION_PORT : encryptionPort;
     }
 
     /**
@@ -141,6 +146,7 @@ public record Cluster(
           24,
           Duration.ofDays(90),
           null,
+          0,
           0,
           Map.of(),
           false,
@@ -181,8 +187,7 @@ public record Cluster(
 
     /** Returns whether the nodes use a port to exchange container traffic. */
     public boolean isTunnelPort(Protocol protocol, int port) {
-      return protocol == Protocol.UDP
-          && (port == dataPathPort || port == encryptionPort(dataPathPort));
+      return protocol == Protocol.UDP && (port == dataPathPort || port == encryptionPort);
     }
 
     /** Returns how long a node must be down before its tasks are orphaned. */

@@ -216,6 +216,7 @@ public final class DescribeFormatter {
             + ", subnet size /"
             + cluster.subnetSize());
     out.add("Data path port:\t" + cluster.dataPathPort());
+    out.add("Encryption port:\t" + cluster.encryptionPort());
     out.add("Encryption:\t" + (cluster.encryptNetworks() ? "all networks" : "per network"));
     out.add("Cert expiry:\t" + cluster.certificateExpiry());
     out.add("Created:\t" + HumanDuration.since(cluster.createdAt(), now));

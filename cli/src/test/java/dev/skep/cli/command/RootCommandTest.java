@@ -345,7 +345,15 @@ class RootCommandTest {
     String token = "{\"role\":\"worker\",\"token\":\"SWMTKN-1-a-b\",\"address\":\"10.0.0.1:2377\"}";
     daemon.json("POST /swarm/init", 200, "{\"nodeId\":\"n1\",\"worker\":" + token + "}");
     daemon.json(
-        "GET /cluster", 200, "{\"dataPathPort\": 4790, \"addressPools\": [\"10.128.0.0/9\"]}");
+        "GET /cluster",
+        200,
+        "{\"dataPathPort\": 4790, \"encryptionPort\": 7956, \"addressPools\": [\"10.128.0.0/9\"]}");
+    daemon.json(
+        "GET /nodes/n1",
+        200,
+        """
+        {"node": {"manager": {"address": "10.0.0.1:2387", "raftAddress": "10.0.0.1:7956"}}}
+        """);
     assertThat(skep("swarm", "init", "--advertise-addr", "eth1")).isZero();
     assertThat(out())
         .isEqualTo(
@@ -358,7 +366,7 @@ class RootCommandTest {
 
             To add a manager to this swarm, run 'skep swarm join-token manager' and follow the instructions.
 
-            Cluster management uses TCP port 2377 and container traffic uses UDP port 4790 (4791 if encrypted). Network subnets are allocated from 10.128.0.0/9.
+            Open these ports between the hosts: 2387/tcp (cluster management), 7956/tcp (Raft), 4790/udp (container traffic), and 7956/udp (encrypted networks). Network subnets are allocated from 10.128.0.0/9.
             """);
     daemon.json("POST /swarm/join", 200, "{\"role\":\"manager\"}");
     skep("swarm", "join", "--token", "t", "10.0.0.1:2377");

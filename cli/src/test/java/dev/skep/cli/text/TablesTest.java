@@ -124,8 +124,8 @@ class TablesTest {
 
   @Test
   void sortsNodesByHostnameAndMarksCurrentNode() {
-    NodeView.ManagerStatus leader = new NodeView.ManagerStatus(true, "reachable", "", "");
-    NodeView.ManagerStatus lost = new NodeView.ManagerStatus(false, "unreachable", "", "");
+    NodeView.ManagerStatus leader = new NodeView.ManagerStatus(true, "reachable", "", "", "");
+    NodeView.ManagerStatus lost = new NodeView.ManagerStatus(false, "unreachable", "", "", "");
     TextTable table =
         NodeTable.of(
             List.of(
@@ -153,9 +153,9 @@ class TablesTest {
 
   @Test
   void showsManagerAlarmInNodeRow() {
-    NodeView.ManagerStatus leader = new NodeView.ManagerStatus(true, "reachable", "", "");
+    NodeView.ManagerStatus leader = new NodeView.ManagerStatus(true, "reachable", "", "", "");
     NodeView.ManagerStatus full =
-        new NodeView.ManagerStatus(false, "unreachable", "", "the disk is full");
+        new NodeView.ManagerStatus(false, "unreachable", "", "", "the disk is full");
     TextTable table =
         NodeTable.of(
             List.of(

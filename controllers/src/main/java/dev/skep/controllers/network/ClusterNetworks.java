@@ -25,17 +25,16 @@ import java.util.Objects;
 public final class ClusterNetworks {
   private final long revision;
   private final int port;
+  private final int encryptionPort;
   private final MemberList members;
   private final List<OverlayPlan> overlays;
   private final LineInterner interner;
 
   private ClusterNetworks(ClusterState state, LineInterner interner) {
     this.revision = state.revision().value();
-    this.port =
-        state
-            .cluster()
-            .map(cluster -> cluster.spec().dataPathPort())
-            .orElse(Cluster.Spec.DEFAULT_DATA_PATH_PORT);
+    Cluster.Spec settings = state.cluster().map(Cluster::spec).orElseGet(Cluster.Spec::defaults);
+    this.port = settings.dataPathPort();
+    this.encryptionPort = settings.encryptionPort();
     this.members = MemberList.of(state, interner);
     this.overlays = new NetworkCollector(state, interner).overlays();
     this.interner = interner;
@@ -63,7 +62,7 @@ public final class ClusterNetworks {
   public NodeNetworks forNode(Id node) {
     List<Overlay> needed =
         overlays.stream().flatMap(overlay -> overlay.forNode(node).stream()).toList();
-    return new NodeNetworks(revision, port, members.forNode(node), needed);
+    return new NodeNetworks(revision, port, encryptionPort, members.forNode(node), needed);
   }
 
   /** Returns whether a state change can affect the network configuration of any node. */

@@ -274,7 +274,7 @@ class ClusterNetworksTest {
 
   @Test
   void dynamicUdpPortsAvoidTheTunnelPorts() {
-    fixture.settings(spec -> spec.withDataPathPort(30_000));
+    fixture.settings(spec -> spec.withDataPathPort(30_000).withEncryptionPort(30_001));
     fixture.service(
         "web", 1, ports(ingressPort(80, 0), ingressPort(53, 0).withProtocol(Protocol.UDP)));
     fixture.tasks("web", "1 running@a");

@@ -1,6 +1,5 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Member;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -116,7 +115,7 @@ final class EncryptedNetwork {
     int mtu = underlay.wireGuardMtu();
     Optional<Link> device =
         namespace.call(() -> keepDevice(link -> wireGuard.canReuse(link, mtu), report));
-    int port = Cluster.Spec.encryptionPort(desired.port());
+    int port = desired.encryptionPort();
     if (device.isEmpty()) {
       wireGuard.create(
           DEVICE_PREFIX + HexFormat.of().toHexDigits(new SecureRandom().nextInt()), mtu, namespace);
@@ -176,6 +175,19 @@ final class EncryptedNetwork {
     return peers;
   }
 
+  private static void listen(WireGuard wireGuard, String device, int port) {
+    try {
+      wireGuard.setPort(device, port);
+    } catch (RuntimeException e) {
+      throw new IllegalStateException(
+          ("WireGuard cannot use UDP port %1$s (%2$s); find the program that has the port with 'ss"
+                  + " -lunp sport = %1$s', and if it is dockerd, remove this host from its Docker"
+                  + " Swarm cluster")
+              .formatted(port, e.getMessage()),
+          e);
+    }
+  }
+
   /** Applies only differences, because replacing a peer interrupts its traffic for many seconds. */
   private void configure(
       WireGuard wireGuard,
@@ -192,7 +204,7 @@ final class EncryptedNetwork {
       report.record(new Drift(1, 0, 0));
     }
     if (device.port() != port) {
-      wireGuard.setPort(name, port);
+      listen(wireGuard, name, port);
       report.record(new Drift(1, 0, 0));
     }
     publicKey = device.publicKey();

@@ -1,6 +1,5 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.model.Cluster;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Member;
@@ -101,7 +100,7 @@ record FilterRules(
             .add("oifname %s drop", internal)
             .add(CHECK_SOURCE, bridges)
             // After masquerading, a container's packet would look like that of a member.
-            .add("iifname %s udp dport %s drop", containerBridges(), tunnelPorts());
+            .add("iifname %s udp dport %s drop", containerBridges(), networks.port());
     protectMembers(chain, "ip", members(Inet4Address.class));
     protectMembers(chain, "ip6", members(Inet6Address.class));
     return chain
@@ -116,13 +115,17 @@ record FilterRules(
         .add(
             "udp dport %s %s daddr %s %s saddr != %s drop",
             networks.port(), family, members, family, members)
+        // Other hosts stay reachable on these ports, because memberlist also uses 7946.
+        .add(
+            "iifname %s udp dport %s %s daddr %s drop",
+            containerBridges(), networks.encryptionPort(), family, members)
         .add(
             "iifname %s tcp dport %s %s daddr %s drop",
             containerBridges(), raftPorts(networks.members().stream()), family, members);
   }
 
   private List<Integer> tunnelPorts() {
-    return List.of(networks.port(), Cluster.Spec.encryptionPort(networks.port()));
+    return List.of(networks.port(), networks.encryptionPort());
   }
 
   private static List<Integer> raftPorts(Stream<Member> members) {

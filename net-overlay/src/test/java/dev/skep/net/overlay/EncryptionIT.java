@@ -11,6 +11,7 @@ import dev.skep.net.netlink.KernelWireGuard;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -59,7 +60,8 @@ class EncryptionIT {
 
   /** Counts the IPv4 packets that reach the second node outside the WireGuard tunnel. */
   private void startCountingClearText() throws Exception {
-    TwoNodes.startCounting(nodes.two.namespace, "meta l4proto { tcp, udp } th dport != 4790");
+    TwoNodes.startCounting(
+        nodes.two.namespace, "meta l4proto { tcp, udp } th dport != " + Overlays.ENCRYPTION_PORT);
   }
 
   @Test
@@ -108,6 +110,31 @@ class EncryptionIT {
       awaitTraffic();
     }
     assertThat(TwoNodes.count(nodes.two.namespace)).isZero();
+  }
+
+  @Test
+  void reportsThatAnotherProgramHasThePortAndRecovers() throws Exception {
+    try (DatagramSocket _ =
+        nodes.one.namespace.call(() -> new DatagramSocket(Overlays.ENCRYPTION_PORT))) {
+      await()
+          .atMost(TwoNodes.TIMEOUT)
+          .untilAsserted(() -> {
+            NodeNetworks networks = nodes.networks(nodes.one);
+            var _ =
+                nodes
+                    .one
+                    .dataPlane
+                    .reconcile(
+                        networks.withOverlays(networks.overlays().stream().map(ENCRYPTED).toList()))
+                    .toCompletableFuture()
+                    .get(60, TimeUnit.SECONDS);
+            assertThat(nodes.one.dataPlane.status().conditions().toString())
+                .contains("WireGuard cannot use UDP port 7946", "Docker Swarm");
+          });
+    }
+
+    nodes.apply(ENCRYPTED);
+    awaitTraffic();
   }
 
   @Test

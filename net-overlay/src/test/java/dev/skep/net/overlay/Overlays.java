@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class Overlays {
   static final Cidr RANGE = Cidr.parse("10.0.0.0/16");
   static final int PORT = 4789;
+  static final int ENCRYPTION_PORT = 7946;
 
   private Overlays() {}
 
@@ -46,7 +47,7 @@ final class Overlays {
                     0,
                     Member.State.UP))
             .toList();
-    return new NodeNetworks(1, PORT, peers, List.of(overlays));
+    return new NodeNetworks(1, PORT, ENCRYPTION_PORT, peers, List.of(overlays));
   }
 
   static Overlay overlay(int vni, Ipv4 balancer, List<Endpoint> endpoints, List<Service> services) {

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  * ingress network publish port 80, on 8081 for the first node's task and on 8082 for the second's.
  */
 final class TwoNodes implements AutoCloseable {
-  static final int RAFT_PORT = 2378;
+  static final int RAFT_PORT = 7946;
   static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   /** Time after which a packet counts as dropped. A delivered packet takes under a millisecond. */
@@ -106,6 +106,7 @@ final class TwoNodes implements AutoCloseable {
     return new NodeNetworks(
         1,
         Overlays.PORT,
+        Overlays.ENCRYPTION_PORT,
         members(host),
         vnis.keySet().stream().map(name -> customizer.apply(overlay(name, host))).toList());
   }

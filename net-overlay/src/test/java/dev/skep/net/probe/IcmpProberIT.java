@@ -37,7 +37,8 @@ class IcmpProberIT {
           "",
           1500,
           Member.State.UP);
-  private static final NodeNetworks NETWORKS = new NodeNetworks(1, 4789, List.of(PEER), List.of());
+  private static final NodeNetworks NETWORKS =
+      new NodeNetworks(1, 4789, 7946, List.of(PEER), List.of());
 
   @TempDir Path directory;
   private NamespaceDirectory namespaces;

@@ -35,7 +35,7 @@ class PeerProbingDataPlaneTest {
   private static final TunnelPath VXLAN =
       new TunnelPath(NetworkNamespace.CURRENT, false, 4789, 1450, 50);
   private static final TunnelPath WIREGUARD =
-      new TunnelPath(NetworkNamespace.CURRENT, true, 4790, 1390, 110);
+      new TunnelPath(NetworkNamespace.CURRENT, true, 7946, 1390, 110);
 
   private final FakeDataPlane kernel = new FakeDataPlane();
 
@@ -98,7 +98,8 @@ class PeerProbingDataPlaneTest {
   private void setPeers(List<Member> peers) {
     List<Member> members = new ArrayList<>(peers);
     members.add(peer(1).withState(Member.State.SELF));
-    probing.reconcile(new NodeNetworks(7, 4789, members, List.of(overlay(false), overlay(true))));
+    probing.reconcile(
+        new NodeNetworks(7, 4789, 7946, members, List.of(overlay(false), overlay(true))));
   }
 
   private static Overlay overlay(boolean encrypted) {
@@ -190,7 +191,7 @@ class PeerProbingDataPlaneTest {
             new Condition(
                 Condition.Type.PEER_UNREACHABLE,
                 "cannot reach node-2 (host-2), node-3 (host-3), node-4 (host-4) and 2 more over"
-                    + " WireGuard; if the hosts are up, open UDP port 4790 between them in both directions"));
+                    + " WireGuard; if the hosts are up, open UDP port 7946 between them in both directions"));
     limits.clear();
     rounds(1);
     assertThat(probing.conditions()).isEmpty();
@@ -262,7 +263,7 @@ class PeerProbingDataPlaneTest {
     assertThat(probing.check().toCompletableFuture().join().tunnels())
         .containsExactlyInAnyOrder(
             new Tunnel(false, 4789, 2, List.of(new Failure(peer(2).id().toString(), 0))),
-            new Tunnel(true, 4790, 2, List.of(new Failure(peer(3).id().toString(), 1420))));
+            new Tunnel(true, 7946, 2, List.of(new Failure(peer(3).id().toString(), 1420))));
     assertThat(draining()).isEmpty();
   }
 

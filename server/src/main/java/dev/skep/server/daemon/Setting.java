@@ -29,7 +29,7 @@ enum Setting {
   RAFT_ADDR(
       "raft-addr",
       "HOST:PORT",
-      "0.0.0.0:2378",
+      "0.0.0.0:7946",
       "Address on which a manager listens for Raft replication"),
   METRICS_ADDR(
       "metrics-addr",

@@ -56,7 +56,7 @@ record Settings(
   private static final int HELP_WIDTH = 100;
   private static final int HELP_INDENT = 28;
   private static final int DEFAULT_PORT = 2377;
-  private static final int DEFAULT_RAFT_PORT = 2378;
+  private static final int DEFAULT_RAFT_PORT = 7946;
   private static final int DEFAULT_METRICS_PORT = 9377;
   private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
 

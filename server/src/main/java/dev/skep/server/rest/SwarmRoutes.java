@@ -112,6 +112,7 @@ final class SwarmRoutes {
             body.addressPools().isEmpty() ? defaults.addressPools() : body.addressPools())
         .withSubnetSize(body.subnetSize() == 0 ? defaults.subnetSize() : body.subnetSize())
         .withDataPathPort(body.dataPathPort())
+        .withEncryptionPort(body.encryptionPort())
         .withEncryptNetworks(body.encryptNetworks());
   }
 

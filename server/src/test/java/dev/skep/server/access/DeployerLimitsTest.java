@@ -397,9 +397,9 @@ class DeployerLimitsTest {
   @ParameterizedTest
   @CsvSource({
     "2377, tcp, ingress",
-    "2378, tcp, host",
+    "7946, tcp, host",
     "4789, udp, ingress",
-    "4790, udp, host",
+    "7946, udp, host",
     "65558, tcp, ingress"
   })
   void noGrantAllowsAClusterPortOrAnInvalidOne(int port, String protocol, String mode) {

@@ -97,7 +97,9 @@ class LocalAgentTest {
             new AgentMetrics(new PrometheusRegistry()),
             () -> {});
     List<NetworkStateLine> lines = NetworkStateLine.of(new NodeNetworks(0, 0, List.of(front())));
-    assertThat(agent.applyNetworks(new Networks(1, 7, 4789, List.of(new NetworkEdit(0, 0, lines)))))
+    assertThat(
+            agent.applyNetworks(
+                new Networks(1, 7, 4789, 7946, List.of(new NetworkEdit(0, 0, lines)))))
         .isTrue();
 
     assertThat(agent.drain(TIMEOUT)).isTrue();

@@ -127,7 +127,8 @@ public final class ScaleBenchmark implements AutoCloseable {
     await("the managers are ready", () -> managers.stream().allMatch(SkepdProcess::isReady));
     first.api.post(
         "/swarm/init",
-        new SwarmInitRequest(first.listen, "", "", false, "drain", List.of(), 0, 0, false, false),
+        new SwarmInitRequest(
+            first.listen, "", "", false, "drain", List.of(), 0, 0, 0, false, false),
         SwarmInitRequest.Response.class);
     for (SkepdProcess other : managers.subList(1, managers.size())) {
       join(other, first);

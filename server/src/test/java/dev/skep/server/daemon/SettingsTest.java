@@ -21,7 +21,7 @@ class SettingsTest {
     assertThat(settings.engine()).isEqualTo("unix:///var/run/docker.sock");
     assertThat(settings.simulated()).isFalse();
     assertThat(settings.listen()).hasToString("0.0.0.0:2377");
-    assertThat(settings.raftListen()).hasToString("0.0.0.0:2378");
+    assertThat(settings.raftListen()).hasToString("0.0.0.0:7946");
     assertThat(settings.metrics()).as("metrics port is disabled by default").isEmpty();
     assertThat(settings.imageLimit()).isEqualTo(80);
     assertThat(settings.logLevel()).isEqualTo("info");
@@ -48,7 +48,7 @@ class SettingsTest {
     assertThat(settings.simulated()).isTrue();
     assertThat(settings.logLevel()).isEqualTo("warn");
     assertThat(settings.listen()).hasToString("127.0.0.1:5");
-    assertThat(settings.raftListen()).hasToString("10.0.0.1:2378");
+    assertThat(settings.raftListen()).hasToString("10.0.0.1:7946");
     assertThat(settings.metrics()).hasToString("Optional[[::1]:9377]");
   }
 

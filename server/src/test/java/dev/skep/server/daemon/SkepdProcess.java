@@ -132,7 +132,7 @@ final class SkepdProcess implements AutoCloseable {
   SwarmInitRequest.Response init() {
     return api.post(
         "/swarm/init",
-        new SwarmInitRequest(listen, "", "", false, "", List.of(), 0, 0, false, false),
+        new SwarmInitRequest(listen, "", "", false, "", List.of(), 0, 0, 0, false, false),
         SwarmInitRequest.Response.class);
   }
 

@@ -60,7 +60,7 @@ class ClusterLifecycleIT {
     hosts.root(
         1,
         "mount -t tmpfs -o size=20m tmpfs /var/cache; iptables -I INPUT -p tcp --dport 2377 -j DROP");
-    hosts.root(2, "systemd-run --unit occupy busybox httpd -f -p 2378; hostname node-1");
+    hosts.root(2, "systemd-run --unit occupy busybox httpd -f -p 2377; hostname node-1");
     hosts.root(3, "mv /etc/sudoers.d/ann /srv");
     succeeds(
         "cp .ssh/known_hosts known; ssh-keygen -R node-4; echo node-4 $(cat .ssh/*.pub) >> .ssh/known_hosts");
@@ -77,7 +77,7 @@ class ClusterLifecycleIT {
             "nothing was changed",
             "ann@node-1: not enough disk space on /var/cache",
             "ann@node-1:1: cannot log in over SSH",
-            "ann@node-2: port 2378/tcp is in use",
+            "ann@node-2: port 2377/tcp is in use",
             "ann@node-2: ann@node-1 also has the hostname node-1",
             "ann@node-2: cannot reach the manager port " + hosts.bed().host(1).address() + ":2377",
             "ann@node-3: cannot become root",

@@ -380,7 +380,7 @@ class HostileNetworkIT {
         """
         mount -t overlay overlay -o lowerdir=%1$s/usr:/usr /usr; cp -a %1$s/etc/. /etc
         mkdir -p /run/dbus; dbus-daemon --system --fork
-        firewall-offline-cmd --add-port=2377-2378/tcp --add-port=4789-4790/udp
+        firewall-offline-cmd --add-port=2377/tcp --add-port=7946/tcp --add-port=7946/udp --add-port=4789/udp
         """
             .formatted(unpacked));
     host.start(ProcessSpec.of("firewalld", "firewalld", "--nofork", "--log-target=console"));

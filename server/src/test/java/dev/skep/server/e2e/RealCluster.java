@@ -125,15 +125,15 @@ public final class RealCluster implements AutoCloseable {
   }
 
   /**
-   * Enables ufw on a host and opens only the documented ports. The host gets its own copy of the
-   * ufw configuration.
+   * Enables ufw on a host and opens only the ports of Docker Swarm. The host gets its own copy of
+   * the ufw configuration.
    */
   static void enableUfw(Host host) {
     Prerequisites.ensureForNetworks();
     String script =
         """
         cp -a /etc/ufw %1$s; mount --bind %1$s /etc/ufw
-        ufw allow 2377:2378/tcp; ufw allow 4789:4790/udp; ufw logging off; ufw --force enable
+        ufw allow 2377,7946/tcp; ufw allow 4789,7946/udp; ufw logging off; ufw --force enable
         """;
     host.exec("sh", "-ec", script.formatted(host.directory().resolve("ufw"))).orThrow();
   }

@@ -15,7 +15,7 @@ class AgentMetricsTest {
   void countsUnreachablePeersByPath() {
     PrometheusRegistry registry = new PrometheusRegistry();
     Tunnel vxlan = new Tunnel(false, 4789, 2, List.of());
-    Tunnel wireGuard = new Tunnel(true, 4790, 2, List.of(new Failure("b", 0)));
+    Tunnel wireGuard = new Tunnel(true, 7946, 2, List.of(new Failure("b", 0)));
     try (AgentMetrics metrics = new AgentMetrics(registry)) {
       metrics.attachProbes(() -> new NetworkProbeView(List.of(vxlan, wireGuard)));
 

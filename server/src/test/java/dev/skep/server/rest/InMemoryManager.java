@@ -296,7 +296,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private static NewNode node(Id id, String name, Node.Role role, Node.Availability availability) {
     Optional<Node.Manager> manager =
         role == Node.Role.MANAGER
-            ? Optional.of(new Node.Manager("10.0.0.1:2377", "10.0.0.1:2378"))
+            ? Optional.of(new Node.Manager("10.0.0.1:2377", "10.0.0.1:7946"))
             : Optional.empty();
     return new NewNode(id, role, availability, host(name), manager);
   }
@@ -327,7 +327,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   /** Adds a node with the manager role. It runs tasks, but does not take part in Raft. */
   public Id joinManager(String name, String address) {
-    Node.Manager addresses = new Node.Manager(address + ":2377", address + ":2378", true);
+    Node.Manager addresses = new Node.Manager(address + ":2377", address + ":7946", true);
     return admit(
         new NewNode(
             Id.random(RANDOM),

@@ -105,7 +105,9 @@ class ViewsTest {
         .satisfies(node -> {
           assertThat(node.hostname()).isEqualTo("node-1");
           assertThat(node.manager())
-              .isEqualTo(new NodeView.ManagerStatus(true, "reachable", "10.0.0.1:2377", ""));
+              .isEqualTo(
+                  new NodeView.ManagerStatus(
+                      true, "reachable", "10.0.0.1:2377", "10.0.0.1:2378", ""));
           assertThat(node.tasks()).isEqualTo(1);
         });
     assertThat(nodes)
@@ -115,7 +117,9 @@ class ViewsTest {
           assertThat(node.state()).isEqualTo("down");
           assertThat(node.message()).isEqualTo("heartbeat failure");
           assertThat(node.manager())
-              .isEqualTo(new NodeView.ManagerStatus(false, "unreachable", "10.0.0.1:2377", ""));
+              .isEqualTo(
+                  new NodeView.ManagerStatus(
+                      false, "unreachable", "10.0.0.1:2377", "10.0.0.1:2378", ""));
         });
   }
 

@@ -51,7 +51,8 @@ public sealed interface NetworkStateLine
    *
    * @throws IllegalArgumentException if the lines are not in a valid order
    */
-  static NodeNetworks parse(long revision, int port, List<NetworkStateLine> lines) {
+  static NodeNetworks parse(
+      long revision, int port, int encryptionPort, List<NetworkStateLine> lines) {
     Queue<NetworkStateLine> remaining = new ArrayDeque<>(lines);
     List<Member> members = takeAll(remaining, Member.class);
     List<Overlay> overlays = new ArrayList<>();
@@ -70,7 +71,7 @@ public sealed interface NetworkStateLine
     if (!remaining.isEmpty()) {
       throw new IllegalArgumentException("unexpected line in network state: " + remaining.peek());
     }
-    return new NodeNetworks(revision, port, members, overlays);
+    return new NodeNetworks(revision, port, encryptionPort, members, overlays);
   }
 
   /** Removes the leading lines of the given type and returns them. */

@@ -2,6 +2,7 @@ package dev.skep.api.wire.agent;
 
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.model.ProxyService;
@@ -20,12 +21,14 @@ import org.jspecify.annotations.Nullable;
  *     applied revision
  * @param port the UDP port for VXLAN traffic between nodes (RFC 7348); the IANA and Swarm default
  *     is 4789
+ * @param encryptionPort the UDP port for WireGuard traffic between nodes
  * @param members all nodes of the cluster that have an address, including this one, sorted by ID
  * @param overlays the networks that have a task on the node or that standalone containers can
  *     attach to, sorted by ID
  */
 @Withers
-public record NodeNetworks(long revision, int port, List<Member> members, List<Overlay> overlays)
+public record NodeNetworks(
+    long revision, int port, int encryptionPort, List<Member> members, List<Overlay> overlays)
     implements NodeNetworksBuilder.With {
   public NodeNetworks {
     members = List.copyOf(members);
@@ -34,7 +37,7 @@ public record NodeNetworks(long revision, int port, List<Member> members, List<O
 
   /** Creates the state of a node that knows no members. */
   public NodeNetworks(long revision, int port, List<Overlay> overlays) {
-    this(revision, port, List.of(), overlays);
+    this(revision, port, Cluster.Spec.DEFAULT_ENCRYPTION_PORT, List.of(), overlays);
   }
 
   /** Returns this node's own entry, or empty if the managers do not know its address yet. */

@@ -338,14 +338,20 @@ public sealed interface SessionMessage {
    * @param number the sequence number of this message in the session, starting at 1; the agent
    *     reconnects if it detects a gap
    * @param revision the cluster revision that the list now reflects, or 0 if more edits follow
-   * @param port the UDP port for traffic between nodes
+   * @param port the UDP port for VXLAN traffic between nodes
+   * @param encryptionPort the UDP port for WireGuard traffic between nodes
    * @param edits the edits to the list that resulted from the previous message, adding at most
    *     {@link #MAX_LINES} lines
    * @param reusedSegments in the first message, the digests from the node's {@link Hello} whose
    *     segments, in this order, form the list to which the edits apply
    */
   record Networks(
-      long number, long revision, int port, List<NetworkEdit> edits, List<String> reusedSegments)
+      long number,
+      long revision,
+      int port,
+      int encryptionPort,
+      List<NetworkEdit> edits,
+      List<String> reusedSegments)
       implements SessionMessage {
     /** Maximum number of added lines per message, which limits a message to about 400 kB. */
     public static final int MAX_LINES = 2_000;
@@ -356,8 +362,9 @@ public sealed interface SessionMessage {
     }
 
     /** Creates a message that reuses nothing from an earlier session. */
-    public Networks(long number, long revision, int port, List<NetworkEdit> edits) {
-      this(number, revision, port, edits, List.of());
+    public Networks(
+        long number, long revision, int port, int encryptionPort, List<NetworkEdit> edits) {
+      this(number, revision, port, encryptionPort, edits, List.of());
     }
   }
 

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 /** Builds the response of the Docker API's {@code nodes/ID} endpoint. */
 public final class NodeResponse {
   private static final NodeView.ManagerStatus NO_MANAGER =
-      new NodeView.ManagerStatus(false, "", "", "");
+      new NodeView.ManagerStatus(false, "", "", "", "");
 
   private NodeResponse() {}
 

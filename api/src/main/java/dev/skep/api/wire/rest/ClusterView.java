@@ -19,6 +19,7 @@ import java.util.Map;
  * @param addressPools the CIDR blocks from which network subnets are allocated, in order of use
  * @param subnetSize the prefix length of allocated subnets
  * @param dataPathPort the UDP port for container traffic between nodes
+ * @param encryptionPort the UDP port for the traffic of encrypted networks
  * @param encryptNetworks whether all networks are encrypted, regardless of their options
  * @param autoRebalance whether services are rebalanced after a node has joined or returned
  * @param autolock whether a manager needs the unlock key after a restart
@@ -39,6 +40,7 @@ public record ClusterView(
     List<String> addressPools,
     int subnetSize,
     int dataPathPort,
+    int encryptionPort,
     boolean encryptNetworks,
     boolean autoRebalance,
     boolean autolock,

@@ -78,10 +78,12 @@ public record NodeView(
    * @param reachability whether the leader can replicate its Raft log to the manager: {@code
    *     reachable}, {@code unreachable}, or {@code unknown}
    * @param address the {@code host:port} address of the manager's API
+   * @param raftAddress the {@code host:port} address for Raft replication
    * @param alarm a condition that prevents the manager from working and requires operator action,
    *     or empty if none is known
    */
-  public record ManagerStatus(boolean leader, String reachability, String address, String alarm) {}
+  public record ManagerStatus(
+      boolean leader, String reachability, String address, String raftAddress, String alarm) {}
 
   /**
    * A node with the additional details returned by inspect.

@@ -16,6 +16,7 @@ import java.util.List;
  * @param addressPools the CIDR blocks from which network subnets are allocated, in order of use
  * @param subnetSize the prefix length of allocated subnets
  * @param dataPathPort the UDP port for container traffic between nodes
+ * @param encryptionPort the UDP port for the traffic of encrypted networks
  * @param encryptNetworks whether to encrypt all networks, regardless of their options
  * @param autolock whether a manager needs the unlock key after a restart
  */
@@ -28,6 +29,7 @@ public record SwarmInitRequest(
     List<String> addressPools,
     int subnetSize,
     int dataPathPort,
+    int encryptionPort,
     boolean encryptNetworks,
     boolean autolock) {
   public SwarmInitRequest {

@@ -101,7 +101,7 @@ class NetworkEditTest {
             .isLessThanOrEqualTo(maxLines);
         known = NetworkEdit.apply(known, edits);
       }
-      assertThat(NetworkStateLine.parse(0, 0, known).overlays()).isEqualTo(desired);
+      assertThat(NetworkStateLine.parse(0, 0, 0, known).overlays()).isEqualTo(desired);
     }
   }
 
@@ -126,7 +126,7 @@ class NetworkEditTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("do not match the local network state");
     assertThatThrownBy(
-            () -> NetworkStateLine.parse(0, 0, tasks(Backend.State.UNAVAILABLE)).overlays())
+            () -> NetworkStateLine.parse(0, 0, 0, tasks(Backend.State.UNAVAILABLE)).overlays())
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("unexpected line");
   }
@@ -138,7 +138,7 @@ class NetworkEditTest {
     assertThat(lines).hasSizeGreaterThan(10);
     SessionMessage message =
         new SessionMessage.Networks(
-            1, 7, 4789, NetworkEdit.diff(List.of(), lines, LARGE_LINE_LIMIT));
+            1, 7, 4789, 7946, NetworkEdit.diff(List.of(), lines, LARGE_LINE_LIMIT));
     assertThat(SessionCodec.decode(SessionCodec.encode(message))).isEqualTo(message);
   }
 }

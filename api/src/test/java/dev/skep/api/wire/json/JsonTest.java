@@ -149,7 +149,7 @@ class JsonTest {
     NodeView node = RecordMapper.read(json, NodeView.class);
     assertThat(node.id()).isEqualTo("n1");
     assertThat(node.self()).isTrue();
-    assertThat(node.manager()).isEqualTo(new NodeView.ManagerStatus(true, "", "a:1", ""));
+    assertThat(node.manager()).isEqualTo(new NodeView.ManagerStatus(true, "", "a:1", "", ""));
     assertThat(node.labels()).isEqualTo(Map.of("disk", "ssd"));
     assertThat(node.host().nanoCpus()).isEqualTo(4_000_000_000L);
     assertThat(node.host().genericResources()).isEqualTo(Map.of("gpu", 2L));

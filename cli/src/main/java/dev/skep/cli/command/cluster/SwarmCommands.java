@@ -6,6 +6,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.JoinToken;
+import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.SwarmInitRequest;
 import dev.skep.api.wire.rest.SwarmJoinRequest;
 import dev.skep.api.wire.rest.SwarmLeaveRequest;
@@ -29,6 +30,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "swarm", description = "Create, join, update or leave a cluster")
 public final class SwarmCommands extends CommandGroup {
   private static final String DEFAULT_PORT = "2377";
+  private static final String DEFAULT_RAFT_PORT = "7946";
 
   public SwarmCommands() {
     commands.put("ca", CaCommand::new);
@@ -81,6 +83,13 @@ public final class SwarmCommands extends CommandGroup {
     private int dataPathPort;
 
     @Option(
+        names = "--encryption-port",
+        paramLabel = "PORT",
+        description =
+            "UDP port for the traffic of encrypted networks, from 1024 to 49151 (default: 7946)")
+    private int encryptionPort;
+
+    @Option(
         names = "--encrypt-networks",
         description = "Encrypt the traffic between nodes on all networks")
     private boolean encryptNetworks;
@@ -102,6 +111,7 @@ public final class SwarmCommands extends CommandGroup {
               pools,
               subnetSize,
               dataPathPort,
+              encryptionPort,
               encryptNetworks,
               autolock);
       SwarmInitRequest.Response result =
@@ -114,9 +124,11 @@ public final class SwarmCommands extends CommandGroup {
       if (autolock) {
         println(AutolockCommands.instructions(AutolockCommands.currentKey(daemon())));
       }
-      print(
-          nonDefaultPortsNote(
-              result.worker().address(), daemon().get("/cluster", ClusterView.class)));
+      NodeView.ManagerStatus manager =
+          daemon().get("/nodes/" + result.nodeId(), NodeView.Detail.class).node().manager();
+      if (manager != null) {
+        print(nonDefaultPortsNote(manager, daemon().get("/cluster", ClusterView.class)));
+      }
       return ok();
     }
   }
@@ -125,21 +137,23 @@ public final class SwarmCommands extends CommandGroup {
    * Returns a note about non-default ports for firewall configuration, or an empty string if the
    * defaults are used.
    */
-  private static String nonDefaultPortsNote(String address, ClusterView cluster) {
-    String port = address.replaceFirst(".*:", "");
+  private static String nonDefaultPortsNote(NodeView.ManagerStatus manager, ClusterView cluster) {
+    String port = manager.address().replaceFirst(".*:", "");
+    String raftPort = manager.raftAddress().replaceFirst(".*:", "");
     return port.equals(DEFAULT_PORT)
+            && raftPort.equals(DEFAULT_RAFT_PORT)
             && cluster.dataPathPort() == Cluster.Spec.DEFAULT_DATA_PATH_PORT
+            && cluster.encryptionPort() == Cluster.Spec.DEFAULT_ENCRYPTION_PORT
         ? ""
-        : "Cluster management uses TCP port "
-            + port
-            + " and container traffic uses UDP port "
-            + cluster.dataPathPort()
-            + " ("
-            + Cluster.Spec.encryptionPort(cluster.dataPathPort())
-            + " if encrypted)"
-            + ". Network subnets are allocated from "
-            + String.join(", ", cluster.addressPools())
-            + ".\n";
+        : ("Open these ports between the hosts: %s/tcp (cluster management), %s/tcp (Raft), %s/udp"
+                + " (container traffic), and %s/udp (encrypted networks). Network subnets are"
+                + " allocated from %s.\n")
+            .formatted(
+                port,
+                raftPort,
+                cluster.dataPathPort(),
+                cluster.encryptionPort(),
+                String.join(", ", cluster.addressPools()));
   }
 
   @Command(

@@ -68,6 +68,13 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
   private @Nullable Integer dataPathPort;
 
   @Option(
+      names = "--encryption-port",
+      paramLabel = "PORT",
+      description =
+          "UDP port for the traffic of encrypted networks (default: 7946, or 7956 next to Docker Swarm)")
+  private @Nullable Integer encryptionPort;
+
+  @Option(
       names = "--encrypt-networks",
       description = "Encrypt the traffic between nodes on all networks")
   private boolean encryptNetworks;
@@ -128,10 +135,15 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
     return managers;
   }
 
-  private void validateNetworkOptions() {
-    if (dataPathPort != null && (dataPathPort < 1024 || dataPathPort > 49_151)) {
-      throw CliException.usage("--data-path-port must be between 1024 and 49151");
+  private static void validatePort(String option, @Nullable Integer port) {
+    if (port != null && (port < 1024 || port > 49_151)) {
+      throw CliException.usage(option + " must be between 1024 and 49151");
     }
+  }
+
+  private void validateNetworkOptions() {
+    validatePort("--data-path-port", dataPathPort);
+    validatePort("--encryption-port", encryptionPort);
     for (String pool : pools) {
       if (Cidr.tryParse(pool).isEmpty()) {
         throw CliException.usage(
@@ -165,11 +177,20 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
     List<HostFacts> facts = hosts.all().stream().map(RemoteHost::facts).toList();
     Optional<ClusterView> existing = facts.getFirst().daemon().map(DaemonInfo::settings);
     if (existing.isEmpty()) {
-      int port =
-          Cluster.Spec.DEFAULT_DATA_PATH_PORT
-              + (facts.stream().anyMatch(HostFacts::runsSwarm) ? 1 : 0);
-      return new JoinPreflight(
-          facts, "", List.of(), Objects.requireNonNullElse(dataPathPort, port), options.network);
+      boolean swarm = facts.stream().anyMatch(HostFacts::runsSwarm);
+      int dataPath =
+          Objects.requireNonNullElse(
+              dataPathPort, Cluster.Spec.DEFAULT_DATA_PATH_PORT + (swarm ? 1 : 0));
+      int encryption =
+          Objects.requireNonNullElse(
+              encryptionPort,
+              Cluster.Spec.DEFAULT_ENCRYPTION_PORT + (swarm ? HostFacts.SWARM_PORT_OFFSET : 0));
+      if (dataPath == encryption) {
+        throw CliException.usage(
+            "--data-path-port and --encryption-port are both %d; choose different ports"
+                .formatted(dataPath));
+      }
+      return new JoinPreflight(facts, "", List.of(), dataPath, encryption, options.network);
     }
     ClusterView cluster = existing.get();
     if (encryptNetworks && !cluster.encryptNetworks()) {
@@ -180,25 +201,31 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
               "the cluster already exists without encryption; run 'skep swarm update --encrypt-networks'");
     }
     if (dataPathPort != null && dataPathPort != cluster.dataPathPort()
+        || encryptionPort != null && encryptionPort != cluster.encryptionPort()
         || !pools.isEmpty() && !pools.equals(cluster.addressPools())) {
       hosts
           .problems()
           .add(
               facts.getFirst().login(),
-              "the cluster already exists with the data path port %d and the address pools %s, which cannot be changed"
-                  .formatted(cluster.dataPathPort(), cluster.addressPools()));
+              "the cluster already exists with the data path port %d, the encryption port %d, and the address pools %s, which cannot be changed"
+                  .formatted(
+                      cluster.dataPathPort(), cluster.encryptionPort(), cluster.addressPools()));
     }
     return new JoinPreflight(
         facts,
         cluster.id(),
         nodes(hosts.all().getFirst()),
         cluster.dataPathPort(),
+        cluster.encryptionPort(),
         options.network);
   }
 
   private List<String> initOptions(JoinPreflight preflight) {
     List<String> arguments =
-        new ArrayList<>(List.of("--data-path-port=" + preflight.dataPathPort()));
+        new ArrayList<>(
+            List.of(
+                "--data-path-port=" + preflight.dataPathPort(),
+                "--encryption-port=" + preflight.encryptionPort()));
     pools.forEach(pool -> arguments.add("--default-addr-pool=" + pool));
     // The first daemon avoids the subnets of Docker Swarm only if Swarm runs on its own host.
     if (pools.isEmpty()

@@ -18,6 +18,11 @@ import java.util.stream.Collectors;
  * @param values the values of each key, in the order of the output
  */
 record HostFacts(String login, Duration clockOffset, Map<String, List<String>> values) {
+  /** The offset by which the daemon moves a port that Docker Swarm uses. */
+  static final int SWARM_PORT_OFFSET = 10;
+
+  private static final List<Integer> SWARM_TCP_PORTS = List.of(2377, 7946);
+
   /** An IPv4 address of a network interface. */
   record InterfaceAddress(String device, String ip) {}
 
@@ -99,17 +104,21 @@ record HostFacts(String login, Duration clockOffset, Map<String, List<String>> v
     return all("bound").contains(port);
   }
 
-  /** Detects Docker Swarm by its gossip port, as the daemon does. */
+  /**
+   * Detects Docker Swarm by its gossip port, as the daemon does. Returns false for a skep node,
+   * which may use that port for Raft.
+   */
   boolean runsSwarm() {
-    return isBound("7946/tcp");
+    return !isMember() && isBound("7946/tcp");
   }
 
-  /** Returns the TCP ports that a manager would use for its API and for Raft, in that order. */
+  /** Returns the TCP ports that a new manager would use for its API and for Raft, in that order. */
   List<Integer> managerPorts() {
-    List<Integer> configured = all("manager-port").stream().map(Integer::valueOf).toList();
-    return runsSwarm() && configured.contains(2377)
-        ? configured.stream().map(port -> port + 10).toList()
-        : configured;
+    return all("manager-port").stream()
+        .map(Integer::valueOf)
+        .map(
+            port -> runsSwarm() && SWARM_TCP_PORTS.contains(port) ? port + SWARM_PORT_OFFSET : port)
+        .toList();
   }
 
   /** Returns the host's own address in the SSH connection, which is private behind NAT. */

@@ -105,6 +105,9 @@ record HostProvisioner(
     for (NodeView node : preflight.nodes()) {
       if (node.manager() != null && node.manager().reachability().equals("reachable")) {
         endpoints.add(node.manager().address());
+        if (isManager.test(from)) {
+          endpoints.add(node.manager().raftAddress());
+        }
       }
     }
     for (RemoteHost manager :

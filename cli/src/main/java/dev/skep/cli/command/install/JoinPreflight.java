@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  * @param clusterId the ID of the cluster, or empty if it does not exist yet
  * @param nodes the existing nodes
  * @param dataPathPort the cluster's UDP port for container traffic
+ * @param encryptionPort the cluster's UDP port for the traffic of encrypted networks
  * @param network the interface, CIDR block or IP address to advertise, or empty for the default
  */
 record JoinPreflight(
@@ -29,6 +30,7 @@ record JoinPreflight(
     String clusterId,
     List<NodeView> nodes,
     int dataPathPort,
+    int encryptionPort,
     String network) {
   /** Well above the error of the measurement, which is one second plus the network delay. */
   private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(10);
@@ -125,14 +127,16 @@ record JoinPreflight(
   }
 
   private List<String> portProblems(HostFacts host, boolean manager) {
-    if (host.runsSwarm() && dataPathPort == Cluster.Spec.DEFAULT_DATA_PATH_PORT) {
+    boolean sharesDataPathPort = dataPathPort == Cluster.Spec.DEFAULT_DATA_PATH_PORT;
+    if (host.runsSwarm()
+        && (sharesDataPathPort || encryptionPort == Cluster.Spec.DEFAULT_ENCRYPTION_PORT)) {
       return List.of(
           "Docker Swarm on this host needs port %d/udp, which this cluster also uses; remove the host from the Swarm first"
-              .formatted(dataPathPort));
+              .formatted(sharesDataPathPort ? dataPathPort : encryptionPort));
     }
     Stream<String> tcp =
         manager ? host.managerPorts().stream().map(port -> port + "/tcp") : Stream.empty();
-    return Stream.concat(tcp, Stream.of(dataPathPort + "/udp"))
+    return Stream.concat(tcp, Stream.of(dataPathPort + "/udp", encryptionPort + "/udp"))
         .filter(host::isBound)
         .map("port %s is in use; find the program with 'sudo ss -tulpn' and stop it"::formatted)
         .toList();

@@ -44,6 +44,7 @@ public final class NodeAddCommand extends ClientCommand {
               cluster.id(),
               inventory.nodes(),
               cluster.dataPathPort(),
+              cluster.encryptionPort(),
               options.network);
       if (requestedRole != null) {
         for (HostFacts host : preflight.hosts()) {

@@ -24,7 +24,7 @@ final class InstallFixtures {
             ssh-address=10.1.0.%1$d
             address=eth0 10.1.0.%1$d
             manager-port=2377
-            manager-port=2378
+            manager-port=7946
             """
                 .formatted(number));
   }

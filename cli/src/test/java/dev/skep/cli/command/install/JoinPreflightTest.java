@@ -19,11 +19,11 @@ class JoinPreflightTest {
   private static final List<NodeView> NODES = List.of(node("old", "leader", "0.1.0"));
 
   private static JoinPreflight preflight(String network, HostFacts... hosts) {
-    return new JoinPreflight(List.of(hosts), "", List.of(), 4789, network);
+    return new JoinPreflight(List.of(hosts), "", List.of(), 4789, 7946, network);
   }
 
   private static JoinPreflight existing(HostFacts host) {
-    return new JoinPreflight(List.of(host), "cluster", NODES, 4789, "");
+    return new JoinPreflight(List.of(host), "cluster", NODES, 4789, 7946, "");
   }
 
   private static HostFacts ahead(int number, long seconds) {
@@ -33,9 +33,16 @@ class JoinPreflightTest {
   @Test
   void reportsAllProblemsOfHost() {
     HostFacts host =
-        host(1, "problem=no VXLAN", "hostname=HOST-2", "bound=2378/tcp", "bound=4789/udp");
+        host(
+            1,
+            "problem=no VXLAN",
+            "hostname=HOST-2",
+            "bound=2377/tcp",
+            "bound=4789/udp",
+            "bound=7946/udp");
     assertThat(String.join("\n", preflight("", host, host(2)).problems(host, true)))
-        .contains("no VXLAN", "ann@host-2 also has the hostname", "2378/tcp", "4789/udp");
+        .contains(
+            "no VXLAN", "ann@host-2 also has the hostname", "2377/tcp", "4789/udp", "7946/udp");
   }
 
   @Test
@@ -77,14 +84,24 @@ class JoinPreflightTest {
   }
 
   @Test
-  void swarmHostNeedsAnotherDataPathPort() {
-    HostFacts host = host(1, "bound=7946/tcp", "bound=2377/tcp");
+  void swarmHostNeedsOtherPorts() {
+    HostFacts host = host(1, "bound=7946/tcp", "bound=7946/udp", "bound=2377/tcp");
     assertThat(existing(host).problems(host, true))
         .singleElement()
         .asString()
         .contains("Docker Swarm");
-    assertThat(new JoinPreflight(List.of(host), "", List.of(), 4790, "").problems(host, true))
+    assertThat(new JoinPreflight(List.of(host), "", List.of(), 4790, 7946, "").problems(host, true))
+        .singleElement()
+        .asString()
+        .contains("Docker Swarm on this host needs port 7946/udp");
+    assertThat(new JoinPreflight(List.of(host), "", List.of(), 4790, 7956, "").problems(host, true))
         .isEmpty();
+    assertThat(host.managerPorts()).containsExactly(2387, 7956);
+  }
+
+  @Test
+  void raftPortOfAManagerIsNotMistakenForSwarm() {
+    assertThat(host(1, "member=true", "bound=7946/tcp").runsSwarm()).isFalse();
   }
 
   @Test

@@ -96,7 +96,12 @@ final class NetworkFeed {
     syncedRevision = last ? current.revision() : syncedRevision;
     SessionMessage part =
         new Networks(
-            ++sequenceNumber, last ? current.revision() : 0, current.port(), edits, reused);
+            ++sequenceNumber,
+            last ? current.revision() : 0,
+            current.port(),
+            current.encryptionPort(),
+            edits,
+            reused);
     channel.send(part);
   }
 }

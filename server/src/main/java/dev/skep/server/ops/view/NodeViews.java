@@ -96,7 +96,8 @@ public final class NodeViews {
             .map(ManagerAlarm::message)
             .findFirst()
             .orElse("");
-    return new NodeView.ManagerStatus(isLeader, reachability, manager.apiAddress(), alarm);
+    return new NodeView.ManagerStatus(
+        isLeader, reachability, manager.apiAddress(), manager.raftAddress(), alarm);
   }
 
   /**

@@ -229,6 +229,7 @@ public final class ObjectViews {
         spec.addressPools(),
         spec.subnetSize(),
         spec.dataPathPort(),
+        spec.encryptionPort(),
         spec.encryptNetworks(),
         spec.autoRebalance(),
         cluster.unlockKey() != null,

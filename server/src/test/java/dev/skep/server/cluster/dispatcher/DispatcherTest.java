@@ -387,7 +387,7 @@ class DispatcherTest {
           for (Networks message : channel.sent(Networks.class)) {
             lines = NetworkEdit.apply(lines, message.edits());
           }
-          List<Overlay> overlays = NetworkStateLine.parse(0, 0, lines).overlays();
+          List<Overlay> overlays = NetworkStateLine.parse(0, 0, 0, lines).overlays();
           List<String> found = overlays.stream().map(DispatcherTest::describe).toList();
           return found.equals(List.of(expected)) ? Optional.of(overlays) : Optional.empty();
         });

@@ -41,7 +41,7 @@ class NetworkDiagnosisTest {
   private static Tunnel tunnel(boolean encrypted, int mtu, String... peers) {
     List<Failure> failures =
         Stream.of(peers).map(peer -> new Failure(Samples.id(peer).toString(), mtu)).toList();
-    return new Tunnel(encrypted, encrypted ? 4790 : 4789, 3, failures);
+    return new Tunnel(encrypted, encrypted ? 7946 : 4789, 3, failures);
   }
 
   private void fails(String node, int mtu, String... peers) {
@@ -95,7 +95,7 @@ class NetworkDiagnosisTest {
     assertThat(problems())
         .containsExactly(
             "peer-unreachable [a, b, c, d] no WireGuard traffic passes between any two nodes; open"
-                + " UDP port 4790 on all hosts, inbound and outbound");
+                + " UDP port 7946 on all hosts, inbound and outbound");
   }
 
   @Test

@@ -55,20 +55,18 @@ public final class MemberAddresses {
   /**
    * Selects the API and Raft addresses that a new member will bind as a manager.
    *
-   * @param requested the user-specified API listen address; if empty, the daemon's settings are
-   *     used, and the ports are shifted if Docker Swarm uses them
+   * @param requested the user-specified API listen address, or empty for the daemon's setting; a
+   *     port from the daemon's settings is replaced if Docker Swarm uses it
    * @throws IOException if no port is free
    */
   static List<HostPort> selectListenAddresses(
       AdvertiseAddressSelector addresses, String requested, NodeEnvironment environment)
       throws IOException {
-    List<HostPort> configured =
-        List.of(
-            withResolvedPort(addresses.listenAddress(requested, environment.listen())),
-            withResolvedPort(environment.raftListen()));
-    return requested.isBlank()
-        ? SwarmCoexistence.forLocalHost().avoidConflicts(configured)
-        : configured;
+    SwarmCoexistence swarm = SwarmCoexistence.forLocalHost();
+    HostPort api = withResolvedPort(addresses.listenAddress(requested, environment.listen()));
+    return List.of(
+        requested.isBlank() ? swarm.avoidConflicts(api) : api,
+        swarm.avoidConflicts(withResolvedPort(environment.raftListen())));
   }
 
   /**

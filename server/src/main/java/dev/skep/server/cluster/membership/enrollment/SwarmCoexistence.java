@@ -23,16 +23,17 @@ import org.slf4j.LoggerFactory;
  * @param isUdpPortInUse tests whether another process on this host is using a UDP port
  */
 record SwarmCoexistence(IntPredicate isTcpPortInUse, IntPredicate isUdpPortInUse) {
-  /** Docker Swarm's gossip port, which is not configurable. */
+  /**
+   * Docker Swarm's gossip port, which is not configurable. It is also the default Raft port, so it
+   * identifies Swarm only while this node is not a manager.
+   */
   private static final int SWARM_GOSSIP_PORT = 7_946;
 
-  /**
-   * Offset between candidate ports. All of skep's ports are shifted by the same amount, so they
-   * keep their relative positions.
-   */
+  /** Offset between the candidates for a port that Swarm uses. */
   private static final int PORT_STEP = 10;
 
   private static final int MAX_ATTEMPTS = 100;
+  private static final int MAX_PORT = 65_535;
 
   /**
    * Docker Swarm's manager port. It is free on Swarm workers but is needed when they are promoted.
@@ -70,37 +71,32 @@ record SwarmCoexistence(IntPredicate isTcpPortInUse, IntPredicate isUdpPortInUse
   }
 
   /**
-   * Returns the listen addresses for a new member. If Docker Swarm is running on this host, all
-   * ports are shifted by the smallest offset at which they are all free. Otherwise, the addresses
-   * are returned unchanged.
+   * Returns a listen address for a new member. If Docker Swarm is running on this host, the port is
+   * replaced by the first free candidate. Otherwise, the address is returned unchanged.
    */
-  List<HostPort> avoidConflicts(List<HostPort> defaults) {
+  HostPort avoidConflicts(HostPort configured) {
     if (!isTcpPortInUse.test(SWARM_GOSSIP_PORT)) {
-      return defaults;
+      return configured;
     }
-    List<HostPort> free =
-        IntStream.range(0, MAX_ATTEMPTS)
-            .mapToObj(choice -> shiftPorts(defaults, choice * PORT_STEP))
-            .filter(choice ->
-                choice.stream()
-                    .noneMatch(address ->
-                        address.port() == SWARM_MANAGER_PORT
-                            || isTcpPortInUse.test(address.port())))
-            .findFirst()
-            .orElse(defaults);
-    if (!free.equals(defaults)) {
+    int port =
+        firstFree(
+            configured.port(), PORT_STEP, isTcpPortInUse.or(tcp -> tcp == SWARM_MANAGER_PORT));
+    if (port != configured.port()) {
       LOG.info(
-          "Docker Swarm is also running on this host, so skep is listening on {} instead of {}",
-          free,
-          defaults);
+          "Docker Swarm is also running on this host, so skep uses TCP port {} instead of {}",
+          port,
+          configured.port());
     }
-    return free;
+    return new HostPort(configured.host(), port);
   }
 
-  private static List<HostPort> shiftPorts(List<HostPort> defaults, int offset) {
-    return defaults.stream()
-        .map(address -> new HostPort(address.host(), address.port() + offset))
-        .toList();
+  /** Returns the first candidate that is not in use, or {@code first} if there is none. */
+  private static int firstFree(int first, int step, IntPredicate isInUse) {
+    return IntStream.iterate(first, port -> port <= MAX_PORT, port -> port + step)
+        .limit(MAX_ATTEMPTS)
+        .filter(isInUse.negate())
+        .findFirst()
+        .orElse(first);
   }
 
   /**
@@ -115,18 +111,22 @@ record SwarmCoexistence(IntPredicate isTcpPortInUse, IntPredicate isUdpPortInUse
       return spec;
     }
     Cluster.Spec defaults = Cluster.Spec.defaults();
-    int port = spec.dataPathPort();
-    if (port == defaults.dataPathPort()) {
-      // Skip the default port even if it is free, because Swarm binds it only when the first task
-      // attaches to a network.
-      port =
-          IntStream.range(port + 1, port + MAX_ATTEMPTS)
-              .filter(isUdpPortInUse.negate())
-              .filter(candidate -> !isUdpPortInUse.test(Cluster.Spec.encryptionPort(candidate)))
-              .findFirst()
-              .orElse(port);
-    }
-    return spec.withDataPathPort(port)
+    // Skip the default data path port even if it is free, because Swarm binds it only when the
+    // first task attaches to a network.
+    int dataPathPort =
+        spec.dataPathPort() == defaults.dataPathPort()
+            ? firstFree(
+                spec.dataPathPort() + 1, 1, isUdpPortInUse.or(udp -> udp == spec.encryptionPort()))
+            : spec.dataPathPort();
+    int encryptionPort =
+        spec.encryptionPort() == defaults.encryptionPort()
+            ? firstFree(
+                spec.encryptionPort() + PORT_STEP,
+                PORT_STEP,
+                isUdpPortInUse.or(udp -> udp == dataPathPort))
+            : spec.encryptionPort();
+    return spec.withDataPathPort(dataPathPort)
+        .withEncryptionPort(encryptionPort)
         .withAddressPools(
             spec.addressPools().equals(defaults.addressPools())
                 ? List.of(pool(hosts))
