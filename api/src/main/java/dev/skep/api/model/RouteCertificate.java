@@ -91,10 +91,21 @@ public record RouteCertificate(
     /** The reason of a failure whose {@link #retryAt} was set by the ACME server. */
     public static final String RATE_LIMITED = "RateLimited";
 
+    /** The reason of a self-check to which no address of the host responded. */
+    public static final String HOST_UNREACHABLE = "HostUnreachable";
+
+    /** The reason of a self-check that did not receive the proxy's response. */
+    public static final String WRONG_SERVER = "WrongServer";
+
     /** Creates a failure of a host that the ACME server has not rejected. */
     public Failure(
         String source, String reason, String message, int attempts, @Nullable Instant retryAt) {
       this(source, reason, message, attempts, 0, retryAt);
+    }
+
+    /** Returns whether the cause may be a proxy that had not loaded a new route yet. */
+    public boolean mayBePremature() {
+      return attempts == 1 && (reason.equals(HOST_UNREACHABLE) || reason.equals(WRONG_SERVER));
     }
   }
 }

@@ -49,9 +49,9 @@ public record CertificateProblem(Reason reason, String message, @Nullable Instan
     /** The host has no DNS record. */
     DNS_NOT_FOUND("DnsNotFound"),
     /** No address of the host responded to the self-check. */
-    HOST_UNREACHABLE("HostUnreachable"),
+    HOST_UNREACHABLE(Failure.HOST_UNREACHABLE),
     /** A server other than the proxy responded to the self-check. */
-    WRONG_SERVER("WrongServer"),
+    WRONG_SERVER(Failure.WRONG_SERVER),
     /** The ACME server is unreachable, or failed to process a request. */
     ACME_UNAVAILABLE("AcmeUnavailable"),
     /** The ACME server reported a rate limit. */

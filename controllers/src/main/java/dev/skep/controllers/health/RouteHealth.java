@@ -95,6 +95,9 @@ public final class RouteHealth {
           failure.map(RouteHealth::describe).orElse(own ? replace : "waiting for a new one");
       String message = "the certificate expired at " + format(issued.notAfter()) + "; " + fix;
       return Optional.of(failed("CertificateExpired", message, issued.notAfter()));
+    } else if (issued == null && failure.filter(Failure::mayBePremature).isPresent()) {
+      String message = "waiting for a certificate: " + describe(failure.orElseThrow());
+      return Optional.of(pending("CertificatePending", message, since));
     } else if (failure.isPresent()) {
       String cause = describe(failure.get());
       return Optional.of(

@@ -74,7 +74,7 @@ class CliRouteTest {
   private void failCertificate() {
     RouteCertificate.Failure failure =
         new RouteCertificate.Failure(
-            source(), "HostUnreachable", "no DNS record", 1, Instant.now().plusSeconds(3_600));
+            source(), "HostUnreachable", "no DNS record", 2, Instant.now().plusSeconds(3_600));
     cli.manager().commit(new Mutation.Put(certificate().withFailure(failure)));
   }
 
@@ -107,6 +107,21 @@ class CliRouteTest {
 
     assertThat(apply.join())
         .endsWith("Routes:\n  https://shop.example.com\n  https://shop.example.com/api\n");
+  }
+
+  @Test
+  void routeThatIsStillPendingFailsAWaitingApply() {
+    String[] apply = "apply -f shop.yml -s shop --wait --timeout 1s -o json".split(" ");
+
+    // On a busy machine, the first attempts time out before the service has converged.
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(() -> {
+          CliResult result = cli.skep(apply);
+          assertThat(result.code()).isEqualTo(3);
+          assertThat(result.out())
+              .contains("\"outcome\": \"timed-out\"", "is not ready: waiting for a certificate");
+        });
   }
 
   @Test

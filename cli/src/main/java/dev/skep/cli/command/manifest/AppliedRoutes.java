@@ -12,11 +12,12 @@ import dev.skep.cli.progress.WaitStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /** Fetches the routes of the stacks that a command has applied. */
 public final class AppliedRoutes {
-  /** Maximum time to wait for the routes after the services have converged. */
-  private static final Duration PENDING_TIMEOUT = Duration.ofSeconds(20);
+  /** Maximum time for an application to open its port after its service has converged. */
+  private static final Duration PORT_TIMEOUT = Duration.ofSeconds(20);
 
   private AppliedRoutes() {}
 
@@ -34,21 +35,27 @@ public final class AppliedRoutes {
     }
   }
 
-  /**
-   * Returns the routes after a short wait for those that may still become ready. See {@link
-   * Waiter#await} for failures.
-   */
+  /** Returns the routes when none is pending. See {@link Waiter#await} for failures. */
   public static List<RouteView> await(
       ClientCommand command, Waiter waiter, ManifestUpload upload, ChangeReport changes) {
-    Instant deadline = command.now().plus(PENDING_TIMEOUT);
+    Instant deadline = command.now().plus(PORT_TIMEOUT);
     return waiter.await(
         Waiter.continuation("The change was committed and", "skep route ls"),
         now -> {
           List<RouteView> routes = list(command.clusterClient(), upload, changes);
-          boolean mayWait = now.isBefore(deadline) && !waiter.isExpired(now);
-          return mayWait && routes.stream().anyMatch(AppliedRoutes::isStarting)
-              ? WaitStatus.pending("a route is not ready")
-              : WaitStatus.done(routes);
+          // An application without a health check can be running before it opens its port.
+          boolean mayOpenPort = now.isBefore(deadline) && !waiter.isExpired(now);
+          Optional<RouteView> starting =
+              routes.stream()
+                  .filter(route ->
+                      route.state().equals(RouteView.PENDING)
+                          || (mayOpenPort && route.reason().equals(RouteView.PORT_CLOSED)))
+                  .findFirst();
+          return starting.isEmpty()
+              ? WaitStatus.done(routes)
+              : WaitStatus.pending(
+                  "route %s is not ready: %s"
+                      .formatted(starting.get().name(), starting.get().message()));
         });
   }
 
@@ -65,11 +72,6 @@ public final class AppliedRoutes {
     return daemon.list(path, RouteView.class).stream()
         .filter(route -> stacks.contains(route.stack()))
         .toList();
-  }
-
-  /** An application without a health check can be running before it opens its port. */
-  private static boolean isStarting(RouteView route) {
-    return route.state().equals(RouteView.PENDING) || route.reason().equals(RouteView.PORT_CLOSED);
   }
 
   /**

@@ -152,7 +152,16 @@ public final class ApplyCommand extends ClientCommand {
       }
       throw e;
     }
-    List<RouteView> routes = routes(upload, changes, true);
+    List<RouteView> routes;
+    try {
+      routes = routes(upload, changes, true);
+    } catch (CliException e) {
+      if (e.code() == ExitCode.NOT_CONVERGED) {
+        Tree pending = withRoutes(report, routes(upload, changes, false));
+        printOutcome(pending, "timed-out", String.valueOf(e.getMessage()));
+      }
+      throw e;
+    }
     try {
       AppliedRoutes.requireNoneFailed(routes);
     } catch (CliException e) {

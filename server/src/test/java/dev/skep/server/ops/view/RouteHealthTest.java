@@ -146,7 +146,7 @@ class RouteHealthTest {
   }
 
   private Failure failure() {
-    return new Failure(source(), "HostUnreachable", "no DNS record", 1, START.plusSeconds(60));
+    return new Failure(source(), "HostUnreachable", "no DNS record", 2, START.plusSeconds(60));
   }
 
   private void store(@Nullable Issued issued, @Nullable Failure failure) {
@@ -268,6 +268,16 @@ class RouteHealthTest {
     Node node = store.state().node(id("node-2")).orElseThrow();
     assertThat(new ClusterHealth(store.state(), now).of(node, List.of()).reason())
         .isEqualTo("ProxyFailed");
+  }
+
+  @Test
+  void firstFailedSelfCheckLeavesTheRoutePending() {
+    serve(HTTPS);
+    store(null, failure().withAttempts(1));
+    assertRoute("pending", "CertificatePending", "no DNS record");
+
+    store(null, failure().withAttempts(1).withReason("DnsNotFound"));
+    assertRoute("failed", "CertificateFailed", "no DNS record");
   }
 
   @Test
