@@ -1095,7 +1095,7 @@ paths:
       tags: [nodes]
       operationId: announceNodeRestart
       summary: Announce a restart of a node's daemon
-      description: For three minutes, the node keeps its tasks without heartbeats, unless its host stops replying to pings.
+      description: For five minutes, the node keeps its tasks without heartbeats, unless its host stops replying to pings.
       parameters:
         - $ref: "#/components/parameters/NodeRef"
       responses:

@@ -71,10 +71,11 @@ public final class Agent implements AutoCloseable {
   private final ImageFetcher fetcher;
   private final TaskReconcilers reconcilers;
   private List<ContainerRuntime.Watch> watches = List.of();
+  private volatile boolean shuttingDown;
 
   /** The state that the previous agent process saved in the assignment cache. */
   private volatile CachedState cachedState =
-      new CachedState("", List.of(), Map.of(), NetworkReconciler.EMPTY, Map.of());
+      new CachedState("", false, List.of(), Map.of(), NetworkReconciler.EMPTY, Map.of());
 
   /**
    * Tunable settings of an agent.
@@ -196,7 +197,7 @@ public final class Agent implements AutoCloseable {
     if (cached.isPresent()) {
       cachedState = cached.get();
       // Queued DNS queries are answered immediately, and depend on the tasks' DNS settings.
-      reconcilers.loadCached(cachedState);
+      reconcilers.loadCached(cachedState, cachedState.shuttingDown() && hasRebooted());
       networks.preload(cachedState.networks());
       scheduler.schedule(settings.restoreDelay(), this::continueOffline);
     }
@@ -238,7 +239,7 @@ public final class Agent implements AutoCloseable {
    * assignments stay in effect until a manager responds.
    */
   private void continueOffline() {
-    boolean rebooted = !runtime.epoch().equals(cachedState.epoch());
+    boolean rebooted = hasRebooted();
     if (!reconcilers.continueOffline(rebooted)) {
       return;
     }
@@ -250,6 +251,19 @@ public final class Agent implements AutoCloseable {
     networks.restore(cachedState.networks());
     updateProxyTasks();
     reconcilers.wakeAll();
+  }
+
+  private boolean hasRebooted() {
+    return !runtime.epoch().equals(cachedState.epoch());
+  }
+
+  /**
+   * Records in the cache that the host is shutting down. After the next boot, the tasks that were
+   * still running are reported as shut down, regardless of their exit codes.
+   */
+  public void onHostShutdown() {
+    shuttingDown = true;
+    scheduleCacheSave();
   }
 
   /** Synchronized so that an older list of tasks never replaces a newer one. */
@@ -273,6 +287,7 @@ public final class Agent implements AutoCloseable {
     NodeNetworks desired = networks.desiredState();
     return new CachedState(
         runtime.epoch(),
+        shuttingDown,
         reconcilers.assigned(),
         reconcilers.statuses(),
         desired.revision() == 0 ? cachedState.networks() : desired,

@@ -49,6 +49,9 @@ final class TaskReconcilers {
 
   private long lastNumber;
 
+  /** Whether the cached tasks were stopped by an orderly shutdown of the host. */
+  private boolean stoppedByShutdown;
+
   /** The source of the current assignments. */
   private enum AssignmentSource {
     UNKNOWN,
@@ -92,6 +95,9 @@ final class TaskReconcilers {
           assignmentSource == AssignmentSource.MANAGER && message.number() == lastNumber + 1;
       if (!message.complete() && !inSequence) {
         return false;
+      }
+      if (assignmentSource == AssignmentSource.UNKNOWN && stoppedByShutdown) {
+        reconcilers.values().forEach(reconciler -> reconciler.record().markStoppedByShutdown());
       }
       lastNumber = message.number();
       payloads.add(message.payloads());
@@ -191,8 +197,13 @@ final class TaskReconcilers {
     }
   }
 
-  /** Loads the cached assignments without acting on them. */
-  synchronized void loadCached(CachedState cached) {
+  /**
+   * Loads the cached assignments without acting on them.
+   *
+   * @param afterShutdown whether the host has shut down in an orderly way since they were saved
+   */
+  synchronized void loadCached(CachedState cached, boolean afterShutdown) {
+    stoppedByShutdown = afterShutdown;
     for (AssignedTask task : cached.tasks()) {
       TaskReconciler reconciler = reconciler(ContainerHandle.of(task));
       reconciler.assign(task);

@@ -135,6 +135,21 @@ final class TaskRecord {
   }
 
   /**
+   * Ends a task that was meant to run when its host shut down. The container's exit code is only
+   * its response to the stop signal, so it indicates neither a failure nor a completion.
+   */
+  synchronized void markStoppedByShutdown() {
+    if (shouldRun()) {
+      Task.@Nullable ContainerStatus container = lastStatus.container();
+      lastStatus =
+          Task.Status.of(TaskState.SHUTDOWN, "host shut down")
+              .withContainer(
+                  container == null ? null : new Task.ContainerStatus(container.id(), 0, 0, null))
+              .withCause(Task.StatusCause.HOST_SHUTDOWN);
+    }
+  }
+
+  /**
    * Prevents the container from starting until the next assignment. The cache is written with a
    * delay, so a task that it lists as pending may already have been shut down and replaced.
    */

@@ -407,7 +407,12 @@ class AgentTest {
     // The agent crashed after it cached the assignment, and before it cached any later change.
     cache.save(() ->
         new AssignmentCache.CachedState(
-            node.runtime.epoch(), List.of(ONE), Map.of(), NetworkReconciler.EMPTY, Map.of()));
+            node.runtime.epoch(),
+            false,
+            List.of(ONE),
+            Map.of(),
+            NetworkReconciler.EMPTY,
+            Map.of()));
     node.replaceAgent(cache);
 
     node.advance(RESTORE_DELAY);
@@ -480,6 +485,41 @@ class AgentTest {
   }
 
   @Test
+  void reportsTasksThatStoppedWithTheHostAsShutDown() {
+    AssignmentCache cache = cache();
+    SimulatedNode before = new SimulatedNode(task -> Behavior.DEFAULT, cache);
+    before.agent.assign(fullAssignment(ONE, TWO));
+    before.runtime.exit(TWO.id(), 0);
+    before.agent.onHostShutdown();
+    before.agent.close();
+
+    SimulatedNode after = new SimulatedNode(task -> Behavior.DEFAULT, cache);
+    after.agent.assign(fullAssignment(ONE, TWO));
+
+    assertThat(after.state(ONE)).isEqualTo("shutdown");
+    assertThat(after.agent.statuses())
+        .extractingByKey(ONE.id())
+        .extracting(Task.Status::cause)
+        .isEqualTo(Task.StatusCause.HOST_SHUTDOWN);
+    assertThat(after.state(TWO)).isEqualTo("complete");
+  }
+
+  @Test
+  void keepsTasksThatRestartedWithoutManagersAfterShutdown() {
+    AssignmentCache cache = cache();
+    SimulatedNode before = new SimulatedNode(task -> Behavior.DEFAULT, cache);
+    before.agent.assign(fullAssignment(ONE));
+    before.agent.onHostShutdown();
+    before.agent.close();
+
+    SimulatedNode after = new SimulatedNode(task -> Behavior.DEFAULT, cache);
+    after.advance(RESTORE_DELAY);
+    after.agent.assign(fullAssignment(ONE));
+
+    assertThat(after.state(ONE)).isEqualTo("running");
+  }
+
+  @Test
   void cacheDoesNotContainSecretData() throws Exception {
     SimulatedNode node = new SimulatedNode(task -> Behavior.DEFAULT, cache());
     AssignedTask task =
@@ -496,7 +536,7 @@ class AgentTest {
 
   @Test
   void ignoresCorruptCache() throws Exception {
-    Files.write(directory.resolve("assignments"), new byte[] {1, 0, 2, 'a', 'b', 0, 0});
+    Files.write(directory.resolve("assignments"), new byte[] {2, 0, 2, 'a', 'b', 0, 0});
     SimulatedNode node = new SimulatedNode(task -> Behavior.DEFAULT, cache());
 
     node.advance(RESTORE_DELAY);

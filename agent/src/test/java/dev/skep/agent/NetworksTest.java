@@ -166,11 +166,12 @@ class NetworksTest {
     Path file = directory.resolve("assignments");
     AssignmentCache cache = AssignmentCache.inFile(file);
     cache.save(() ->
-        new CachedState("boot", List.of(Tasks.task(1)), Map.of(), NetworkReconciler.EMPTY, IMAGES));
+        new CachedState(
+            "boot", false, List.of(Tasks.task(1)), Map.of(), NetworkReconciler.EMPTY, IMAGES));
     assertThat(cache.load().map(CachedState::images)).contains(IMAGES);
     byte[] currentFormat = Files.readAllBytes(file);
     ByteBuffer parts = ByteBuffer.wrap(currentFormat);
-    parts.position(1 + Short.BYTES + "boot".length());
+    parts.position(1 + Short.BYTES + "boot".length() + 1);
     for (int part = 0; part < 2; part++) {
       int length = parts.getInt();
       parts.position(parts.position() + length);
@@ -185,7 +186,12 @@ class NetworksTest {
     assertThat(cache.load())
         .contains(
             new CachedState(
-                "boot", List.of(Tasks.task(1)), Map.of(), NetworkReconciler.EMPTY, Map.of()));
+                "boot",
+                false,
+                List.of(Tasks.task(1)),
+                Map.of(),
+                NetworkReconciler.EMPTY,
+                Map.of()));
   }
 
   @Test

@@ -104,6 +104,8 @@ public record Observations(
    * @param engineOutage the current outage of the node's container engine, or null if it responds
    * @param clockSkewSeconds how far the host's clock is ahead of the cluster's time, negative if it
    *     is behind, or 0 if the two agree
+   * @param departure why the daemon of the current or most recent session exits, or null if it has
+   *     not announced an exit
    */
   @Withers
   public record NodeObservation(
@@ -113,7 +115,8 @@ public record Observations(
       Node.Description description,
       long networkRevision,
       @Nullable EngineOutage engineOutage,
-      long clockSkewSeconds)
+      long clockSkewSeconds,
+      Node.Departure.@Nullable Kind departure)
       implements ObservationsNodeObservationBuilder.With {
     /** Creates the observation of a node that reports no problems. */
     public NodeObservation(
@@ -122,7 +125,7 @@ public record Observations(
         String address,
         Node.Description description,
         long networkRevision) {
-      this(leaseExpiry, connected, address, description, networkRevision, null, 0);
+      this(leaseExpiry, connected, address, description, networkRevision, null, 0, null);
     }
 
     /**

@@ -24,7 +24,8 @@
  * <ul>
  *   <li>A task is <em>dead</em> if it is the newest desired task in its slot and it has terminated,
  *       or its node is down, drained or removed. A running task of a replicated {@code start-first}
- *       service is evicted from a drained node instead.
+ *       service is evicted from a drained node instead. A node that is shutting down counts as
+ *       drained. A singleton is also dead once a restart of skepd has outlasted its lease.
  *   <li>A task with a pinned volume is not dead while its node is down. It is dead if the volume is
  *       being moved, is held, or is bound to another node.
  *   <li>A node is <em>ineligible</em> if it has a task of a global service or global job that

@@ -107,6 +107,15 @@ public final class ClusterFixture {
     return apply(new Mutation.ReportNode(Samples.id(name), status));
   }
 
+  /** Records that a node has announced a restart of skepd or a shutdown, and is disconnected. */
+  public ClusterFixture node(String name, Node.Departure.Kind kind) {
+    Node.Status status =
+        new Node.Status(Node.State.DISCONNECTED, "", node(name).status().address());
+    return apply(
+        new Mutation.ReportNode(
+            Samples.id(name), status.withDeparture(new Node.Departure(kind, now))));
+  }
+
   /** Sets the availability of a node. */
   public ClusterFixture node(String name, Node.Availability changed) {
     return put(node(name).withAvailability(changed));

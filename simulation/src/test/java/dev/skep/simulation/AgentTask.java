@@ -2,11 +2,10 @@ package dev.skep.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task.Status;
+import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.simulation.SimEngine.Container;
-import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
@@ -16,6 +15,7 @@ import java.util.function.BiConsumer;
  * task, and a later error fails it. The engine's state takes precedence over the reported state.
  */
 final class AgentTask {
+  private final SimHost host;
   private final SimEngine engine;
   private final SimWatchdog watchdog;
   private final SimProcess process;
@@ -31,6 +31,7 @@ final class AgentTask {
   AgentTask(
       AssignedTask assigned, SimHost host, SimProcess process, BiConsumer<Id, Status> report) {
     this.assigned = assigned;
+    this.host = host;
     this.engine = host.engine();
     this.watchdog = host.watchdog();
     this.assignedAt = engine.container(assigned.id()).isPresent() ? 0 : watchdog.clock();
@@ -165,6 +166,9 @@ final class AgentTask {
       engine.remove(assigned.id());
     } else if (!shouldRun()) {
       transitionTo(TaskState.SHUTDOWN, "shutdown", "");
+    } else if (host.wasStoppedByShutdown(assigned.id())) {
+      transitionTo(
+          Status.of(TaskState.SHUTDOWN, "host shut down").withCause(StatusCause.HOST_SHUTDOWN));
     } else if (exitCode == 0) {
       transitionTo(TaskState.COMPLETE, "finished", "");
     } else {
@@ -174,11 +178,13 @@ final class AgentTask {
 
   /** Reports a state, unless the task is terminal or has already reached that state. */
   private void transitionTo(TaskState next, String message, String error) {
-    if (!state.isTerminal() && next.isAfter(state)) {
-      state = next;
-      report.accept(
-          assigned.id(),
-          new Status(next, Instant.EPOCH, message, error, null, List.of(), null, null));
+    transitionTo(Status.of(next, message).withError(error));
+  }
+
+  private void transitionTo(Status next) {
+    if (!state.isTerminal() && next.state().isAfter(state)) {
+      state = next.state();
+      report.accept(assigned.id(), next);
     }
   }
 }

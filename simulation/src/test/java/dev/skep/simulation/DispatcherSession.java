@@ -96,7 +96,7 @@ final class DispatcherSession {
     connection.send(new SessionMessage.ReportsAck(report));
   }
 
-  void grant(SessionMessage.LeaseGrant response) {
+  void respond(SessionMessage response) {
     if (!ended) {
       connection.send(response);
     }

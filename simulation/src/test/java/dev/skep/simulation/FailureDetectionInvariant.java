@@ -11,7 +11,8 @@ import java.time.Duration;
  * Checks failure detection. A node may be marked down only if the leader has received no heartbeat
  * from it for a full lease on the simulation's reference clock, with a tolerance for clock jumps
  * that are too short to detect. Conversely, a node that stays unresponsive under a stable leader
- * must be marked down. {@link GracePeriodInvariant} covers engine outages.
+ * must be marked down. {@link GracePeriodInvariant} covers engine outages, and {@link
+ * DepartureInvariant} covers shutdowns.
  */
 final class FailureDetectionInvariant implements Invariant {
   /**
@@ -27,7 +28,8 @@ final class FailureDetectionInvariant implements Invariant {
     long minHeartbeatAge = Cluster.Spec.defaults().lease().minus(undetectableJump).toMillis();
     for (Mutation mutation : transaction.mutations()) {
       if (mutation instanceof Mutation.ReportNode(var node, Node.Status status)
-          && status.state() == Node.State.DOWN) {
+          && status.state() == Node.State.DOWN
+          && !status.hasDeparture(Node.Departure.Kind.SHUTDOWN)) {
         long heartbeatAge =
             manager
                 .dispatcher()

@@ -47,7 +47,13 @@ final class FlapDampingInvariant implements Invariant {
     boolean isDown = after.status().state() == Node.State.DOWN;
     Deque<Instant> times = outages.computeIfAbsent(after.id(), id -> new ArrayDeque<>());
     @Nullable Instant heldUntil = before.status().heldUntil();
-    if (isDown && !wasDown) {
+    if (before.isShuttingDown() || after.isShuttingDown()) {
+      // A shutdown is not an outage, and DepartureInvariant checks the node's return. It also
+      // replaces the record of an outage that it ends.
+      if (wasDown && !before.isShuttingDown()) {
+        times.pollLast();
+      }
+    } else if (isDown && !wasDown) {
       times.add(now);
     } else if (wasDown && !isDown) {
       times.removeIf(time -> time.isBefore(now.minus(WINDOW)));

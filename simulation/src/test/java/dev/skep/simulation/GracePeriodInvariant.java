@@ -14,6 +14,7 @@ import dev.skep.controllers.runtime.DriverSettings;
 final class GracePeriodInvariant implements Invariant {
   private static final long REACHABLE_HOST_GRACE = 15_000;
   private static final long ENGINE_GRACE = 10_000;
+  private static final long PLANNED_RESTART_GRACE = 300_000;
 
   /** The longest time that an unreachable host gets, which applies after its session has closed. */
   private static final long RESTART_GRACE = 10_000;
@@ -37,6 +38,7 @@ final class GracePeriodInvariant implements Invariant {
     for (Mutation mutation : transaction.mutations()) {
       if (mutation instanceof Mutation.ReportNode(var node, Node.Status status)
           && status.state() == Node.State.DOWN
+          && !status.hasDeparture(Node.Departure.Kind.SHUTDOWN)
           && manager.store().state().node(node).filter(GracePeriodInvariant::isUp).isPresent()) {
         manager.dispatcher().ifPresent(dispatcher -> checkNotEarly(dispatcher, node, status));
       }
@@ -88,13 +90,15 @@ final class GracePeriodInvariant implements Invariant {
     long silence = dispatcher.heartbeatAge(id);
     long unreachable = Math.min(silence, dispatcher.replyAge(id));
     long outage = dispatcher.engineOutageAge(id).orElse(0L);
+    boolean restarting = node.status().hasDeparture(Node.Departure.Kind.RESTART);
     require(
-        silence <= REACHABLE_HOST_GRACE + DECISION_TIME,
+        silence <= (restarting ? PLANNED_RESTART_GRACE : REACHABLE_HOST_GRACE) + DECISION_TIME,
         "a silent node is marked down",
         id,
         silence);
     require(
-        unreachable <= RESTART_GRACE + DECISION_TIME,
+        // A host that has never replied may only block pings.
+        unreachable <= RESTART_GRACE + DECISION_TIME || (restarting && !dispatcher.isProbed(id)),
         "an unreachable host is marked down quickly",
         id,
         unreachable);
@@ -106,6 +110,7 @@ final class GracePeriodInvariant implements Invariant {
     // The outage of a silent node may have ended.
     require(
         outage <= ENGINE_GRACE + DECISION_TIME
+            || node.isShuttingDown()
             || !dispatcher.hasSentHeartbeatsFor(id, DECISION_TIME),
         "a node without an engine is marked down",
         id,

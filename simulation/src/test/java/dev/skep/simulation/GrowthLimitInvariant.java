@@ -37,7 +37,7 @@ final class GrowthLimitInvariant implements Invariant {
           ClusterState plannedState =
               commit.planned().map(PlannedTransaction::baseState).orElse(commit.before());
           checkHistory(commit.after(), task);
-          if (!followsVolume(plannedState, task)) {
+          if (!isDisplacement(plannedState, task)) {
             checkAttempts(commit.after(), task, lastShutdownVersion(plannedState, task));
           }
         }
@@ -64,11 +64,16 @@ final class GrowthLimitInvariant implements Invariant {
     }
   }
 
-  /** Returns whether a task replaces one whose volume moved, which every restart policy allows. */
-  private static boolean followsVolume(ClusterState state, Task task) {
+  /**
+   * Returns whether a task replaces one whose volume moved or whose host shut down, which needs no
+   * restart attempt.
+   */
+  private static boolean isDisplacement(ClusterState state, Task task) {
     return state
         .tasksInSlot(task.service(), task.slotKey())
-        .anyMatch(other -> other.shouldRun() && PlacedTask.of(other, state).isDisplaced());
+        .filter(Task::shouldRun)
+        .map(other -> PlacedTask.of(other, state))
+        .anyMatch(other -> other.isDisplaced() || other.isStoppedByShutdown());
   }
 
   private static void checkHistory(ClusterState state, Task task) {
@@ -92,7 +97,7 @@ final class GrowthLimitInvariant implements Invariant {
             .tasksInSlot(task.service(), task.slotKey())
             .filter(other -> other.revision().equals(task.revision()))
             .filter(other -> other.desired() != TaskState.REMOVE)
-            // A rebalance or a volume operation does not use up an attempt.
+            // A rebalance, a shutdown or a volume operation does not use up an attempt.
             .filter(other -> other.moveTarget() == null && !other.displacement())
             .filter(other -> other.meta().version() > lastShutdownVersion)
             .count();

@@ -20,6 +20,7 @@ final class ManagerOutageInvariant implements Invariant {
     for (Mutation mutation : transaction.mutations()) {
       if (mutation instanceof Mutation.ReportNode(var node, Node.Status status)
           && status.state() == Node.State.DOWN
+          && !status.hasDeparture(Node.Departure.Kind.SHUTDOWN)
           && manager.reachableFor(node) > RECONNECT_TIMEOUT) {
         throw new InvariantViolation(
             "manager outages do not reschedule tasks",

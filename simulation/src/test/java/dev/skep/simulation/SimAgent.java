@@ -1,6 +1,7 @@
 package dev.skep.simulation;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Task.Status;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,9 @@ final class SimAgent {
   private static final long WELCOME_TIMEOUT = 2_000;
   private static final long HEARTBEAT_INTERVAL = 1_000;
   private static final long RESEND_INTERVAL = 4_000;
+  private static final long DEPARTURE_INTERVAL = 500;
+  private static final long DEPARTURE_RESPONSE_TIMEOUT = 15_000;
+  private static final long SHUTDOWN_TIMEOUT = 120_000;
 
   /**
    * Time in milliseconds after which the agent disconnects from an unresponsive manager. It equals
@@ -52,6 +57,9 @@ final class SimAgent {
   private final TreeMap<Long, Long> leaseRequestTimes = new TreeMap<>();
   private long leaseRequestSequence;
   private long lastConfirmedAt;
+  private Node.Departure.@Nullable Kind departure;
+  private boolean departureComplete;
+  private long lastDepartureAckAt;
 
   SimAgent(SimWorld world, SimHost host, Id node, SimProcess process) {
     this.world = world;
@@ -59,6 +67,33 @@ final class SimAgent {
     this.node = node;
     this.process = process;
     this.images = new SimImagePuller(world, process, this::sendIfEstablished);
+  }
+
+  /**
+   * Announces a departure, unless one is in progress.
+   *
+   * @param exit called with true when the leader allows the exit, or with false after a timeout
+   */
+  void depart(Node.Departure.Kind kind, Consumer<Boolean> exit) {
+    if (departure == null) {
+      departure = kind;
+      lastDepartureAckAt = world.eventQueue().millis();
+      long timeout =
+          kind == Node.Departure.Kind.SHUTDOWN ? SHUTDOWN_TIMEOUT : DEPARTURE_RESPONSE_TIMEOUT;
+      long deadline = lastDepartureAckAt + timeout;
+      process.run(() -> announce(kind, deadline, exit));
+    }
+  }
+
+  private void announce(Node.Departure.Kind kind, long deadline, Consumer<Boolean> exit) {
+    long now = world.eventQueue().millis();
+    if (departureComplete
+        || now >= Math.min(deadline, lastDepartureAckAt + DEPARTURE_RESPONSE_TIMEOUT)) {
+      exit.accept(departureComplete);
+    } else {
+      sendIfEstablished(new SessionMessage.DepartureNotice(kind));
+      process.schedule(DEPARTURE_INTERVAL, () -> announce(kind, deadline, exit));
+    }
   }
 
   private void sendIfEstablished(SessionMessage message) {
@@ -115,7 +150,8 @@ final class SimAgent {
     end.open(process, message -> onMessage(end, message), () -> onDisconnected(end));
     target.get().accept(connection.manager());
     end.send(
-        new SessionMessage.Hello(node, host.description(), null, host.engine().error(), List.of()));
+        new SessionMessage.Hello(
+            node, host.description(), null, host.engine().error(), List.of(), departure));
     process.schedule(
         WELCOME_TIMEOUT,
         () -> {
@@ -164,6 +200,10 @@ final class SimAgent {
       case Assignments change -> assigned(change);
       case SessionMessage.RequestedPulls requests -> images.request(requests.templates());
       case SessionMessage.LeaseGrant response -> onLeaseGrant(response);
+      case SessionMessage.DepartureAck ack -> {
+        lastDepartureAckAt = world.eventQueue().millis();
+        departureComplete |= ack.complete();
+      }
       case SessionMessage.ReportsAck ack -> {
         outbox.acknowledged(ack.number());
         sendReports();

@@ -96,6 +96,11 @@ final class SimDispatcher {
     return published.probe(node).filter(HostProbe::reachable).isPresent();
   }
 
+  /** Returns whether the host of a silent node has replied to at least one ping. */
+  boolean isProbed(Id node) {
+    return published.probe(node).isPresent();
+  }
+
   /**
    * Returns whether the node has been sending heartbeats without a gap for the given milliseconds.
    */
@@ -249,6 +254,8 @@ final class SimDispatcher {
     connection.open(
         process, message -> onMessage(session, message), () -> onSessionClosed(session));
     recordHeartbeat(hello.node(), hello.engineError(), hello.description());
+    nodeObservations.computeIfPresent(
+        hello.node(), (_, seen) -> seen.withDeparture(hello.departure()));
     onObservationsChanged.run();
     session.welcome(spec());
   }
@@ -274,10 +281,27 @@ final class SimDispatcher {
         pulls.put(session.node(), report.results());
         schedulePublish();
       }
+      case SessionMessage.DepartureNotice(var kind) -> onDeparture(session, kind);
       case SessionMessage.Reports batch -> reports.add(session, batch);
       case SessionMessage.LeaseRequest request -> onLeaseRequest(session, request);
       default -> {}
     }
+  }
+
+  private void onDeparture(DispatcherSession session, Node.Departure.Kind kind) {
+    nodeObservations.computeIfPresent(session.node(), (_, seen) -> seen.withDeparture(kind));
+    schedulePublish();
+    manager
+        .store()
+        .latest()
+        .whenComplete((latest, failure) -> {
+          if (failure == null) {
+            latest
+                .node(session.node())
+                .ifPresent(
+                    node -> session.respond(SessionMessage.DepartureAck.of(kind, node.status())));
+          }
+        });
   }
 
   /**
@@ -290,7 +314,7 @@ final class SimDispatcher {
         .latest()
         .whenComplete((latest, failure) -> {
           if (failure == null && view.isSelf()) {
-            session.grant(
+            session.respond(
                 new SessionMessage.LeaseGrant(
                     request.number(),
                     SingletonFence.grantableLeases(latest, session.node(), request.tasks())));
@@ -318,6 +342,7 @@ final class SimDispatcher {
         node,
         new NodeObservation(leaseExpiry, true, address, description, 0)
             .withEngineOutage(before == null ? null : before.engineOutage())
+            .withDeparture(before == null ? null : before.departure())
             .withEngineError(engineError, now()));
   }
 

@@ -4,7 +4,10 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated machine that runs an engine, an agent and optionally a manager. */
@@ -20,6 +23,10 @@ final class SimHost {
   private boolean up = true;
   private long clockOffset;
   private @Nullable SimProcess agent;
+  private @Nullable SimAgent agentState;
+
+  /** The tasks whose containers were running when the host last shut down. */
+  private final Set<Id> stoppedByShutdown = new HashSet<>();
 
   SimHost(SimWorld world, String name, Node.Description description, Id node) {
     this.world = world;
@@ -109,7 +116,8 @@ final class SimHost {
     if (up && member && agent == null) {
       SimProcess process = new SimProcess(world.eventQueue());
       agent = process;
-      new SimAgent(world, this, node, process).start();
+      agentState = new SimAgent(world, this, node, process);
+      agentState.start();
     }
   }
 
@@ -117,6 +125,7 @@ final class SimHost {
     if (agent != null) {
       agent.kill();
       agent = null;
+      agentState = null;
     }
   }
 
@@ -124,6 +133,25 @@ final class SimHost {
     if (agent != null) {
       agent.freeze(millis);
     }
+  }
+
+  /** Lets a running agent announce a departure. See {@link SimAgent#depart}. */
+  void depart(Node.Departure.Kind kind, Consumer<Boolean> exit) {
+    if (agentState != null) {
+      agentState.depart(kind, exit);
+    }
+  }
+
+  /** Powers the host off after its agent has recorded the shutdown. */
+  void powerOff() {
+    engine.containers().stream()
+        .filter(container -> container.phase() == SimEngine.Phase.RUNNING)
+        .forEach(container -> stoppedByShutdown.add(container.task().id()));
+    crash(false);
+  }
+
+  boolean wasStoppedByShutdown(Id task) {
+    return stoppedByShutdown.contains(task);
   }
 
   /** Simulates a power failure. */
@@ -143,6 +171,7 @@ final class SimHost {
   void boot(boolean restoreTasks) {
     up = true;
     if (restoreTasks && engine.isAvailable()) {
+      stoppedByShutdown.clear();
       cache.values().stream()
           .filter(task -> task.desired() == TaskState.RUNNING && watchdog.mayStart(task))
           .forEach(task -> engine.restartAfterCrash(task.id()));

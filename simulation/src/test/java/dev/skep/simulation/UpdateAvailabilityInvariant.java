@@ -67,6 +67,8 @@ final class UpdateAvailabilityInvariant implements Invariant {
         // A scale-down in the same commit removes the task together with its replacement.
         || after.task(task.id()).filter(now -> now.desired() == TaskState.REMOVE).isPresent()
         || PlacedTask.of(task, planned).isDisplaced()
+        // A shutdown waits only for a limited time.
+        || PlacedTask.of(task, planned).isStoppedByShutdown()
         || desiredTasks(slot, after).anyMatch(other -> isServing(other.id(), planned))) {
       return;
     }

@@ -72,9 +72,19 @@ public record Node(
     return isDown() ? List.of() : description.networkConditions();
   }
 
+  /** Returns whether the host has announced a shutdown, and has not connected again since. */
+  public boolean isShuttingDown() {
+    return status.hasDeparture(Departure.Kind.SHUTDOWN);
+  }
+
+  /** Returns whether the node is drained, by a user or for the shutdown of its host. */
+  public boolean isDrained() {
+    return availability == Availability.DRAIN || isShuttingDown();
+  }
+
   /** Returns whether this node's tasks must be rescheduled because the node is down or drained. */
   public boolean evictsTasks() {
-    return status.state() == State.DOWN || availability == Availability.DRAIN;
+    return isDown() || isDrained();
   }
 
   /** The role of a node in the cluster. */
@@ -97,12 +107,31 @@ public record Node(
   public enum State {
     /** The node has not contacted the current leader yet. */
     UNKNOWN,
-    /** The node stopped sending heartbeats, or its engine has been unavailable for too long. */
+    /** The node has shut down, sends no heartbeats, or has had no engine for too long. */
     DOWN,
     /** The node has sent a heartbeat within the lease period. */
     READY,
-    /** The node's agent or engine is unavailable, but its tasks are not replaced yet. */
+    /**
+     * The node's agent or engine is unavailable, but its tasks are not replaced yet. This is also
+     * the state of a node that is stopping its tasks for a shutdown.
+     */
     DISCONNECTED
+  }
+
+  /**
+   * A node's announcement that its daemon is about to exit.
+   *
+   * @param kind why the daemon exits
+   * @param since the time at which the leader recorded the announcement
+   */
+  public record Departure(Kind kind, Instant since) {
+    /** The reason why a daemon exits. */
+    public enum Kind {
+      /** Only skepd restarts, and the containers keep running. */
+      RESTART,
+      /** The host powers off or reboots. */
+      SHUTDOWN
+    }
   }
 
   /**
@@ -121,6 +150,8 @@ public record Node(
    *     it is down or {@linkplain Cluster.Spec#autoRebalance automatic rebalancing} was off
    * @param clockSkewed whether the message reports that the node's clock differs from the cluster's
    *     time
+   * @param departure the announced restart or shutdown from which the node has not returned, or
+   *     null if there is none
    */
   @Withers
   public record Status(
@@ -131,7 +162,8 @@ public record Node(
       List<Instant> downTimes,
       @Nullable Instant reconnectBy,
       @Nullable Instant arrivedAt,
-      boolean clockSkewed)
+      boolean clockSkewed,
+      @Nullable Departure departure)
       implements NodeStatusBuilder.With {
     /**
      * Maximum number of outages recorded per node. A node that reaches this number is excluded from
@@ -151,7 +183,7 @@ public record Node(
         @Nullable Instant heldUntil,
         List<Instant> downTimes,
         @Nullable Instant reconnectBy) {
-      this(state, message, address, heldUntil, downTimes, reconnectBy, null, false);
+      this(state, message, address, heldUntil, downTimes, reconnectBy, null, false, null);
     }
 
     /** Creates the status of a node that is not awaited after a restore. */
@@ -188,23 +220,34 @@ public record Node(
       return new Status(State.READY, message, address).withClockSkewed(skewSeconds != 0);
     }
 
+    /** Returns whether the node has announced a departure of this kind, and has not returned. */
+    public boolean hasDeparture(Departure.Kind kind) {
+      return departure != null && departure.kind() == kind;
+    }
+
     /** Returns whether this status equals the other, ignoring the outage history. */
     public boolean equalsIgnoringHistory(Status other) {
       return state == other.state
           && message.equals(other.message)
           && address.equals(other.address)
           && Objects.equals(heldUntil, other.heldUntil)
-          && Objects.equals(reconnectBy, other.reconnectBy);
+          && Objects.equals(reconnectBy, other.reconnectBy)
+          && Objects.equals(departure, other.departure);
     }
 
     /**
      * Returns this status with the outage history of the previous status. If the node has just gone
-     * down, the given commit time is appended.
+     * down, the given commit time is appended. The entry of an announced shutdown is removed when
+     * the node returns, because it was not an outage.
      */
     public Status withHistoryFrom(Status previous, Instant commitTime) {
       List<Instant> times = new ArrayList<>(previous.downTimes);
       if (state == State.DOWN && previous.state != State.DOWN) {
         times.add(commitTime);
+      } else if (state != State.DOWN
+          && previous.downSince() != null
+          && previous.hasDeparture(Departure.Kind.SHUTDOWN)) {
+        times.removeLast();
       }
       int excess = Math.max(0, times.size() - MAX_DOWN_TIMES);
       return withDownTimes(times.subList(excess, times.size()));

@@ -381,6 +381,10 @@ public enum ReasonCode {
       "assigned node no longer meets constraints"),
   ASSIGNED_NODE_DRAINED(
       "The task is being evicted because its node is drained.", "", "assigned node is drained"),
+  ASSIGNED_NODE_SHUTTING_DOWN(
+      "The task is being evicted because its host is shutting down.",
+      "",
+      "assigned node is shutting down"),
   START_DEADLINE_EXCEEDED(
       "The task is being evicted because it stayed in one state for too long while " + "starting.",
       "state, duration, node",

@@ -48,8 +48,9 @@ import org.jspecify.annotations.Nullable;
  * @param moveTarget the node that a rebalance chose for this task, or null if the task was not
  *     created by a rebalance. The task can be assigned only to that node while its predecessor is
  *     still meant to run.
- * @param displacement whether the predecessor was stopped to move, back up or restore its volume.
- *     Such a task does not count as a restart attempt, and keeps its capacity during a hold.
+ * @param displacement whether the predecessor was stopped by the shutdown of its host, or to move,
+ *     back up or restore its volume. Such a task does not count as a restart attempt, and keeps its
+ *     capacity during a hold.
  */
 @Withers
 public record Task(
@@ -221,7 +222,9 @@ public record Task(
     /** The kernel killed the container, certainly or probably for lack of memory. */
     OUT_OF_MEMORY,
     /** The engine rejected the task's spec, so that an identical task would also fail. */
-    MISCONFIGURED
+    MISCONFIGURED,
+    /** The host shut down before the managers had stopped the task. */
+    HOST_SHUTDOWN
   }
 
   /**

@@ -50,7 +50,10 @@ final class NodeHealth {
     return switch (status.state()) {
       case DOWN ->
           degraded("Down", status.message(), Objects.requireNonNullElse(status.downSince(), since));
-      case DISCONNECTED -> degraded("Disconnected", status.message(), since);
+      case DISCONNECTED ->
+          node.isShuttingDown()
+              ? progressing("ShuttingDown", status.message(), since)
+              : degraded("Disconnected", status.message(), since);
       case UNKNOWN -> {
         String message =
             status.reconnectBy() == null

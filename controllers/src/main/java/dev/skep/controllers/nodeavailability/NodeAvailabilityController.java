@@ -2,8 +2,10 @@ package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Node.Departure;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -55,7 +57,7 @@ public final class NodeAvailabilityController
    * How long after the announcement of a restart a node can be without heartbeats, unless its host
    * has failed. It allows for installing a package and starting skepd on an overloaded host.
    */
-  private static final Duration PLANNED_RESTART_GRACE = Duration.ofMinutes(3);
+  private static final Duration PLANNED_RESTART_GRACE = Duration.ofMinutes(5);
 
   /**
    * How long a node's engine can be unavailable before the node is marked down. It allows for an
@@ -72,6 +74,8 @@ public final class NodeAvailabilityController
   private static final String SESSION_ENDED = "node is currently trying to find new manager";
   private static final String DAEMON_SILENT = "skepd is not responding, but its host is reachable";
   private static final String RESTARTING = "skepd is restarting as planned";
+  private static final String SHUTTING_DOWN = "host is shutting down";
+  private static final String SHUT_DOWN = "host has shut down";
   private static final String FLAPPING =
       "node is flapping; no new tasks until its connection is stable";
   private static final String GRACE_PERIOD_EXPIRED =
@@ -88,6 +92,7 @@ public final class NodeAvailabilityController
    *     session
    * @param lastArrival the last time any node opened its first session with this leader
    * @param lease how long a heartbeat remains valid
+   * @param stoppingTasks whether the node is shutting down and has tasks that have not terminated
    */
   public record View(
       Node node,
@@ -96,7 +101,8 @@ public final class NodeAvailabilityController
       Instant observingSince,
       Instant confirmedUntil,
       Instant lastArrival,
-      Duration lease) {}
+      Duration lease,
+      boolean stoppingTasks) {}
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -135,7 +141,8 @@ public final class NodeAvailabilityController
                 observations.since(),
                 observations.until(),
                 observations.lastArrival(),
-                lease));
+                lease,
+                node.isShuttingDown() && state.tasksOnNode(key).anyMatch(Task::occupiesNode)));
   }
 
   /**
@@ -183,6 +190,10 @@ public final class NodeAvailabilityController
   }
 
   private Plan planWithValidLease(View view, NodeObservation observation, Instant now) {
+    if (observation.departure() == Departure.Kind.SHUTDOWN) {
+      return planShutdown(view, observation, now)
+          .withRequeueAt(Optional.of(observation.leaseExpiry()));
+    }
     @Nullable EngineOutage outage = observation.engineOutage();
     if (observation.connected()) {
       return outage == null
@@ -205,6 +216,43 @@ public final class NodeAvailabilityController
   }
 
   /**
+   * Records a shutdown, which drains the node, and marks the node down when its last task has
+   * stopped. Every repetition of the announcement triggers a reconciliation.
+   */
+  private Plan planShutdown(View view, NodeObservation observation, Instant now) {
+    Node node = view.node();
+    if (node.isShuttingDown()) {
+      return node.isDown() || view.stoppingTasks()
+          ? Plan.empty()
+          : transition(node, Node.State.DOWN, "NodeDown", SHUT_DOWN);
+    }
+    Node.Status status =
+        node.isDown()
+            ? new Node.Status(Node.State.DOWN, SHUT_DOWN, observation.address())
+            : new Node.Status(Node.State.DISCONNECTED, SHUTTING_DOWN, observation.address());
+    return Plan.of(
+        List.of(
+            new Mutation.ReportNode(
+                node.id(), status.withDeparture(departure(node, observation, now))),
+            event(node, "NodeShuttingDown", SHUTTING_DOWN)));
+  }
+
+  /** Returns the departure that the node's session has announced, or null if there is none. */
+  private static @Nullable Departure departure(
+      Node node, NodeObservation observation, Instant now) {
+    Departure.@Nullable Kind kind = observation.departure();
+    if (kind == null) {
+      return null;
+    }
+    return node.status().hasDeparture(kind) ? node.status().departure() : new Departure(kind, now);
+  }
+
+  /** A node that is down keeps only its shutdown, so that its return does not count as flapping. */
+  private static @Nullable Departure departureWhileDown(Node node) {
+    return node.isShuttingDown() ? node.status().departure() : null;
+  }
+
+  /**
    * Stops scheduling on a node whose engine is unavailable, and marks it down if the outage lasts.
    * The description is not stored, because the agent cannot complete it without the engine.
    */
@@ -220,12 +268,14 @@ public final class NodeAvailabilityController
     Node.Status status =
         down
             ? new Node.Status(Node.State.DOWN, outage.error(), observation.address())
+                .withDeparture(departureWhileDown(node))
             : new Node.Status(
-                Node.State.DISCONNECTED,
-                outage.error(),
-                observation.address(),
-                node.status().heldUntil(),
-                List.of());
+                    Node.State.DISCONNECTED,
+                    outage.error(),
+                    observation.address(),
+                    node.status().heldUntil(),
+                    List.of())
+                .withDeparture(departure(node, observation, now));
     List<Mutation> mutations = new ArrayList<>();
     if (!node.status().equalsIgnoringHistory(status)) {
       mutations.add(new Mutation.ReportNode(node.id(), status));
@@ -247,7 +297,8 @@ public final class NodeAvailabilityController
       mutations.add(new Mutation.DescribeNode(node.id(), description));
       mutations.addAll(networkEvents(node, description));
     }
-    Node.Status readyStatus = readyStatus(node, observation, now);
+    Node.Status readyStatus =
+        readyStatus(node, observation, now).withDeparture(departure(node, observation, now));
     if (!node.status().equalsIgnoringHistory(readyStatus)) {
       mutations.add(new Mutation.ReportNode(node.id(), readyStatus));
     }
@@ -308,7 +359,7 @@ public final class NodeAvailabilityController
   private static Node.Status readyStatus(Node node, NodeObservation observation, Instant now) {
     Node.Status previous = node.status();
     Optional<FlapDamping> flapping =
-        previous.state() == Node.State.DOWN
+        node.isDown() && !node.isShuttingDown()
             ? FlapDamping.of(previous.downTimes(), now)
             : Optional.empty();
     @Nullable Instant heldUntil =
@@ -342,7 +393,7 @@ public final class NodeAvailabilityController
     Instant end = leaseExpiredAt.orElse(graceDeadline);
     if (now.isBefore(end)) {
       Plan interim =
-          node.status().state() == Node.State.UNKNOWN
+          node.status().state() == Node.State.UNKNOWN || node.isShuttingDown()
               ? Plan.empty()
               : transition(node, Node.State.UNKNOWN, "NodeUnknown", LEADER_CHANGED);
       return interim.withRequeueAt(Optional.of(end));
@@ -352,18 +403,16 @@ public final class NodeAvailabilityController
       end =
           latest(end, latest(reachable.get().silentSince(), graceStart).plus(REACHABLE_HOST_GRACE));
     }
-    Instant restartDeadline = node.meta().updatedAt().plus(PLANNED_RESTART_GRACE);
+    Instant restartDeadline = restartDeadline(node);
     boolean restarting =
-        node.restarting()
-            && now.isBefore(restartDeadline)
-            && view.probe().map(HostProbe::reachable).orElse(true);
+        now.isBefore(restartDeadline) && view.probe().map(HostProbe::reachable).orElse(true);
     if (restarting) {
       end = latest(end, restartDeadline);
     }
     String message = restarting ? RESTARTING : DAEMON_SILENT;
     if (now.isBefore(end)) {
       Plan interim =
-          node.status().message().equals(message)
+          node.status().message().equals(message) || node.isShuttingDown()
               ? Plan.empty()
               : transition(node, Node.State.DISCONNECTED, "NodeDisconnected", message);
       return interim.withRequeueAt(Optional.of(end));
@@ -371,8 +420,21 @@ public final class NodeAvailabilityController
     if (!hadQuorumAt(view, end)) {
       return Plan.requeueAt(now.plus(view.lease().dividedBy(QUORUM_CHECKS_PER_LEASE)));
     }
-    String reason = leaseExpiredAt.isPresent() ? LEASE_EXPIRED : GRACE_PERIOD_EXPIRED;
+    String failure = leaseExpiredAt.isPresent() ? LEASE_EXPIRED : GRACE_PERIOD_EXPIRED;
+    String reason = node.isShuttingDown() ? SHUT_DOWN : failure;
     return transition(node, Node.State.DOWN, "NodeDown", reason);
+  }
+
+  /**
+   * Returns the end of the grace period for a restart that the node or an administrator has
+   * announced, or a time in the past if there is none.
+   */
+  private static Instant restartDeadline(Node node) {
+    @Nullable Departure departure = node.status().departure();
+    if (departure != null) {
+      return node.isShuttingDown() ? Instant.EPOCH : departure.since().plus(PLANNED_RESTART_GRACE);
+    }
+    return node.restarting() ? node.meta().updatedAt().plus(PLANNED_RESTART_GRACE) : Instant.EPOCH;
   }
 
   /** Returns until when a node that has not reached this leader may be waiting for its turn. */
@@ -415,7 +477,10 @@ public final class NodeAvailabilityController
   private Plan transition(Node node, Node.State state, String reason, String message) {
     Node.Status previous = node.status();
     @Nullable Instant heldUntil = state == Node.State.DOWN ? null : previous.heldUntil();
-    Node.Status status = new Node.Status(state, message, previous.address(), heldUntil, List.of());
+    Node.Status status =
+        new Node.Status(state, message, previous.address(), heldUntil, List.of())
+            .withDeparture(
+                state == Node.State.DOWN ? departureWhileDown(node) : previous.departure());
     return Plan.of(
         List.of(new Mutation.ReportNode(node.id(), status), event(node, reason, message)));
   }

@@ -9,6 +9,10 @@
  *   <li>{@code unknown} until it has contacted a new leader.
  * </ul>
  *
+ * <p>A node that announces the shutdown of its host is {@code disconnected} and drained until its
+ * tasks have stopped, and {@code down} afterward. A node that announces a restart of skepd gets a
+ * longer grace period.
+ *
  * <p>A node that goes down repeatedly receives no new tasks for a while after it returns; see
  * {@link dev.skep.controllers.nodeavailability.FlapDamping}. The tasks of a node that stays down
  * for a long time are orphaned.

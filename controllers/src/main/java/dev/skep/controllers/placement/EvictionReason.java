@@ -31,6 +31,10 @@ public record EvictionReason(EvictionCause cause, Reason detail) {
   public static final EvictionReason NODE_DRAINED =
       new EvictionReason(EvictionCause.NODE_DRAINED, ReasonCode.ASSIGNED_NODE_DRAINED.of());
 
+  /** The eviction reason for a task on a node that is drained because its host shuts down. */
+  public static final EvictionReason NODE_SHUTTING_DOWN =
+      new EvictionReason(EvictionCause.NODE_DRAINED, ReasonCode.ASSIGNED_NODE_SHUTTING_DOWN.of());
+
   /** Returns the eviction reason for a task that exceeded its start deadline in the given state. */
   public static EvictionReason deadlineExceeded(TaskState state, Duration time, String host) {
     return new EvictionReason(

@@ -30,7 +30,7 @@ public record PlacedTask(
     Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
     boolean runsOnDrainedNode =
         node.isPresent()
-            && node.get().availability() == Node.Availability.DRAIN
+            && node.get().isDrained()
             && !node.get().isDown()
             && task.state() == TaskState.RUNNING;
     Optional<VolumeStatus> volume = VolumeStatus.of(task, state);
@@ -62,9 +62,16 @@ public record PlacedTask(
     return task.node() != null && node.map(n -> n.status().state() == Node.State.DOWN).orElse(true);
   }
 
-  /** Returns whether the task is on a drained node. */
+  /** Returns whether the task is on a node that is drained or shutting down. */
   public boolean isOnDrainedNode() {
-    return node.map(n -> n.availability() == Node.Availability.DRAIN).orElse(false);
+    return node.filter(Node::isDrained).isPresent();
+  }
+
+  /** Returns whether the task has to stop, or has stopped, only because its host shuts down. */
+  public boolean isStoppedByShutdown() {
+    return task.state().isTerminal()
+        ? task.status().cause() == Task.StatusCause.HOST_SHUTDOWN
+        : node.filter(Node::isShuttingDown).isPresent();
   }
 
   /** Returns whether the task occupies a node to which its volume is bound. */

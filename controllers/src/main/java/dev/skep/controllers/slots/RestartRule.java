@@ -45,7 +45,7 @@ public final class RestartRule {
 
   /**
    * Returns whether restart attempts remain. Every task in the history except the first counts as a
-   * restart, unless a rebalance or an operation on its volume caused it.
+   * restart, unless a rebalance, a host's shutdown or an operation on its volume caused it.
    */
   private static boolean hasAttemptsLeft(RestartPolicy policy, List<Task> history) {
     if (policy.maxAttempts() == 0) {

@@ -118,6 +118,7 @@ public final class ConstraintEnforcementController
         || before.role() != after.role()
         || before.availability() != after.availability()
         || before.isDown() != after.isDown()
+        || before.isShuttingDown() != after.isShuttingDown()
         || !before.status().address().equals(after.status().address())
         || !before.description().equals(after.description());
   }
@@ -250,14 +251,16 @@ public final class ConstraintEnforcementController
     for (MisplacedTask misplaced : view.misplaced()) {
       Eviction eviction = misplaced.eviction();
       boolean running = eviction.evicted().task().state() == TaskState.RUNNING;
+      Optional<Instant> deadline = eviction.shutdownDeadline();
+      deadline.filter(now::isBefore).ifPresent(requeueTimes::add);
       if (!misplaced.isNewest()) {
-        if (eviction.canFinish()) {
+        if (eviction.canFinish() || deadline.filter(time -> !now.isBefore(time)).isPresent()) {
           mutations.addAll(eviction.finish());
           preconditions.addAll(eviction.preconditions());
         }
       } else if (now.isBefore(misplaced.notBefore())) {
         requeueTimes.add(misplaced.notBefore());
-      } else if (running && free <= 0) {
+      } else if (running && free <= 0 && deadline.isEmpty()) {
         limitReached = true;
       } else {
         free -= running ? 1 : 0;

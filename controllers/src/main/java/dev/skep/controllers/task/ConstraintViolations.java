@@ -41,7 +41,10 @@ final class ConstraintViolations {
   /** Returns the reason why a task must be evicted, or empty if it can stay on its node. */
   Optional<EvictionReason> reasonFor(PlacedTask placed) {
     if (placed.outlastsDrain() && placed.task().shouldRun()) {
-      return Optional.of(EvictionReason.NODE_DRAINED);
+      return Optional.of(
+          placed.isStoppedByShutdown()
+              ? EvictionReason.NODE_SHUTTING_DOWN
+              : EvictionReason.NODE_DRAINED);
     }
     return isMisplaced(placed) ? Optional.of(EvictionReason.CONSTRAINTS_NOT_MET) : Optional.empty();
   }
@@ -77,12 +80,11 @@ final class ConstraintViolations {
   }
 
   /**
-   * Returns whether placement requirements are enforced on a node. The node must be active and not
-   * down, because the state of a down node is unknown.
+   * Returns whether placement requirements are enforced on a node. The node must be active, and
+   * neither down nor shutting down, because its tasks are then replaced anyway.
    */
   private static boolean isEnforced(Node node) {
-    return node.availability() == Node.Availability.ACTIVE
-        && node.status().state() != Node.State.DOWN;
+    return node.availability() == Node.Availability.ACTIVE && !node.evictsTasks();
   }
 
   private boolean satisfiesConstraints(Task task, Node node) {

@@ -1,5 +1,6 @@
 package dev.skep.controllers.task;
 
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The eviction of one task from its node.
@@ -35,6 +37,12 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
    * that its other tasks keep running.
    */
   public static final int MAX_CONCURRENT_PER_SERVICE = 10;
+
+  /**
+   * Maximum time that a host's shutdown waits for the replacement of a {@code start-first} task. It
+   * leaves most of the time that the host waits in total for stopping the task.
+   */
+  public static final Duration SHUTDOWN_OVERLAP = Duration.ofSeconds(30);
 
   /**
    * Delay between evictions from a slot. The maximum ensures that required evictions finish in
@@ -62,8 +70,24 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
     return created.plus(BACKOFF.delayAfter(previousEvictions));
   }
 
+  /**
+   * Returns when the task must stop even if its replacement is not running, because its host shuts
+   * down. Such an eviction ignores the update policy's limits, and does not wait for a replacement
+   * that no node can run.
+   */
+  public Optional<Instant> shutdownDeadline() {
+    boolean unschedulable =
+        slot.waitReason().isPresent()
+            && slot.newestDesired().filter(newest -> newest.task().node() == null).isPresent();
+    return evicted
+        .node()
+        .filter(Node::isShuttingDown)
+        .map(node -> node.status().departure())
+        .map(shutdown -> unschedulable ? Instant.EPOCH : shutdown.since().plus(SHUTDOWN_OVERLAP));
+  }
+
   private boolean isDrain() {
-    return reason.equals(EvictionReason.NODE_DRAINED);
+    return reason.cause() == Task.EvictionCause.NODE_DRAINED;
   }
 
   /**
@@ -73,7 +97,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
    */
   private boolean startsFirst() {
     long desiredCount = slot.tasks().stream().filter(placed -> placed.task().shouldRun()).count();
-    return desiredCount == 1 && canOverlap() && slot.mayBeReplaced();
+    return desiredCount == 1 && canOverlap() && slot.mayReplace(evicted);
   }
 
   private boolean canOverlap() {
@@ -94,9 +118,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
         !slot.gate().isOpen()
             || slot.tasks().stream()
                 .anyMatch(placed -> placed.mayBeRunning() && !placed.equals(evicted));
-    Task next =
-        slot.createReplacement(
-            evicted.task(), mustWait ? TaskState.READY : slot.spec().targetState());
+    Task next = createReplacement(mustWait ? TaskState.READY : slot.spec().targetState());
     return List.of(
         new Mutation.Put(next),
         event(reason.message() + "; it will be stopped once its replacement is running"));
@@ -105,13 +127,18 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
   /** Stops the evicted task and creates a replacement that waits for it. */
   private List<Mutation> stopAndReplace() {
     List<Mutation> mutations = new ArrayList<>(stop());
-    if (slot.mayBeReplaced()) {
-      mutations.add(new Mutation.Put(slot.createReplacement(evicted.task(), TaskState.READY)));
+    if (slot.mayReplace(evicted)) {
+      mutations.add(new Mutation.Put(createReplacement(TaskState.READY)));
       mutations.add(event(reason.message() + "; its replacement will start after it has stopped"));
     } else {
       mutations.add(event(reason.message() + "; the restart policy does not allow a replacement"));
     }
     return mutations;
+  }
+
+  private Task createReplacement(TaskState desired) {
+    return slot.createReplacement(evicted.task(), desired)
+        .withDisplacement(evicted.isStoppedByShutdown());
   }
 
   /** Returns the mutations that complete a start-first eviction. */

@@ -29,6 +29,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -57,7 +58,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     Set<SlotId> affected = new HashSet<>();
     switch (change) {
       case Change.Updated(Node before, Node after)
-          when before.availability() != after.availability() || before.isDown() != after.isDown() ->
+          when before.availability() != after.availability()
+              || before.isDown() != after.isDown()
+              || !Objects.equals(before.status().departure(), after.status().departure()) ->
           state.tasksOnNode(after.id()).forEach(task -> affected.add(SlotId.of(task)));
       case Change.Deleted(Node removed) ->
           state.tasksOnNode(removed.id()).forEach(task -> affected.add(SlotId.of(task)));
@@ -142,6 +145,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return task.desired() == TaskState.READY
         || placed.needsReplacement()
         || placed.waitsForVolumeNode()
+        || (restartOfDaemon(placed).isPresent() && SingletonFence.mayHoldLease(state, task))
         || (task.shouldRun() && task.node() != null && state.waitReason(task.id()).isPresent());
   }
 
@@ -173,9 +177,35 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     if (desiredTask.get().waitsForVolumeNode()) {
       return waitForVolumeNode(view, desiredTask.get());
     }
-    return task.desired() == TaskState.READY
-        ? planStart(view, desiredTask.get(), now)
-        : withWaitReason(view, task, Optional.empty(), Plan.empty());
+    if (task.desired() == TaskState.READY) {
+      return planStart(view, desiredTask.get(), now);
+    }
+    Optional<Instant> leaseLost = leaseLostAt(view, desiredTask.get());
+    return leaseLost.filter(time -> !now.isBefore(time)).isPresent()
+        ? planReplacement(view, desiredTask.get(), now)
+        : withWaitReason(view, task, Optional.empty(), Plan.empty().withRequeueAt(leaseLost));
+  }
+
+  /** Returns the announced restart of skepd on the node of a task that could run elsewhere. */
+  private static Optional<Node.Departure> restartOfDaemon(PlacedTask placed) {
+    return placed
+        .node()
+        .filter(_ -> placed.task().desired() == TaskState.RUNNING && !placed.isOnVolumeNode())
+        .map(node -> node.status().departure())
+        .filter(departure -> departure.kind() == Node.Departure.Kind.RESTART);
+  }
+
+  /**
+   * Returns when a restart of skepd outlasts the lease of a singleton. The watchdog then kills the
+   * container, so the task does not wait for the node. The fence delays the replacement as usual.
+   */
+  private static Optional<Instant> leaseLostAt(SlotView view, PlacedTask placed) {
+    return restartOfDaemon(placed)
+        .flatMap(restart ->
+            view.fence().holders().stream()
+                .filter(holder -> holder.placed().equals(placed))
+                .map(holder -> restart.since().plus(holder.lease()))
+                .findFirst());
   }
 
   private static Plan waitForVolumeNode(SlotView view, PlacedTask placed) {
@@ -200,18 +230,20 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     List<Mutation> mutations = new ArrayList<>();
     // This includes an older task that an update kept running and that has also failed.
     view.tasks().stream()
-        .filter(PlacedTask::needsReplacement)
+        .filter(candidate -> candidate.equals(old) || candidate.needsReplacement())
         .forEach(candidate ->
             mutations.add(new Mutation.SetDesiredState(candidate.task().id(), TaskState.SHUTDOWN)));
     if (view.hasHealthyAlternative(old)) {
       mutations.add(
           view.event(
               task, "AttemptFailed", describeCause(view, old) + "; keeping the previous task"));
-    } else if (view.mayBeReplaced() || old.isDisplaced()) {
+    } else if (view.mayReplace(old) || old.isDisplaced()) {
       Duration delay = view.delayAfter(old);
       TaskState desired =
           startsImmediately(view, old, delay) ? view.spec().targetState() : TaskState.READY;
-      Task next = view.createReplacement(task, desired).withDisplacement(old.isDisplaced());
+      Task next =
+          view.createReplacement(task, desired)
+              .withDisplacement(old.isDisplaced() || old.isStoppedByShutdown());
       mutations.add(new Mutation.Put(next));
       String startNote = describeStart(view, old, desired, delay);
       mutations.add(view.event(next, "TaskReplaced", describeCause(view, old) + startNote));
@@ -377,6 +409,12 @@ public final class RestartController implements Controller<SlotId, SlotView> {
   private static String describeCause(SlotView view, PlacedTask old) {
     String name = view.nameOf(old.task());
     Optional<String> host = old.node().map(node -> node.meta().name());
+    if (old.isStoppedByShutdown()) {
+      return "task "
+          + name
+          + " was stopped by the shutdown of "
+          + host.map("node "::concat).orElse("its node");
+    }
     if (old.task().state().isTerminal()) {
       String error = old.task().status().error();
       return "task "
@@ -387,6 +425,12 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     }
     if (old.isDisplaced()) {
       return "task " + name + " " + old.volume().orElseThrow().describeDisplacement();
+    }
+    if (!old.needsReplacement()) {
+      return "task "
+          + name
+          + " lost its lease during a restart of skepd on node "
+          + host.orElseThrow();
     }
     return host.isEmpty()
         ? "task " + name + " was on a node that left the cluster"

@@ -8,6 +8,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
@@ -155,9 +156,14 @@ public record SlotView(
     return attempts.equivalentRevisions().contains(task.revision());
   }
 
-  /** Returns whether the restart policy allows another replacement. */
-  public boolean mayBeReplaced() {
-    return RestartRule.allows(spec().restart(), attemptsIn(slot.retainedTasks()));
+  /**
+   * Returns whether the restart policy allows the replacement of a task. A shutdown of its host
+   * needs no remaining attempt, but a task that must never be restarted does not run again.
+   */
+  public boolean mayReplace(PlacedTask old) {
+    return old.isStoppedByShutdown()
+        ? spec().restart().condition() != RestartPolicy.Condition.NONE
+        : RestartRule.allows(spec().restart(), attemptsIn(slot.retainedTasks()));
   }
 
   /**

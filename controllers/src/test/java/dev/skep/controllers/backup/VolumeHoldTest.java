@@ -6,6 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -34,6 +35,24 @@ class VolumeHoldTest {
   private final BackupFixture backups = BackupFixture.create();
   private final ClusterFixture fixture = backups.fixture();
   private final VolumeCluster cluster = backups.cluster();
+
+  @Test
+  void shutdownDuringTheHoldFailsTheBackupAndTheServiceStartsAfterTheBoot() {
+    backups.deploy();
+    backups.stopService();
+
+    fixture.node("a", Node.Departure.Kind.SHUTDOWN);
+    fixture.apply(
+        new Mutation.ReportNode(
+            Samples.id("a"), fixture.node("a").status().withState(Node.State.DOWN)));
+    assertThat(backups.next())
+        .isEqualTo(new BackupStep.Fail(List.of("data"), "node a is down", false));
+
+    backups.cluster().settleAfter(BackupFixture.DOWNTIME);
+    fixture.node("a", Node.State.READY);
+    backups.cluster().settle();
+    assertThat(backups.cluster().running("db")).containsExactly("1@a");
+  }
 
   private void assertStartsAfterSave() {
     backups.save();

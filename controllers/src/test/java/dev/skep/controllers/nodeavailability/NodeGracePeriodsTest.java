@@ -4,15 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Node.Departure.Kind;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.state.Samples;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.SessionMessage.DepartureAck;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Observations.HostProbe;
 import dev.skep.controllers.Observations.NodeObservation;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests how engine outages, silent daemons, clock skew and network problems affect a node. */
@@ -184,12 +188,103 @@ class NodeGracePeriodsTest {
   }
 
   @Test
-  void plannedRestartGetsThreeMinutes() {
+  void plannedRestartGetsFiveMinutes() {
     fixture.put(fixture.node("a").withRestarting(true));
     assertThat(stateAt(20)).isEqualTo(Node.State.DISCONNECTED);
     probe(true);
-    assertThat(stateAt(179)).isEqualTo(Node.State.DISCONNECTED);
-    assertThat(stateAt(180)).isEqualTo(Node.State.DOWN);
+    assertThat(stateAt(299)).isEqualTo(Node.State.DISCONNECTED);
+    assertThat(stateAt(300)).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
+  void restartThatTheNodeAnnouncesChangesNothingIfItIsQuick() {
+    Node.Status before = fixture.node("a").status();
+    announce(Kind.RESTART);
+    assertThat(heartbeatAt(0, "")).isEqualTo(Node.State.READY);
+    assertThat(isComplete(Kind.RESTART)).isTrue();
+
+    announce(null);
+    heartbeatAt(2, "");
+    assertThat(fixture.node("a").status()).isEqualTo(before);
+    assertThat(fixture.events()).isEmpty();
+  }
+
+  @Test
+  void restartThatTheNodeAnnouncesGetsFiveMinutesUnderAnyLeader() {
+    announce(Kind.RESTART);
+    heartbeatAt(0, "");
+    fixture.newLeader().reconcile(AVAILABILITY, NODE);
+    probe(true);
+
+    fixture.advanceTime(Duration.ofSeconds(299)).reconcile(AVAILABILITY, NODE);
+    assertThat(message()).isEqualTo("skepd is restarting as planned");
+    fixture.advanceTime(Duration.ofSeconds(1)).reconcile(AVAILABILITY, NODE);
+    assertThat(fixture.node("a").isDown()).isTrue();
+    assertThat(fixture.node("a").status().departure()).isNull();
+  }
+
+  @Test
+  void restartThatTheNodeAnnouncesDoesNotHideHostFailure() {
+    announce(Kind.RESTART);
+    heartbeatAt(0, "");
+    probe(false);
+    assertThat(stateAt(3)).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
+  void nodeThatShutsDownIsDownWhenItsLastTaskHasStopped() {
+    fixture.service("web", 1).tasks("web", "1 running@a");
+    announce(Kind.SHUTDOWN);
+    assertThat(heartbeatAt(0, "")).isEqualTo(Node.State.DISCONNECTED);
+    assertThat(heartbeatAt(60, "")).isEqualTo(Node.State.DISCONNECTED);
+    assertThat(fixture.node("a").evictsTasks()).isTrue();
+    assertThat(isComplete(Kind.SHUTDOWN)).isFalse();
+
+    fixture.reportTask(fixture.newestTask("web", 1), TaskState.SHUTDOWN);
+    assertThat(heartbeatAt(61, "")).isEqualTo(Node.State.DOWN);
+    assertThat(isComplete(Kind.SHUTDOWN)).isTrue();
+    assertThat(fixture.events())
+        .containsExactly(
+            "NodeShuttingDown a: host is shutting down", "NodeDown a: host has shut down");
+  }
+
+  @Test
+  void shutdownSurvivesAnElectionAndEndsIfTheNodeIsSilent() {
+    fixture.service("web", 1).tasks("web", "1 running@a");
+    announce(Kind.SHUTDOWN);
+    heartbeatAt(0, "");
+
+    fixture.newLeader().assertSettled(AVAILABILITY, NODE);
+    fixture.advanceTime(LEASE.multipliedBy(3)).reconcile(AVAILABILITY, NODE);
+
+    assertThat(fixture.node("a").isDown()).isTrue();
+    assertThat(message()).isEqualTo("host has shut down");
+  }
+
+  @Test
+  void rebootsAreNotFlappingAndKeepTheAvailability() {
+    fixture.node("a", Node.Availability.PAUSE);
+    for (int second = 0; second < 50; second += 10) {
+      announce(Kind.SHUTDOWN);
+      fixture
+          .observeNode("a", observation.withLeaseExpiry(Instant.MAX))
+          .reconcile(AVAILABILITY, NODE);
+      assertThat(heartbeatAt(second, "")).isEqualTo(Node.State.DOWN);
+
+      announce(null);
+      assertThat(heartbeatAt(second + 1, ENGINE_ERROR)).isEqualTo(Node.State.DOWN);
+      assertThat(heartbeatAt(second + 2, "")).isEqualTo(Node.State.READY);
+      assertThat(fixture.node("a").status()).isEqualTo(Node.Status.ready("10.0.0.1", 0));
+    }
+    assertThat(fixture.node("a").availability()).isEqualTo(Node.Availability.PAUSE);
+  }
+
+  private void announce(@Nullable Kind kind) {
+    observation = observation.withDeparture(kind);
+  }
+
+  private boolean isComplete(Kind kind) {
+    return DepartureAck.of(kind, fixture.node("a").status()).complete();
   }
 
   @Test

@@ -82,6 +82,21 @@ class MovePlannerTest {
   }
 
   @Test
+  void shutdownOfTheSourceAbortsTheMoveAndTheServiceResumesAfterTheBoot() {
+    fixture.node("a", Node.Departure.Kind.SHUTDOWN);
+    stopTasks();
+    fixture.apply(
+        new Mutation.ReportNode(
+            Samples.id("a"), fixture.node("a").status().withState(Node.State.DOWN)));
+    perform(next(), "Abort VolumeOperationNodeUnavailable");
+
+    cancel();
+    fixture.node("a", Node.State.READY);
+    cluster.settle();
+    assertThat(cluster.running("db")).containsExactly("1@a");
+  }
+
+  @Test
   void stopsDeletesCopiesFlushesAndCompletesInOrder() {
     progress = start(true);
     cluster.hasVolumes("b", "data");

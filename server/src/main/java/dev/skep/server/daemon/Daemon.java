@@ -4,6 +4,7 @@ import dev.skep.agent.docker.TaskSocket;
 import dev.skep.agent.runtime.ImageArchiveStore;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.util.Futures;
 import dev.skep.api.value.SkepVersion;
 import dev.skep.server.audit.FileAuditLog;
@@ -80,6 +81,7 @@ final class Daemon implements AutoCloseable {
 
   private final TokenAuthenticator api;
   private final NodeEndpoints endpoints;
+  private final NodeDaemon node;
 
   /** Resources to close on shutdown, in reverse order of creation. */
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
@@ -127,7 +129,7 @@ final class Daemon implements AutoCloseable {
               new NodeLoadSource(() -> daemonClient(vertx)),
               metrics,
               random);
-      NodeDaemon node =
+      this.node =
           new NodeDaemon(
               new NodeEnvironment(
                   vertx,
@@ -325,6 +327,11 @@ final class Daemon implements AutoCloseable {
   private static <T> T await(CompletionStage<T> stage, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
     return stage.toCompletableFuture().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** Prepares the cluster for a planned exit. See {@link NodeDaemon#depart}. */
+  void depart(Node.Departure.Kind kind) throws InterruptedException {
+    node.depart(kind);
   }
 
   /** Stops all components in order, blocking for at most a few seconds. Containers keep running. */

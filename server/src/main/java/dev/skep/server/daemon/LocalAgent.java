@@ -331,6 +331,11 @@ final class LocalAgent implements NodeAgent {
     return idle;
   }
 
+  @Override
+  public void onHostShutdown() {
+    agent.onHostShutdown();
+  }
+
   private static boolean waitFor(BooleanSupplier condition, Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (!condition.getAsBoolean()) {

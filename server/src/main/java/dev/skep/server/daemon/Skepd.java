@@ -2,12 +2,15 @@ package dev.skep.server.daemon;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.skep.api.model.Node;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.SkepVersion;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.UnixDatagram;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +90,18 @@ public final class Skepd {
     }
   }
 
+  /** Announces the exit if systemd is restarting the daemon or shutting down the host. */
+  private static void depart(Daemon daemon) {
+    try {
+      Optional<Node.Departure.Kind> kind = SystemdJobs.findDeparture();
+      if (kind.isPresent()) {
+        daemon.depart(kind.get());
+      }
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      LOG.warn("cannot announce a restart or a host shutdown to the cluster: {}", e.toString());
+    }
+  }
+
   /** Blocks until a termination signal has shut down the daemon. */
   static void serve(Daemon daemon) {
     CountDownLatch stopped = new CountDownLatch(1);
@@ -96,6 +111,7 @@ public final class Skepd {
                 .name("skep-shutdown")
                 .unstarted(() -> {
                   LOG.info("shutting down");
+                  depart(daemon);
                   daemon.close();
                   stopped.countDown();
                 }));

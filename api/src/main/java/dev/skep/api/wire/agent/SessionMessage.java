@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Node.Departure.Kind;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
@@ -26,6 +27,8 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.Hello.class, name = "hello"),
   @Type(value = SessionMessage.Heartbeat.class, name = "heartbeat"),
   @Type(value = SessionMessage.Describe.class, name = "describe"),
+  @Type(value = SessionMessage.DepartureNotice.class, name = "departure-notice"),
+  @Type(value = SessionMessage.DepartureAck.class, name = "departure-ack"),
   @Type(value = SessionMessage.Reports.class, name = "reports"),
   @Type(value = SessionMessage.Welcome.class, name = "welcome"),
   @Type(value = SessionMessage.Redirect.class, name = "redirect"),
@@ -62,13 +65,16 @@ public sealed interface SessionMessage {
    * @param engineError see {@link Heartbeat}
    * @param networkSegments the digests of the network state segments that the node has from an
    *     earlier session
+   * @param departure the kind of the {@link DepartureNotice} that this daemon process has begun to
+   *     send, or null if it is not about to exit
    */
   record Hello(
       Id node,
       Node.Description description,
       @Nullable Id process,
       String engineError,
-      List<String> networkSegments)
+      List<String> networkSegments,
+      @Nullable Kind departure)
       implements SessionMessage {
     public Hello {
       networkSegments = List.copyOf(networkSegments);
@@ -76,12 +82,36 @@ public sealed interface SessionMessage {
 
     /** Creates the first message of a node that has an available engine and no network state. */
     public Hello(Id node, Node.Description description, @Nullable Id process) {
-      this(node, description, process, "", List.of());
+      this(node, description, process, "", List.of(), null);
     }
   }
 
   /** Sent by the agent to replace the description from its {@link Hello}. */
   record Describe(Node.Description description) implements SessionMessage {}
+
+  /**
+   * Sent by the agent before its daemon exits as planned. It is repeated until a {@link
+   * DepartureAck} is complete.
+   */
+  record DepartureNotice(Kind kind) implements SessionMessage {}
+
+  /**
+   * The response to a {@link DepartureNotice} from a leader that has a quorum.
+   *
+   * @param complete whether the daemon can exit, because its restart is recorded or because its
+   *     tasks have stopped for the shutdown
+   */
+  record DepartureAck(boolean complete) implements SessionMessage {
+    /** Returns the response for a node with the given committed status. */
+    public static DepartureAck of(Kind kind, Node.Status status) {
+      boolean down = status.state() == Node.State.DOWN;
+      return new DepartureAck(
+          switch (kind) {
+            case RESTART -> down || status.hasDeparture(kind);
+            case SHUTDOWN -> down && status.hasDeparture(kind);
+          });
+    }
+  }
 
   /**
    * Sent by the agent once per heartbeat period.

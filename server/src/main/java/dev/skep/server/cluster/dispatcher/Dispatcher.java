@@ -95,6 +95,9 @@ public final class Dispatcher implements AutoCloseable {
   private final DuplicateNodeDetector duplicateDetector = new DuplicateNodeDetector();
   private final Set<SessionConnection> connections = ConcurrentHashMap.newKeySet();
 
+  /** The nodes whose departure notice awaits a response, which limits each to one quorum read. */
+  private final Set<Id> pendingDepartures = ConcurrentHashMap.newKeySet();
+
   /** Connections that arrived while the cluster had no leader. */
   private final Map<SessionConnection, Hello> awaitingLeader = new HashMap<>();
 
@@ -429,6 +432,33 @@ public final class Dispatcher implements AutoCloseable {
         sendTask.request();
       }
       observeTask.request();
+    }
+  }
+
+  /**
+   * Records that a node's daemon is about to exit, and responds if this leader has a quorum. Can be
+   * called from any thread.
+   */
+  void onDeparture(SessionConnection connection, Node.Departure.Kind kind) {
+    Id node = connection.node();
+    if (!isLeader || !sessions.find(node).equals(Optional.of(connection))) {
+      return;
+    }
+    observed.recordDeparture(node, kind);
+    observeTask.request();
+    if (pendingDepartures.add(node)) {
+      store
+          .latest()
+          .whenComplete((state, failure) -> {
+            pendingDepartures.remove(node);
+            // Without a response, the node stops waiting after a timeout.
+            if (failure == null) {
+              state
+                  .node(node)
+                  .map(found -> SessionMessage.DepartureAck.of(kind, found.status()))
+                  .ifPresent(connection.channel()::send);
+            }
+          });
     }
   }
 

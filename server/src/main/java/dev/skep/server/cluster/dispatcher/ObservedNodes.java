@@ -61,7 +61,8 @@ final class ObservedNodes {
     }
     Node.Description description = hello.description().withTls(channel.roots().orElse(null));
     NodeObservation opened =
-        new NodeObservation(now.plus(lease), true, channel.remoteAddress(), description, 0);
+        new NodeObservation(now.plus(lease), true, channel.remoteAddress(), description, 0)
+            .withDeparture(hello.departure());
     nodes.compute(
         hello.node(),
         (id, before) ->
@@ -105,9 +106,15 @@ final class ObservedNodes {
                     updatePorts(before.description(), heartbeat.conflictingPorts()),
                     heartbeat.networkRevision(),
                     before.engineOutage(),
-                    heartbeat.clockSkewSeconds())
+                    heartbeat.clockSkewSeconds(),
+                    before.departure())
                 .withEngineError(truncate(heartbeat.engineError()), now));
     return previous != null && previous.networkRevision() != heartbeat.networkRevision();
+  }
+
+  /** Records that the daemon of a node's current session is about to exit. */
+  void recordDeparture(Id node, Node.Departure.Kind kind) {
+    nodes.computeIfPresent(node, (_, before) -> before.withDeparture(kind));
   }
 
   void updateDescription(Id node, UnaryOperator<Node.Description> update) {

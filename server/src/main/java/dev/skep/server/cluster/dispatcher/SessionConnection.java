@@ -76,6 +76,11 @@ public final class SessionConnection {
       if (session.isPresent()) {
         dispatcher.onPullReport(node(), report);
       }
+    } else if (message instanceof SessionMessage.DepartureNotice(var kind)) {
+      // A node repeats the notice, which must not fill the queue of a busy dispatcher.
+      if (session.isPresent()) {
+        dispatcher.onDeparture(this, kind);
+      }
     } else if (message instanceof SessionMessage.TunnelRequest request) {
       // Tunnel requests can arrive in bursts and must not wait behind assignments.
       if (session.isPresent()) {

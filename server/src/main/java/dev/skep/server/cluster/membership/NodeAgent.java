@@ -54,6 +54,12 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
    */
   boolean drain(Duration timeout);
 
+  /**
+   * Records that the host is shutting down, so that the tasks that stop with it count as neither
+   * failed nor completed after the next boot.
+   */
+  void onHostShutdown();
+
   /** Stops the agent. Its tasks keep running. */
   @Override
   void close();

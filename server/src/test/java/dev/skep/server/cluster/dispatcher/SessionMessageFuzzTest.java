@@ -102,11 +102,13 @@ class SessionMessageFuzzTest implements FuzzTarget {
     switch (message) {
       case Hello hello ->
           nodes.onSessionOpened(
-              new Hello(id, hello.description(), null, hello.engineError(), List.of()),
+              new Hello(
+                  id, hello.description(), null, hello.engineError(), List.of(), hello.departure()),
               channel,
               LEASE);
       case Describe(var description) -> nodes.recordDescription(id, description);
       case Heartbeat heartbeat -> nodes.recordHeartbeat(id, heartbeat, LEASE);
+      case SessionMessage.DepartureNotice(var kind) -> nodes.recordDeparture(id, kind);
       case VolumeReport(var volumes) ->
           nodes.updateDescription(id, old -> old.withVolumes(volumes));
       case NetworkReport(var status) -> nodes.updateDescription(id, old -> old.withNetwork(status));

@@ -56,6 +56,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -127,6 +128,30 @@ class SessionTlsTest {
         Eventually.present(
             "the recovery", () -> observed.node(M2).filter(node -> node.engineOutage() == null));
     assertThat(recovered.description().engineVersion()).isEqualTo("28");
+  }
+
+  @Test
+  void shutdownSurvivesReconnectionAndCompletesWhenTheNodeIsDown() throws Exception {
+    Node.Departure shutdown = new Node.Departure(Node.Departure.Kind.SHUTDOWN, Instant.EPOCH);
+    connect(serve());
+    Eventually.holds("the complete assignments", () -> !agent.assigned.isEmpty());
+    FutureTask<Boolean> departure =
+        new FutureTask<>(() -> client.orElseThrow().depart(shutdown.kind()));
+    Thread.startVirtualThread(departure);
+    Eventually.holds(
+        "the announcement",
+        () -> observed.node(M2).filter(node -> node.departure() == shutdown.kind()).isPresent());
+
+    agent.rejections.set(1);
+    fixture.assign(1, M2);
+    Eventually.holds("a second session", () -> agent.sessions.get() >= 2);
+    assertThat(observed.node(M2).orElseThrow().departure()).isEqualTo(shutdown.kind());
+    assertThat(departure).isNotDone();
+
+    fixture.commit(
+        new Mutation.ReportNode(
+            M2, new Node.Status(Node.State.DOWN, "", "").withDeparture(shutdown)));
+    assertThat(departure.get(60, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test

@@ -494,6 +494,9 @@ class ClusterHealthTest {
     assertNode("Degraded Flapping");
     commit(new Mutation.ReportNode(NODE, new Node.Status(Node.State.DISCONNECTED, "", "")));
     assertNode("Degraded Disconnected");
+    Node.Departure shutdown = new Node.Departure(Node.Departure.Kind.SHUTDOWN, now);
+    commit(new Mutation.ReportNode(NODE, node().status().withDeparture(shutdown)));
+    assertNode("Progressing ShuttingDown");
     commit(new Mutation.ReportNode(NODE, new Node.Status(Node.State.DOWN, "", "")));
     assertNode("Degraded Down");
   }

@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.dispatcher.client;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.pki.RootReplacedException;
 import dev.skep.api.state.FeatureLevel;
@@ -70,6 +71,7 @@ public final class SessionClient implements AutoCloseable {
   private final Thread thread;
   private volatile boolean established;
   private volatile boolean closed;
+  private volatile @Nullable DepartureAnnouncer departure;
   private int redirects;
   private ReconnectPacing pacing = ReconnectPacing.NONE;
 
@@ -153,11 +155,28 @@ public final class SessionClient implements AutoCloseable {
    * @return false if this node currently has no session with the leader
    */
   public boolean send(TunnelRequest request) {
+    return sendIfEstablished(request);
+  }
+
+  /**
+   * Announces that the daemon is about to exit, and blocks until the leader allows the exit or a
+   * timeout of {@link DepartureAnnouncer} expires. The session continues in the meantime.
+   *
+   * @return whether the leader has allowed the exit
+   */
+  public boolean depart(Node.Departure.Kind kind) throws InterruptedException {
+    DepartureAnnouncer announcer =
+        new DepartureAnnouncer(kind, this::sendIfEstablished, System::nanoTime);
+    departure = announcer;
+    return announcer.announce();
+  }
+
+  private boolean sendIfEstablished(SessionMessage message) {
     @Nullable ManagerLink link = current.get();
     if (!established || link == null) {
       return false;
     }
-    link.send(request);
+    link.send(message);
     return true;
   }
 
@@ -218,7 +237,11 @@ public final class SessionClient implements AutoCloseable {
   private Duration runSession(ManagerLink link, String address)
       throws IOException, InterruptedException {
     String engineError = agent.heartbeat().engineError();
-    link.send(new Hello(node, agent.describe(), process, engineError, agent.networkSegments()));
+    Node.Departure.@Nullable Kind departing =
+        Optional.ofNullable(departure).map(DepartureAnnouncer::kind).orElse(null);
+    link.send(
+        new Hello(
+            node, agent.describe(), process, engineError, agent.networkSegments(), departing));
     Event response = awaitHelloResponse(link);
     return switch (response) {
       case Event.Received(Welcome welcome) -> {
@@ -406,6 +429,8 @@ public final class SessionClient implements AutoCloseable {
             RequestedPulls _,
             SessionMessage.ProxyUpdate _ ->
             agent.onResponse(message);
+        case SessionMessage.DepartureAck ack ->
+            Optional.ofNullable(departure).ifPresent(announcer -> announcer.onAck(ack));
         case TunnelCommand order -> tunnels.connectBack(order);
         case TunnelRejected rejection -> tunnels.onRejected(rejection);
         case Managers(List<SessionMessage.ManagerAddress> addresses) -> managers.update(addresses);

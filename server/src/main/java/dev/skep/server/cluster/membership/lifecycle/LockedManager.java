@@ -57,6 +57,10 @@ final class LockedManager implements AutoCloseable {
     LOG.warn("this manager is locked; run 'skep swarm unlock' to start it");
   }
 
+  NodeAgent agent() {
+    return agent;
+  }
+
   NodeInfo info() {
     return NodeInfo.locked(address, host);
   }

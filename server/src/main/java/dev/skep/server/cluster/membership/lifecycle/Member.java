@@ -2,6 +2,7 @@ package dev.skep.server.cluster.membership.lifecycle;
 
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
@@ -552,6 +553,33 @@ public final class Member implements AutoCloseable {
 
   Id node() {
     return identity().node();
+  }
+
+  /** Announces that the daemon is about to exit. Blocks until it can, or until a timeout. */
+  void depart(Node.Departure.Kind kind) throws InterruptedException {
+    if (!started || (kind == Node.Departure.Kind.SHUTDOWN && isOnlyNodeUp())) {
+      return;
+    }
+    LOG.atInfo().addKeyValue("kind", kind).log("announcing the exit to the leader");
+    if (!session.depart(kind)) {
+      LOG.warn("exiting without the leader's confirmation, which did not arrive in time");
+    }
+  }
+
+  /**
+   * Returns whether no other node could run or call this node's tasks. The tasks then stay
+   * assigned, so that they start after the boot even while the manager is locked.
+   */
+  private boolean isOnlyNodeUp() {
+    return manager()
+        .filter(RunningManager::isReady)
+        .filter(manager ->
+            manager
+                .store()
+                .state()
+                .nodes()
+                .allMatch(other -> other.isDown() || other.id().equals(node())))
+        .isPresent();
   }
 
   /** Closes the session so that no new tasks are assigned. The agent keeps running. */

@@ -21,6 +21,7 @@ import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
 import dev.skep.server.cluster.membership.MemberFiles;
+import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.NodeLifecycle;
@@ -524,6 +525,21 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
           }
         },
         executor);
+  }
+
+  /**
+   * Prepares the cluster for a planned exit of the daemon, before {@link #close}. For a shutdown,
+   * the managers stop and replace the node's tasks. Blocks for at most two minutes.
+   */
+  public void depart(Node.Departure.Kind kind) throws InterruptedException {
+    @Nullable Member currentMember = member;
+    if (kind == Node.Departure.Kind.SHUTDOWN) {
+      Optional.ofNullable(locked).map(LockedManager::agent).ifPresent(NodeAgent::onHostShutdown);
+      Optional.ofNullable(currentMember).map(Member::agent).ifPresent(NodeAgent::onHostShutdown);
+    }
+    if (currentMember != null) {
+      currentMember.depart(kind);
+    }
   }
 
   /**

@@ -1,0 +1,27 @@
+package dev.skep.server.daemon;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Node.Departure.Kind;
+import org.junit.jupiter.api.Test;
+
+class SystemdJobsTest {
+  @Test
+  void queuedShutdownTargetIsShutdown() {
+    assertThat(
+            SystemdJobs.parse(
+                " 98 shutdown.target start waiting\n153 skepd.service   stop  running\n"))
+        .contains(Kind.SHUTDOWN);
+  }
+
+  @Test
+  void restartJobIsRestart() {
+    assertThat(SystemdJobs.parse("153 skepd.service restart running\n")).contains(Kind.RESTART);
+  }
+
+  @Test
+  void stopJobOrSignalIsNoDeparture() {
+    assertThat(SystemdJobs.parse("153 skepd.service stop running\n")).isEmpty();
+    assertThat(SystemdJobs.parse("")).isEmpty();
+  }
+}
