@@ -48,6 +48,12 @@ public final class TaskStateMachine {
    */
   private static final Duration HOLD_RETRY_DELAY = Duration.ofMillis(500);
 
+  /**
+   * Time after which a wait is reported as the reason why the task has not started. Most tasks wait
+   * briefly for their networks or their lease.
+   */
+  private static final Duration START_DELAY_THRESHOLD = Duration.ofSeconds(2);
+
   private static final String CONTAINER_REMOVED = "task: the container was removed externally";
 
   private TaskStateMachine() {}
@@ -194,10 +200,13 @@ public final class TaskStateMachine {
       return fail(context, time, new Failure(CONTAINER_REMOVED, ""));
     }
     if (lastState == TaskState.PREPARING || isPrepared(lastState)) {
-      String message = context.waitingFor().isEmpty() ? "" : "waiting for " + context.waitingFor();
-      return message.isEmpty()
-          ? new TaskAction.Create()
-          : report(context, time, lastState, message, "");
+      if (!context.waitingFor().isEmpty()) {
+        return reportWait(context, time, "waiting for " + context.waitingFor());
+      }
+      // The reason must not remain visible while the image is pulled.
+      return context.lastStatus().cause() == StatusCause.START_DELAYED
+          ? report(context, time, lastState, "preparing", "")
+          : new TaskAction.Create();
     }
     return lastState == TaskState.ACCEPTED
         ? report(context, time, TaskState.PREPARING, "preparing", "")
@@ -227,13 +236,24 @@ public final class TaskStateMachine {
         : new TaskAction.Start();
   }
 
-  @SuppressWarnings("ReferenceEquality") // IDLE is a sentinel.
   private static TaskAction hold(TaskContext context, Instant time) {
-    TaskAction action =
-        context.lastStatus().state() == TaskState.READY
-            ? report(context, time, TaskState.READY, context.holdReason(), "")
-            : IDLE;
-    return action == IDLE ? new TaskAction.Idle(time.plus(HOLD_RETRY_DELAY)) : action;
+    TaskAction action = reportWait(context, time, context.holdReason());
+    return action instanceof TaskAction.Idle
+        ? new TaskAction.Idle(time.plus(HOLD_RETRY_DELAY))
+        : action;
+  }
+
+  /** Reports what the task waits for, and marks its start as delayed if the wait continues. */
+  private static TaskAction reportWait(TaskContext context, Instant time, String message) {
+    Status last = context.lastStatus();
+    boolean continues = last.message().equals(Status.sanitize(message));
+    Instant delayedAt = last.at().plus(START_DELAY_THRESHOLD);
+    if (last.cause() == StatusCause.START_DELAYED || (continues && !time.isBefore(delayedAt))) {
+      return report(context, time, last.state(), message, "", StatusCause.START_DELAYED);
+    }
+    return continues
+        ? new TaskAction.Idle(delayedAt)
+        : report(context, time, last.state(), message, "");
   }
 
   private static TaskAction whenExited(TaskContext context, Instant time, Exited container) {

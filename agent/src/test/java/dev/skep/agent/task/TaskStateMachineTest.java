@@ -8,6 +8,7 @@ import dev.skep.agent.task.ObservedContainer.Exited;
 import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.agent.task.TaskContext.Failure;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
 import dev.skep.api.model.Task.HostPort;
@@ -37,6 +38,39 @@ class TaskStateMachineTest {
   void choosesNextAction(Case example) {
     assertThat(describe(TaskStateMachine.next(example.context().build(), NOW)))
         .isEqualTo(example.expected());
+  }
+
+  private static Status nextReport(Builder task, Instant time) {
+    Status status = ((TaskAction.Report) TaskStateMachine.next(task.build(), time)).status();
+    task.reported(status);
+    return status;
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"READY", "STARTING"})
+  void holdBecomesTheWaitReasonAfterTwoSeconds(TaskState state) {
+    Builder task = at(state).observed(CREATED).hold("the watchdog is starting");
+
+    assertThat(nextReport(task, NOW).waitReason()).isEmpty();
+    assertThat(TaskStateMachine.next(task.build(), NOW.plusSeconds(1)))
+        .isInstanceOf(TaskAction.Idle.class);
+    assertThat(nextReport(task, NOW.plusSeconds(2)).waitReason())
+        .contains(ReasonCode.START_DELAYED.of("the watchdog is starting"));
+    assertThat(nextReport(task.hold("no lease"), NOW.plusSeconds(3)).waitReason())
+        .contains(ReasonCode.START_DELAYED.of("no lease"));
+  }
+
+  @Test
+  void waitReasonEndsBeforeTheContainerIsCreated() {
+    Builder task = at(TaskState.PREPARING).waitingFor("secret db");
+    Instant later = NOW.plusSeconds(2);
+    nextReport(task, NOW);
+
+    assertThat(TaskStateMachine.next(task.build(), NOW)).isEqualTo(new TaskAction.Idle(later));
+    assertThat(nextReport(task, later).waitReason())
+        .contains(ReasonCode.START_DELAYED.of("waiting for secret db"));
+    assertThat(nextReport(task.waitingFor(""), later).waitReason()).isEmpty();
+    assertThat(TaskStateMachine.next(task.build(), later)).isEqualTo(new TaskAction.Create());
   }
 
   static Stream<Case> choosesNextAction() {
@@ -493,6 +527,7 @@ class TaskStateMachineTest {
     private boolean neverStarted;
     private String healthCheckMessage = "";
     private boolean filesRemoved;
+    private String holdReason = "";
 
     Builder(TaskState state) {
       reached = Status.of(state, state.wireName());
@@ -568,6 +603,16 @@ class TaskStateMachineTest {
       return this;
     }
 
+    Builder hold(String reason) {
+      holdReason = reason;
+      return this;
+    }
+
+    Builder reported(Status status) {
+      reached = status;
+      return this;
+    }
+
     TaskContext build() {
       return new TaskContext(
           goal,
@@ -582,7 +627,7 @@ class TaskStateMachineTest {
           neverStarted,
           healthCheckMessage,
           filesRemoved,
-          "",
+          holdReason,
           "",
           false);
     }

@@ -348,6 +348,12 @@ public enum ReasonCode {
           + "the node's report.",
       "status",
       "{status}"),
+  START_DELAYED(
+      "The task's node has waited for more than two seconds for something that the container "
+          + "needs, such as a network, a secret, a lease, or the fencing watchdog. `status` is "
+          + "the node's report.",
+      "status",
+      "{status}"),
   RESTART_BACKOFF(
       Category.BACKOFF,
       "The restart is delayed because the slot's tasks keep failing.",

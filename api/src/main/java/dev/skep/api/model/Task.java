@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -224,7 +225,9 @@ public record Task(
     /** The engine rejected the task's spec, so that an identical task would also fail. */
     MISCONFIGURED,
     /** The host shut down before the managers had stopped the task. */
-    HOST_SHUTDOWN
+    HOST_SHUTDOWN,
+    /** The node has been waiting for something that the container needs in order to start. */
+    START_DELAYED
   }
 
   /**
@@ -289,6 +292,16 @@ public record Task(
     /** Returns whether the task has started but is slow to pass its first health check. */
     public boolean awaitsHealthCheck() {
       return state == TaskState.STARTING && cause == StatusCause.HEALTH_CHECK_PENDING;
+    }
+
+    /** Returns why the task is slow to start, or empty if its node has reported no such wait. */
+    public Optional<Reason> waitReason() {
+      if (awaitsHealthCheck()) {
+        return Optional.of(ReasonCode.HEALTH_CHECK_PENDING.of(message));
+      }
+      return cause == StatusCause.START_DELAYED && TaskState.RUNNING.isAfter(state)
+          ? Optional.of(ReasonCode.START_DELAYED.of(message))
+          : Optional.empty();
     }
 
     /** Returns whether this status equals the other, ignoring timestamps. */

@@ -159,7 +159,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     @Nullable Task last = failures.last().orElse(null);
     if (isStable(task, failures)) {
       return healthy("Running", "", failures.stableAt(task, spec.update().monitor()));
-    } else if (task.status().awaitsHealthCheck()) {
+    } else if (task.status().waitReason().isPresent()) {
       return progressing(
           last == null ? "Starting" : "Restarting",
           task.status().message(),

@@ -102,10 +102,7 @@ record SlotProgress(ClusterState state, List<Task> tasks, Task latest) {
   private String problemOf(Task task) {
     Task.Status status = task.status();
     return status.error().isEmpty()
-        ? state
-            .waitReason(task.id())
-            .map(Reason::message)
-            .orElse(status.awaitsHealthCheck() ? status.message() : "")
+        ? state.waitReason(task.id()).or(status::waitReason).map(Reason::message).orElse("")
         : status.error();
   }
 

@@ -2,7 +2,6 @@ package dev.skep.server.ops.view;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
-import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -82,12 +81,7 @@ public final class TaskViews {
   }
 
   private Optional<Reason> waitReason(Task task) {
-    return state
-        .waitReason(task.id())
-        .or(() ->
-            Optional.of(task.status())
-                .filter(Task.Status::awaitsHealthCheck)
-                .map(status -> ReasonCode.HEALTH_CHECK_PENDING.of(status.message())));
+    return state.waitReason(task.id()).or(task.status()::waitReason);
   }
 
   /** Returns whether a task matches the current spec of its service. */
