@@ -62,7 +62,7 @@ public abstract sealed class StoreException extends RuntimeException {
   }
 
   /** Thrown when too few managers are reachable or able to write. The state is unchanged. */
-  public static final class NoQuorum extends StoreException {
+  public static sealed class NoQuorum extends StoreException {
     /** Swarm's error message for a lost quorum. */
     public static final String MESSAGE =
         "The swarm does not have a leader. It's possible that too few managers are online. Make"
@@ -75,6 +75,18 @@ public abstract sealed class StoreException extends RuntimeException {
     /** Creates an exception with a message that explains why the managers cannot form a quorum. */
     public NoQuorum(String reason) {
       super(reason);
+    }
+  }
+
+  /**
+   * Thrown when a majority of the managers is connected but has not responded in time. The state is
+   * unchanged.
+   */
+  public static final class SlowQuorum extends NoQuorum {
+    public SlowQuorum() {
+      super(
+          "the managers accept connections but did not respond in time; try again, and check the"
+              + " CPU load and the disk latency of their hosts");
     }
   }
 

@@ -176,6 +176,8 @@ public final class OperationException extends RuntimeException {
       case StoreException.Rejected _ -> withMessage(Reason.FAILED_PRECONDITION, message);
       case StoreException.NotLeader _ ->
           withMessage(Reason.NO_QUORUM, StoreException.NoQuorum.MESSAGE);
+      case StoreException.SlowQuorum _ ->
+          new OperationException(Reason.NO_QUORUM, message, "context deadline exceeded");
       case StoreException.NoQuorum _ ->
           new OperationException(Reason.NO_QUORUM, message, StoreException.NoQuorum.MESSAGE);
       case StoreException.OutcomeUnknown _ ->

@@ -278,14 +278,15 @@ public final class AtomixStore implements Store {
       if (known.isPresent()) {
         pending.onOutcomeKnown(id, known.get(), machine.state());
       } else {
+        long deadline = deadline() + RaftSettings.extraTimeoutFor(encoded.length).toNanos();
         new LeaderRetry(
                 serialExecutor,
                 leaderStatusSupplier(() -> terms.isLeaderlessFor(settings.leaderWaitTimeout())),
                 () -> leader.commit(entry, encoded),
                 body -> pending.onOutcomeKnown(id, StoreCodec.decodeOutcome(body), machine.state()),
-                error -> pending.fail(id, error),
+                error -> pending.fail(id, explain(error, deadline)),
                 registration.result()::isDone,
-                deadline() + RaftSettings.extraTimeoutFor(encoded.length).toNanos())
+                deadline)
             .run();
       }
     }
@@ -302,7 +303,8 @@ public final class AtomixStore implements Store {
       failPendingReads();
     }
     Consumer<StoreException> onFailure =
-        error -> callbacks.execute(() -> result.completeExceptionally(toReadError(error)));
+        error -> callbacks.execute(() -> result.completeExceptionally(error));
+    long deadline = deadline();
     new LeaderRetry(
             serialExecutor,
             // Do not fail fast even if the cluster has long been without a leader, because the
@@ -312,9 +314,9 @@ public final class AtomixStore implements Store {
             body ->
                 raft.awaitApplied(ByteBuffer.wrap(body).getLong())
                     .thenRun(() -> callbacks.execute(() -> result.complete(state()))),
-            onFailure,
+            error -> onFailure.accept(explain(toReadError(error), deadline)),
             result::isDone,
-            deadline())
+            deadline)
         .run();
     healthExchange.quorumProbe().watch(result, () -> onFailure.accept(alarms.noQuorum()));
     return result.minimalCompletionStage();
@@ -338,6 +340,20 @@ public final class AtomixStore implements Store {
    */
   private StoreException toReadError(StoreException error) {
     return error instanceof StoreException.OutcomeUnknown ? alarms.noQuorum() : error;
+  }
+
+  /** Replaces an error that reports a missing leader if the managers are only slow. */
+  private StoreException explain(StoreException error, long deadlineNanos) {
+    boolean timedOut =
+        error instanceof StoreException.NoQuorum
+            || (error instanceof StoreException.NotLeader
+                && System.nanoTime() - deadlineNanos >= 0);
+    return timedOut
+            && !closed
+            && alarms.all().isEmpty()
+            && healthExchange.quorumProbe().isQuorumSlow(leadership.view().leader().isPresent())
+        ? new StoreException.SlowQuorum()
+        : error;
   }
 
   private String notReadyReason() {

@@ -44,6 +44,7 @@ final class PeerHealthExchange {
             transport.nodeId(),
             () -> alarms.localAlarm().isEmpty(),
             this::sendHealthCheck,
+            transport::isListening,
             QuorumProbe.GRACE_PERIOD,
             QuorumProbe.PROBE_TIMEOUT);
     transport.registerHandler(PeerRequest.HEALTH_CHECK, this::handleHealthCheck);

@@ -138,6 +138,29 @@ class FaultsIT {
   }
 
   @Test
+  void reportsFrozenManagersAsSlowAndKilledOnesAsMissing() throws Exception {
+    try (ManagerCluster cluster = new ManagerCluster(directory, 2, "-Xmx256m")) {
+      putWithRetry(cluster, "before");
+      ManagerProcess leader = cluster.leader();
+      ManagerProcess other =
+          cluster.all().stream().filter(m -> m != leader).findAny().orElseThrow();
+
+      other.freeze();
+      ManagerCluster.await(
+          "a failed read",
+          TIMEOUT_SECONDS,
+          () -> {
+            String response = leader.call("latest");
+            assertThat(response).doesNotContain("does not have a leader");
+            return response.startsWith("error SlowQuorum");
+          });
+
+      other.kill();
+      assertThat(leader.call("latest")).startsWith("error NoQuorum");
+    }
+  }
+
+  @Test
   void rejectsWritesUntilQuorumIsRestored() throws Exception {
     try (ManagerCluster cluster = new ManagerCluster(directory, 3, "-Xmx256m")) {
       putWithRetry(cluster, "before");

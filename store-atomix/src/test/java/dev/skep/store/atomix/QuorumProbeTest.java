@@ -21,6 +21,7 @@ class QuorumProbeTest {
   private final List<MemberStatus> members = new ArrayList<>();
   private final Set<String> reachable = ConcurrentHashMap.newKeySet();
   private final Set<String> unhealthy = ConcurrentHashMap.newKeySet();
+  private final Set<String> slow = ConcurrentHashMap.newKeySet();
   private final AtomicInteger requestCount = new AtomicInteger();
   private final CompletableFuture<String> response = new CompletableFuture<>();
   private final CompletableFuture<String> noQuorum = new CompletableFuture<>();
@@ -31,6 +32,7 @@ class QuorumProbeTest {
         "a",
         () -> !unhealthy.contains("a"),
         this::sendProbe,
+        peer -> reachable.contains(peer) || slow.contains(peer),
         Duration.ofMillis(20),
         timeout);
   }
@@ -71,6 +73,30 @@ class QuorumProbeTest {
     awaitRequests(20);
     assertThat(noQuorum).isNotDone();
     response.complete("a leader");
+  }
+
+  @Test
+  void slowManagerCountsUntilItStopsAcceptingConnections() {
+    addVoters("a", "b", "c");
+    slow.add("b");
+    QuorumProbe probe = newProbe(SHORT_TIMEOUT);
+
+    assertThat(probe.hasHealthyQuorum().join()).isTrue();
+    assertThat(probe.isQuorumSlow(false)).isTrue();
+
+    slow.clear();
+    assertThat(probe.isQuorumSlow(true)).isFalse();
+    ManagerCluster.await("no quorum", TIMEOUT.toSeconds(), () -> !probe.hasHealthyQuorum().join());
+  }
+
+  @Test
+  void responsiveManagersWithoutALeaderAreNotSlow() {
+    addVoters("a", "b", "c");
+    reachable.add("b");
+    QuorumProbe probe = newProbe(TIMEOUT);
+
+    assertThat(probe.hasHealthyQuorum().join()).isTrue();
+    assertThat(probe.isQuorumSlow(false)).isFalse();
   }
 
   @Test

@@ -27,7 +27,6 @@ final class ReplayRunner {
       Set.of("service create", "service update", "service scale", "service rollback");
   private static final Set<String> MEMBERSHIP_COMMANDS = Set.of("swarm join", "swarm leave");
   private static final String EXPECT_REJECTION = "unsupported";
-  private static final String NO_LEADER = "The swarm does not have a leader.";
 
   private final ReplaySetup setup = ReplaySetup.read();
   private final Replay replay;
@@ -144,11 +143,7 @@ final class ReplayRunner {
   private boolean isRetryable(Capture capture, List<String> found) {
     // The object changed after the command read it. A user would also retry in this case.
     boolean staleVersion = found.stream().anyMatch(line -> line.endsWith("update out of sequence"));
-    // A manager reports this error if a majority does not respond within about a second, which
-    // happens when the machine is overloaded. The request has changed nothing.
-    boolean noLeader =
-        found.stream().anyMatch(line -> line.startsWith("+ ") && line.contains(NO_LEADER));
-    return (staleVersion || noLeader || isReadOnly(capture)) && !accepted.contains(capture.name());
+    return (staleVersion || isReadOnly(capture)) && !accepted.contains(capture.name());
   }
 
   private static boolean isReadOnly(Capture capture) {

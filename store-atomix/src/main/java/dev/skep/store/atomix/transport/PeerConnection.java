@@ -13,6 +13,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -70,6 +71,11 @@ final class PeerConnection {
   private final Map<Long, PendingRequest> pending = new HashMap<>();
   private final Queue<PendingRequest> queued = new ArrayDeque<>();
   private volatile @Nullable Channel channel;
+  private volatile boolean listening;
+
+  /** Whether the current connection is being closed because the peer has sent nothing. */
+  private boolean readTimedOut;
+
   private boolean connecting;
   private boolean closed;
   private long lastId;
@@ -89,6 +95,10 @@ final class PeerConnection {
   boolean connected() {
     Channel current = channel;
     return current != null && current.isActive();
+  }
+
+  boolean isListening() {
+    return listening;
   }
 
   CompletableFuture<byte[]> request(byte kind, byte[] body, Duration timeout) {
@@ -151,6 +161,7 @@ final class PeerConnection {
             "no response within " + timeout.toMillis() + " ms"));
     Channel current = channel;
     if (sent && current != null && System.nanoTime() - lastReadNanos > READ_TIMEOUT_NANOS) {
+      readTimedOut = true;
       current.close();
     }
   }
@@ -192,6 +203,8 @@ final class PeerConnection {
           Throwable cause = connected.cause();
           if (cause != null) {
             onDisconnected(cause);
+          } else {
+            listening = true;
           }
         });
   }
@@ -218,6 +231,9 @@ final class PeerConnection {
   private void onDisconnected(Throwable cause) {
     connecting = false;
     channel = null;
+    // After a timeout, only the next connection attempt shows whether the peer is slow or gone.
+    listening &= readTimedOut || cause instanceof SslHandshakeTimeoutException;
+    readTimedOut = false;
     String reason = reason(cause);
     if (!reason.equals(lastFailure)) {
       LOG.info("cannot reach manager {}: {}", peer, reason);

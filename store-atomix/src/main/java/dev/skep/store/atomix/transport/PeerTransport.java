@@ -177,6 +177,16 @@ public final class PeerTransport implements AutoCloseable {
   }
 
   /**
+   * Returns whether the peer accepted the last TCP connection and has not closed or rejected it.
+   * This is also true of a peer that is too slow to respond. For a host that disappears without
+   * closing its connections, the result changes after about four seconds of unanswered requests.
+   */
+  public boolean isListening(String peer) {
+    PeerConnection connection = connections.get(peer);
+    return connection != null && connection.isListening();
+  }
+
+  /**
    * Verifies every connected peer again, and closes the connections of peers that are no longer
    * accepted.
    */

@@ -29,7 +29,11 @@ enum Readiness {
 
   /** Returns the readiness after a failed attempt to read the latest state. */
   static Readiness fromFailure(Throwable reason) {
-    return Futures.unwrap(reason) instanceof StoreException.NoQuorum ? NO_QUORUM : LOADING;
+    return switch (Futures.unwrap(reason)) {
+      case StoreException.SlowQuorum _ -> LOADING;
+      case StoreException.NoQuorum _ -> NO_QUORUM;
+      default -> LOADING;
+    };
   }
 
   /**
