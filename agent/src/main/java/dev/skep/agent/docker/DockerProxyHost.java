@@ -14,15 +14,28 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Gives the proxy a directory on the tasks' tmpfs, and runs commands in its containers. */
-record DockerProxyHost(ContainerRuntime runtime, DockerEngine engine, TaskFiles files)
-    implements ProxyHost {
+final class DockerProxyHost implements ProxyHost {
 
   /** Timeout for a command, which may have to load thousands of certificates. */
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(60);
 
   private static final int MAX_OUTPUT_BYTES = 64 << 10;
+
+  private final ContainerRuntime runtime;
+  private final DockerEngine engine;
+  private final TaskFiles files;
+
+  /** The last exec whose end was not seen, or null. The engine cannot stop an exec. */
+  private volatile @Nullable String unfinishedExec;
+
+  DockerProxyHost(ContainerRuntime runtime, DockerEngine engine, TaskFiles files) {
+    this.runtime = runtime;
+    this.engine = engine;
+    this.files = files;
+  }
 
   @Override
   public Path directory() {
@@ -45,6 +58,10 @@ record DockerProxyHost(ContainerRuntime runtime, DockerEngine engine, TaskFiles 
   @Override
   public Optional<String> execute(ContainerHandle container, List<String> command)
       throws RuntimeFailure, InterruptedException {
+    if (isRunning(unfinishedExec)) {
+      throw new RuntimeFailure.Unavailable(
+          "the previous '%s' is still running; check the CPU load".formatted(command.getFirst()));
+    }
     String exec =
         engine
             .create(docker ->
@@ -54,6 +71,7 @@ record DockerProxyHost(ContainerRuntime runtime, DockerEngine engine, TaskFiles 
                     .withAttachStdout(true)
                     .withAttachStderr(true))
             .getId();
+    unfinishedExec = exec;
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     boolean ended =
         engine.stream(
@@ -70,6 +88,17 @@ record DockerProxyHost(ContainerRuntime runtime, DockerEngine engine, TaskFiles 
       throw new RuntimeFailure.Unavailable(
           "'%s' did not finish in container %s".formatted(command.getFirst(), container.name()));
     }
+    unfinishedExec = null;
     return exitCode == 0 ? Optional.empty() : Optional.of(output.toString(StandardCharsets.UTF_8));
+  }
+
+  private boolean isRunning(@Nullable String exec) throws RuntimeFailure {
+    try {
+      return exec != null
+          && Boolean.TRUE.equals(engine.query(docker -> docker.inspectExecCmd(exec)).isRunning());
+    } catch (RuntimeFailure.Rejected e) {
+      // The engine has removed the exec or its container.
+      return false;
+    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.net.overlay;
 
+import dev.skep.api.util.Backoff;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Member;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -15,6 +16,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -60,6 +62,11 @@ final class EncryptedNetwork {
   private Set<WireGuard.Peer> appliedPeers = Set.of();
 
   private String publicKey = "";
+
+  /** An attempt can start a process, and its kernel events trigger the next reconciliation. */
+  private final RetryThrottle creation =
+      new RetryThrottle(
+          new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30)), System::nanoTime);
 
   /**
    * Creates an instance that changes nothing until it is reconciled.
@@ -117,8 +124,7 @@ final class EncryptedNetwork {
         namespace.call(() -> keepDevice(link -> wireGuard.canReuse(link, mtu), report));
     int port = desired.encryptionPort();
     if (device.isEmpty()) {
-      wireGuard.create(
-          DEVICE_PREFIX + HexFormat.of().toHexDigits(new SecureRandom().nextInt()), mtu, namespace);
+      createDevice(wireGuard, mtu, namespace, report);
       report.record(new Drift(1, 0, 0));
     } else {
       namespace.run(() -> {
@@ -136,6 +142,16 @@ final class EncryptedNetwork {
       });
     }
     return Optional.of(new TunnelPath(namespace, true, port, mtu, underlay.pathMtu() - mtu));
+  }
+
+  private void createDevice(
+      WireGuard wireGuard, int mtu, NetworkNamespace namespace, RepairReport report) {
+    creation.run(() -> {
+      // An interrupted attempt leaves its device in the host namespace, and its process running.
+      keepDevice(_ -> false, report);
+      wireGuard.create(
+          DEVICE_PREFIX + HexFormat.of().toHexDigits(new SecureRandom().nextInt()), mtu, namespace);
+    });
   }
 
   /** Returns the first WireGuard device that meets a condition, and deletes the others. */

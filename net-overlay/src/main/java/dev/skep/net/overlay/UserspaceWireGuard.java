@@ -96,8 +96,11 @@ record UserspaceWireGuard(Path program) implements WireGuard {
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
-      if (!launcher.waitFor(TIMEOUT) || launcher.exitValue() != 0) {
+      if (!launcher.waitFor(TIMEOUT)) {
         launcher.destroyForcibly();
+        throw failure("did not start within " + TIMEOUT.toSeconds() + " s; check the CPU load");
+      }
+      if (launcher.exitValue() != 0) {
         throw failure("failed to start; check that /dev/net/tun exists");
       }
     } catch (IOException e) {

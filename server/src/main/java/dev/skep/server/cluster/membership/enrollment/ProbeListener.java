@@ -14,6 +14,7 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.slf4j.Logger;
@@ -27,6 +28,10 @@ import org.slf4j.LoggerFactory;
 public final class ProbeListener implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
+
+  /** Maximum number of connections to one address. The leader needs only one. */
+  private static final int MAX_CONNECTIONS = 64;
+
   private static final Logger LOG = LoggerFactory.getLogger(ProbeListener.class);
 
   private final SSLContext tls;
@@ -108,10 +113,23 @@ public final class ProbeListener implements AutoCloseable {
   }
 
   private void serve(ServerSocket serverSocket) {
+    Semaphore permits = new Semaphore(MAX_CONNECTIONS);
     try {
       while (!serverSocket.isClosed()) {
         Socket client = serverSocket.accept();
-        Thread.ofVirtual().name("skep-probe-listener").start(() -> presentCertificate(client));
+        if (permits.tryAcquire()) {
+          Thread.ofVirtual()
+              .name("skep-probe-listener")
+              .start(() -> {
+                try {
+                  presentCertificate(client);
+                } finally {
+                  permits.release();
+                }
+              });
+        } else {
+          client.close();
+        }
       }
     } catch (IOException e) {
       LOG.trace("probe listener closed", e);
