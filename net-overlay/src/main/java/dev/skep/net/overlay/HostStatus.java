@@ -51,20 +51,9 @@ record HostStatus(NamespaceState node, List<Routes.Route> routes, List<Ipv4> nam
     return ranges;
   }
 
-  /**
-   * Returns the problems that affect the given networks.
-   *
-   * @param engineRulesLost whether the Docker Engine had firewall rules and has lost them
-   */
-  List<Condition> conditions(List<Segment> segments, boolean engineRulesLost) {
+  /** Returns the problems that affect the given networks. */
+  List<Condition> conditions(List<Segment> segments) {
     List<Condition> conditions = new ArrayList<>();
-    if (engineRulesLost) {
-      conditions.add(
-          new Condition(
-              Condition.Type.FIREWALL_BROKEN,
-              "the Docker Engine's firewall rules were deleted, which breaks its own networks and"
-                  + " host-mode ports, and can prevent new networks; restart the engine to restore them"));
-    }
     if (!segments.isEmpty() && "0".equals(node.sysctls().get(IP_FORWARD))) {
       conditions.add(
           new Condition(

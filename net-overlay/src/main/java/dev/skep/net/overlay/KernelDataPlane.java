@@ -270,7 +270,9 @@ public final class KernelDataPlane implements DataPlane, Bridges {
   private void checkPort() {
     if (!portChecked && !(lastDesired.overlays().isEmpty() && lastDesired.peers().isEmpty())) {
       portChecked = true;
-      if (loadBalancerNamespaces.names().isEmpty()) {
+      if (loadBalancerNamespaces.names().stream()
+          .map(loadBalancerNamespaces::find)
+          .noneMatch(Optional::isPresent)) {
         NetworkSupport.checkPortConflict(node, lastDesired.port()).ifPresent(LOG::warn);
       }
     }

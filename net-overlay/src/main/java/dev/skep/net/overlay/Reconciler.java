@@ -76,7 +76,8 @@ final class Reconciler {
   private Set<Integer> peerDevices = Set.of();
   private HostFirewall firewall = new HostFirewall(List.of(), Set.of(), false);
   private long firewallGeneration = -1;
-  private boolean hadEngineRules;
+  private final EngineRulesMarker engineRules;
+  private Optional<Condition> engineRulesLost = Optional.empty();
   private volatile Underlay underlay;
   private volatile List<TunnelPath> paths = List.of();
   private volatile NodeNetworkStatus status;
@@ -89,6 +90,7 @@ final class Reconciler {
       Supplier<List<Ipv4>> nameServers) {
     this.node = node;
     this.loadBalancers = new LoadBalancerNamespaces(namespaces);
+    this.engineRules = new EngineRulesMarker(namespaces.path().resolve("engine-rules"));
     this.local = local;
     this.mode = mode;
     this.nameServers = nameServers;
@@ -260,9 +262,8 @@ final class Reconciler {
     if (generation < 0 || generation != firewallGeneration) {
       firewall = HostFirewall.read(nftables::run);
       firewallGeneration = generation;
-      // 'iptables -F' leaves the engine's chains, which shows that it had rules.
-      hadEngineRules |= firewall.hasEngineRules() || firewall.engineChains().contains("DOCKER");
     }
+    engineRulesLost = engineRules.check(firewall);
     List<String> commands = firewall.commands(!segments.isEmpty());
     return commands.isEmpty()
         ? List.of()
@@ -271,7 +272,8 @@ final class Reconciler {
 
   private NodeNetworkStatus status(HostStatus host, List<Condition> failures) {
     List<Condition> conditions = new ArrayList<>(failures);
-    conditions.addAll(host.conditions(segments, hadEngineRules && !firewall.hasEngineRules()));
+    engineRulesLost.ifPresent(conditions::add);
+    conditions.addAll(host.conditions(segments));
     return new NodeNetworkStatus(
         underlay.hostMtu(),
         host.usedRanges(),

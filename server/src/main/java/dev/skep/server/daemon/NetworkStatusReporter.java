@@ -3,6 +3,7 @@ package dev.skep.server.daemon;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.wire.agent.SessionMessage.NetworkReport;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +27,7 @@ final class NetworkStatusReporter {
 
   private final Supplier<Optional<NodeNetworkStatus>> source;
   private final Supplier<List<Condition>> pathConditions;
+  private final PreviousProblems previous;
   private final LongSupplier nanoTime;
   private final Map<Condition, Long> firstSeen = new HashMap<>();
   private List<Condition> logged = List.of();
@@ -36,11 +38,14 @@ final class NetworkStatusReporter {
    *
    * @param source returns the current status, or empty if the node has none; must not block
    * @param pathConditions returns the problems that the probes have already confirmed and logged
+   * @param file the file that keeps the reported problems across a restart
    */
   NetworkStatusReporter(
       Supplier<Optional<NodeNetworkStatus>> source,
       Supplier<List<Condition>> pathConditions,
+      Path file,
       LongSupplier nanoTime) {
+    this.previous = new PreviousProblems(file);
     this.pathConditions = pathConditions;
     this.source = source;
     this.nanoTime = nanoTime;
@@ -53,7 +58,8 @@ final class NetworkStatusReporter {
         .map(status ->
             status.withConditions(
                 Stream.concat(pathConditions.get().stream(), lasting(status.conditions()).stream())
-                    .toList()));
+                    .toList()))
+        .map(status -> previous.addTo(status, nanoTime.getAsLong()));
   }
 
   private List<Condition> lasting(List<Condition> conditions) {

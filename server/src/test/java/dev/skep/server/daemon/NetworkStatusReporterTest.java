@@ -2,12 +2,17 @@ package dev.skep.server.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.wire.agent.SessionMessage.NetworkReport;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class NetworkStatusReporterTest {
   private static final NodeNetworkStatus HEALTHY = NodeNetworkStatus.healthy(1500);
@@ -16,11 +21,58 @@ class NetworkStatusReporterTest {
 
   private NodeNetworkStatus status = HEALTHY;
   private long nanos;
-  private final NetworkStatusReporter reporter =
-      new NetworkStatusReporter(() -> Optional.of(status), List::of, () -> nanos);
+  @TempDir Path directory;
+
+  private NetworkStatusReporter start() {
+    return new NetworkStatusReporter(
+        () -> Optional.of(status), List::of, directory.resolve("problems"), () -> nanos);
+  }
+
+  private void reportBeforeRestart(NodeNetworkStatus reported) {
+    status = reported;
+    NetworkStatusReporter reporter = start();
+    reporter.poll();
+    nanos += NetworkStatusReporter.MIN_CONDITION_AGE.toNanos();
+    assertThat(reporter.poll()).contains(new NetworkReport(reported));
+  }
+
+  @Test
+  void keepsAConditionThatIsStillTrueAcrossARestart() {
+    reportBeforeRestart(BROKEN);
+
+    NetworkStatusReporter restarted = start();
+
+    assertThat(restarted.poll()).contains(new NetworkReport(BROKEN));
+    nanos += PreviousProblems.DETECTION_TIME.toNanos();
+    assertThat(restarted.poll()).isEmpty();
+  }
+
+  @Test
+  void dropsPreviousProblemsThatAreNotDetectedAgain() {
+    NodeNetworkStatus before =
+        BROKEN.withClosedPorts(
+            List.of(new NodeNetworkStatus.ClosedPort(new Id(1, 2), 80, List.of(8080), false)));
+    reportBeforeRestart(before);
+    status = HEALTHY;
+
+    NetworkStatusReporter restarted = start();
+
+    assertThat(restarted.poll()).contains(new NetworkReport(before));
+    nanos += PreviousProblems.DETECTION_TIME.toNanos();
+    assertThat(restarted.poll()).contains(new NetworkReport(HEALTHY));
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void ignoresADamagedFile() throws IOException {
+    Files.writeString(directory.resolve("problems"), "{}");
+
+    assertThat(start().poll()).contains(new NetworkReport(HEALTHY));
+  }
 
   @Test
   void reportsOncePerSessionAndChange() {
+    NetworkStatusReporter reporter = start();
     assertThat(reporter.poll()).contains(new NetworkReport(HEALTHY));
     assertThat(reporter.poll()).isEmpty();
 
@@ -33,6 +85,7 @@ class NetworkStatusReporterTest {
 
   @Test
   void reportsAConditionOnlyWhileItLasts() {
+    NetworkStatusReporter reporter = start();
     status = BROKEN;
     assertThat(reporter.poll()).contains(new NetworkReport(HEALTHY));
 

@@ -1,0 +1,105 @@
+package dev.skep.server.daemon;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.util.AtomicFile;
+import dev.skep.api.wire.codec.ApiCodec;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the problems in a node's network status across a restart of skepd. A new process needs
+ * several seconds to detect them again, during which the node would be shown as healthy. The file
+ * exists only while the node has a problem. Not thread-safe.
+ */
+final class PreviousProblems {
+  /** The time that the slowest check, which is the search for a path's MTU, needs at most. */
+  static final Duration DETECTION_TIME = Duration.ofSeconds(15);
+
+  private static final Problems NONE = new Problems(List.of(), List.of());
+  private static final Logger LOG = LoggerFactory.getLogger(PreviousProblems.class);
+
+  private final Path file;
+  private Problems previous;
+  private Problems saved;
+  private OptionalLong detectingSinceNanos = OptionalLong.empty();
+
+  /** The content of the file. */
+  record Problems(List<Condition> conditions, List<ClosedPort> closedPorts) {
+    Problems {
+      conditions = List.copyOf(conditions);
+      closedPorts = List.copyOf(closedPorts);
+    }
+  }
+
+  /** Reads the problems of the previous process. A missing or damaged file has none. */
+  PreviousProblems(Path file) {
+    this.file = file;
+    this.previous = read(file);
+    this.saved = previous;
+  }
+
+  private static Problems read(Path file) {
+    try {
+      return Files.exists(file) ? ApiCodec.decode(AtomicFile.read(file), Problems.class) : NONE;
+    } catch (IOException | IllegalArgumentException e) {
+      LOG.warn("ignoring {}: {}", file, e.getMessage());
+      return NONE;
+    }
+  }
+
+  /**
+   * Adds the previous problems to a status, and saves the result. Each is added until a problem of
+   * its type is detected, or for {@link #DETECTION_TIME} after the first call.
+   */
+  NodeNetworkStatus addTo(NodeNetworkStatus status, long nowNanos) {
+    long since = detectingSinceNanos.orElse(nowNanos);
+    detectingSinceNanos = OptionalLong.of(since);
+    previous = nowNanos - since < DETECTION_TIME.toNanos() ? notDetectedIn(status) : NONE;
+    NodeNetworkStatus merged =
+        status
+            .withConditions(concat(previous.conditions(), status.conditions()))
+            .withClosedPorts(concat(previous.closedPorts(), status.closedPorts()));
+    save(new Problems(merged.conditions(), merged.closedPorts()));
+    return merged;
+  }
+
+  private Problems notDetectedIn(NodeNetworkStatus status) {
+    List<Condition.Type> types = status.conditions().stream().map(Condition::type).toList();
+    List<Id> services = status.closedPorts().stream().map(ClosedPort::service).toList();
+    return new Problems(
+        previous.conditions().stream().filter(old -> !types.contains(old.type())).toList(),
+        previous.closedPorts().stream().filter(old -> !services.contains(old.service())).toList());
+  }
+
+  private static <T> List<T> concat(List<T> first, List<T> second) {
+    return Stream.concat(first.stream(), second.stream()).toList();
+  }
+
+  private void save(Problems current) {
+    if (current.equals(saved)) {
+      return;
+    }
+    saved = current;
+    try {
+      if (current.equals(NONE)) {
+        Files.deleteIfExists(file);
+      } else {
+        AtomicFile.writeWithoutSync(
+            file, ApiCodec.encode(current).getBytes(StandardCharsets.UTF_8));
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot update {}: {}", file, e.toString());
+    }
+  }
+}
