@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -110,13 +111,22 @@ record PathTable(List<PeerPath> paths) {
     return task.state() == Backend.State.SERVING;
   }
 
-  /** Returns at most one condition for each tunnel and type. */
-  List<Condition> conditions() {
+  /**
+   * Returns at most one condition for each tunnel and cause.
+   *
+   * @param lagging selects the paths on which a node has not applied its networks yet
+   */
+  List<Condition> conditions(Predicate<PeerPath> lagging) {
     List<Condition> conditions = new ArrayList<>();
     for (TunnelPath tunnel : tunnels()) {
       List<PeerPath> reported =
           through(tunnel).stream().filter(path -> path.state().reported().isPresent()).toList();
-      List<PeerPath> silent = reported.stream().filter(path -> reportedMtu(path) == 0).toList();
+      Map<Boolean, List<PeerPath>> silentByLag =
+          reported.stream()
+              .filter(path -> reportedMtu(path) == 0)
+              .collect(Collectors.partitioningBy(lagging));
+      List<PeerPath> silent = silentByLag.getOrDefault(false, List.of());
+      List<PeerPath> unconfigured = silentByLag.getOrDefault(true, List.of());
       List<PeerPath> limited = reported.stream().filter(path -> reportedMtu(path) > 0).toList();
       if (!silent.isEmpty()) {
         conditions.add(
@@ -124,6 +134,14 @@ record PathTable(List<PeerPath> paths) {
                 Condition.Type.PEER_UNREACHABLE,
                 "cannot reach %s; if the hosts are up, open UDP port %d between them in both directions"
                     .formatted(describe(silent, tunnel), tunnel.port())));
+      }
+      if (!unconfigured.isEmpty()) {
+        conditions.add(
+            new Condition(
+                Condition.Type.PEER_UNREACHABLE,
+                ("cannot reach %s yet, because a node is slow to apply the network configuration;"
+                        + " check the CPU load of these hosts")
+                    .formatted(describe(unconfigured, tunnel))));
       }
       if (!limited.isEmpty()) {
         int mtu = limited.stream().mapToInt(PathTable::reportedMtu).min().orElseThrow();

@@ -1,16 +1,21 @@
 package dev.skep.net.probe;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Member;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.net.DataPlane;
 import dev.skep.net.TunnelPath;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,6 +44,7 @@ public final class PeerProbingDataPlane implements DataPlane {
   private volatile NodeNetworks desiredNetworks = new NodeNetworks(0, 0, List.of());
   private volatile PathTable table = PathTable.EMPTY;
   private volatile List<Condition> conditions = List.of();
+  private volatile Set<Id> laggingNodes = Set.of();
   private long round;
   private @Nullable CompletableFuture<NetworkProbeView> lastCheck;
 
@@ -80,6 +86,21 @@ public final class PeerProbingDataPlane implements DataPlane {
     return done;
   }
 
+  /**
+   * Sets the nodes that have not applied their current networks, which can include this node. A
+   * failed probe to or from such a node does not indicate a blocked port.
+   */
+  public void setLaggingNodes(Collection<Id> nodes) {
+    laggingNodes = Set.copyOf(nodes);
+  }
+
+  /** Returns a test for the paths whose tunnels may not be configured at one of their ends. */
+  private Predicate<PeerPath> lag() {
+    Set<Id> lagging = laggingNodes;
+    boolean self = desiredNetworks.self().map(Member::id).filter(lagging::contains).isPresent();
+    return path -> self || lagging.contains(path.peer().id());
+  }
+
   /** Probes the peers until the calling thread is interrupted. Idle while there are no peers. */
   public void probeUntilInterrupted() {
     try {
@@ -117,7 +138,7 @@ public final class PeerProbingDataPlane implements DataPlane {
   private synchronized void apply(PathTable next) {
     boolean changed = !next.broken().equals(table.broken());
     table = next;
-    updateConditions(next.conditions());
+    updateConditions(next.conditions(lag()));
     if (changed) {
       scheduleReconcile()
           .exceptionally(failure -> {
@@ -182,6 +203,7 @@ public final class PeerProbingDataPlane implements DataPlane {
       }
     }
     finished.addAll(pending);
+    finished.removeIf(lag().and(path -> path.state().isBroken()));
     return new PathTable(finished);
   }
 

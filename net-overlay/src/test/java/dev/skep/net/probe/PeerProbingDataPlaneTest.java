@@ -198,6 +198,26 @@ class PeerProbingDataPlaneTest {
   }
 
   @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void doesNotBlameThePortWhileEitherNodeIsLagging(int lagging) throws Exception {
+    limit(VXLAN, 2, 0);
+    probing.setLaggingNodes(List.of(peer(lagging).id()));
+
+    rounds(12);
+
+    assertThat(draining()).containsExactly("plain on-2");
+    assertThat(probing.conditions().getFirst().message())
+        .contains("node-2", "slow to apply")
+        .doesNotContain("port");
+    assertThat(probing.check().toCompletableFuture().join().tunnels())
+        .allMatch(tunnel -> tunnel.failures().isEmpty());
+
+    probing.setLaggingNodes(List.of());
+    rounds(1);
+    assertThat(probing.conditions().getFirst().message()).contains("open UDP port");
+  }
+
+  @ParameterizedTest
   @ValueSource(ints = {114, 576, 1280, 1400, 1492, 1499})
   void findsMtuBeforeReportingIt(int mtu) throws Exception {
     limit(VXLAN, 2, mtu);

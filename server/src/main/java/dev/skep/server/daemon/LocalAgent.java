@@ -129,7 +129,10 @@ final class LocalAgent implements NodeAgent {
             network.tunnelPaths());
     this.networkStatus =
         new NetworkStatusReporter(
-            this::currentNetworkStatus, dataPlane::conditions, System::nanoTime);
+            this::currentNetworkStatus,
+            dataPlane::conditions,
+            assignments.resolveSibling("problems.json"),
+            System::nanoTime);
     this.dataPath = dataPath;
     this.runtime = runtime;
     this.ownsRuntime = ownsRuntime;
@@ -264,6 +267,7 @@ final class LocalAgent implements NodeAgent {
   public void onSessionStart() {
     agent.onSessionStart();
     networkStatus.onSessionStart();
+    dataPlane.setLaggingNodes(List.of());
   }
 
   @Override
@@ -306,6 +310,7 @@ final class LocalAgent implements NodeAgent {
     switch (response) {
       case LeaseGrant granted -> agent.onLeasesGranted(granted);
       case RequestedPulls requests -> agent.onRequestedPulls(requests);
+      case SessionMessage.LaggingNodes(var nodes) -> dataPlane.setLaggingNodes(nodes);
       case UnusedImages images -> agent.onUnusedImages(images);
       case SessionMessage.ImageFetchResult result -> agent.onImageFetched(result);
       case SessionMessage.ProxyUpdate update -> proxy.ifPresent(manager -> manager.update(update));

@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.LeaseRequest.class, name = "lease-request"),
   @Type(value = SessionMessage.LeaseGrant.class, name = "lease-grant"),
   @Type(value = SessionMessage.Networks.class, name = "networks"),
+  @Type(value = SessionMessage.LaggingNodes.class, name = "lagging-nodes"),
   @Type(value = SessionMessage.ProxyUpdate.class, name = "proxy-update"),
   @Type(value = SessionMessage.ImageUsageRequest.class, name = "image-usage-request"),
   @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
@@ -395,6 +396,21 @@ public sealed interface SessionMessage {
     public Networks(
         long number, long revision, int port, int encryptionPort, List<NetworkEdit> edits) {
       this(number, revision, port, encryptionPort, edits, List.of());
+    }
+  }
+
+  /**
+   * Sent by the leader when the set of nodes that are slow to apply their networks changes. Probes
+   * to and from these nodes can fail although the data path works. A session starts with no nodes.
+   *
+   * @param nodes the IDs of at most {@link #MAX_NODES} nodes, which can include the receiver
+   */
+  record LaggingNodes(List<Id> nodes) implements SessionMessage {
+    /** Maximum number of nodes, which limits the traffic when a whole cluster is slow. */
+    public static final int MAX_NODES = 100;
+
+    public LaggingNodes {
+      nodes = List.copyOf(nodes);
     }
   }
 

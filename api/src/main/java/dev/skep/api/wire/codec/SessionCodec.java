@@ -1,7 +1,13 @@
 package dev.skep.api.wire.codec;
 
 import dev.skep.api.wire.agent.SessionMessage;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
@@ -26,7 +32,37 @@ public final class SessionCodec {
   private static final ObjectWriter WRITER = Mappers.LENIENT.writerFor(SessionMessage.class);
   private static final ObjectReader READER = Mappers.LENIENT.readerFor(SessionMessage.class);
 
+  private static boolean prepared;
+
   private SessionCodec() {}
+
+  /**
+   * Builds the serializers and deserializers of all messages, which Jackson otherwise does on first
+   * use. That takes seconds on a slow host, so call this method before a session opens, and not on
+   * an event loop. It blocks until the work is done, and later calls return immediately.
+   */
+  public static synchronized void prepare() {
+    if (!prepared) {
+      prepare(SessionMessage.class, new HashSet<>());
+      decodeUntrusted(encode(new SessionMessage.Heartbeat(1, List.of(), "", 0)));
+      prepared = true;
+    }
+  }
+
+  private static void prepare(Type type, Set<Class<?>> seen) {
+    if (type instanceof ParameterizedType generic) {
+      Stream.of(generic.getActualTypeArguments()).forEach(argument -> prepare(argument, seen));
+    } else if (type instanceof Class<?> raw && seen.add(raw)) {
+      if (raw.isRecord()) {
+        // Both calls add their result to the mapper's cache.
+        var _ = Mappers.LENIENT.readerFor(raw);
+        var _ = Mappers.LENIENT.writerFor(raw);
+        Stream.of(raw.getRecordComponents()).forEach(part -> prepare(part.getGenericType(), seen));
+      } else if (raw.isInterface() && raw.isSealed()) {
+        Stream.of(raw.getPermittedSubclasses()).forEach(subtype -> prepare(subtype, seen));
+      }
+    }
+  }
 
   /** Encodes a message as CBOR. */
   public static byte[] encode(SessionMessage message) {

@@ -20,6 +20,7 @@ import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
 import dev.skep.api.wire.agent.SessionMessage.Hello;
 import dev.skep.api.wire.agent.SessionMessage.ImageUsageRequest;
+import dev.skep.api.wire.agent.SessionMessage.LaggingNodes;
 import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
@@ -31,6 +32,7 @@ import dev.skep.server.cluster.store.Decryptor;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -103,6 +105,7 @@ public final class Dispatcher implements AutoCloseable {
 
   private volatile boolean isLeader;
   private @Nullable ChangeFeed feed;
+  private LaggingNodes announcedLagging = new LaggingNodes(List.of());
   private Duration announcedReconnectWindow = Duration.ZERO;
   private volatile int announcedFeatureLevel = FeatureLevel.INITIAL;
 
@@ -329,6 +332,7 @@ public final class Dispatcher implements AutoCloseable {
       connections.forEach(connection -> connection.closeIfTimedOut(lease));
       if (isLeader) {
         announceSettings(state);
+        announceLaggingNodes();
         sendTask.request();
         renewals.check(sessions.all(), state, clock.instant());
         observeTask.request();
@@ -346,6 +350,26 @@ public final class Dispatcher implements AutoCloseable {
       announcedReconnectWindow = window;
       sessions.broadcast(InitialMessages.welcome(state, clock.instant()));
     }
+  }
+
+  private void announceLaggingNodes() {
+    LaggingNodes lagging =
+        new LaggingNodes(
+            sessions.all().stream()
+                .flatMap(connection -> connection.session().stream())
+                .filter(this::checkLag)
+                .map(NodeSession::node)
+                .sorted()
+                .limit(LaggingNodes.MAX_NODES)
+                .toList());
+    if (!lagging.equals(announcedLagging)) {
+      announcedLagging = lagging;
+      sessions.broadcast(lagging);
+    }
+  }
+
+  private boolean checkLag(NodeSession session) {
+    return observed.networkRevision(session.node()).map(session.networks()::checkLag).orElse(false);
   }
 
   /**
@@ -421,6 +445,9 @@ public final class Dispatcher implements AutoCloseable {
             decryptor::decrypt,
             proxy));
     connection.channel().send(InitialMessages.welcome(state, clock.instant()));
+    if (!announcedLagging.nodes().isEmpty()) {
+      connection.channel().send(announcedLagging);
+    }
     sessions.mark(connection);
     sendTask.request();
     observeTask.request();

@@ -18,11 +18,25 @@ import java.util.function.Supplier;
  * thread-safe.
  */
 final class NetworkFeed {
+  /**
+   * The number of checks after which a node that has not applied an update is lagging. At one check
+   * per second, the other nodes learn of it before they report a path as broken.
+   */
+  static final int CHECKS_UNTIL_LAGGING = 3;
+
   private final SessionChannel channel;
   private Set<String> knownSegments;
   private List<NetworkStateLine> sentLines = List.of();
   private long sequenceNumber;
   private boolean hasOverlays;
+
+  /** The revision of the last complete update. */
+  private long sentRevision;
+
+  /** The revision that the node must apply next, and the number of checks that it has missed. */
+  private long awaitedRevision;
+
+  private int missedChecks;
 
   /**
    * The last revision whose network state has been sent completely; negative until the first
@@ -79,6 +93,23 @@ final class NetworkFeed {
     return false;
   }
 
+  /**
+   * Returns whether the node is slow to apply its updates. Must be called periodically.
+   *
+   * @param appliedRevision the revision in the node's last heartbeat
+   */
+  boolean checkLag(long appliedRevision) {
+    if (appliedRevision >= awaitedRevision) {
+      awaitedRevision = sentRevision;
+      // A lagging node has caught up only when it has also applied the later updates.
+      boolean stillBehind = missedChecks == CHECKS_UNTIL_LAGGING && appliedRevision < sentRevision;
+      missedChecks = stillBehind ? missedChecks : 0;
+    } else if (missedChecks < CHECKS_UNTIL_LAGGING) {
+      missedChecks++;
+    }
+    return missedChecks == CHECKS_UNTIL_LAGGING;
+  }
+
   /** Treats the segments that the node already has as sent, and returns their digests. */
   private List<String> reuse(List<NetworkStateLine> lines, NetworkSegments segments) {
     Map<String, List<NetworkStateLine>> reused = segments.split(lines);
@@ -94,6 +125,7 @@ final class NetworkFeed {
     sentLines = last ? lines : NetworkEdit.apply(sentLines, edits);
     hasOverlays = !last || !current.overlays().isEmpty();
     syncedRevision = last ? current.revision() : syncedRevision;
+    sentRevision = last ? current.revision() : sentRevision;
     SessionMessage part =
         new Networks(
             ++sequenceNumber,

@@ -133,6 +133,16 @@ final class ObservedNodes {
   }
 
   /**
+   * Returns the network revision in a node's last heartbeat, or empty if the node has not reported
+   * that it configures networks.
+   */
+  Optional<Long> networkRevision(Id node) {
+    return Optional.ofNullable(nodes.get(node))
+        .filter(observation -> observation.description().network() != null)
+        .map(NodeObservation::networkRevision);
+  }
+
+  /**
    * Returns the latest network revision that has been applied on all nodes that may still be alive.
    *
    * @param members the cluster's nodes

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -35,7 +36,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Configures TLS between nodes, using credentials that can be renewed at any time. */
 public final class ClusterTls {
-  private static final String PROTOCOL = "TLSv1.3";
+  static final String PROTOCOL = "TLSv1.3";
+
+  /**
+   * The limit for a handshake. A node that needs this long is slow, and would need as long again if
+   * it had to start over. Clients may use a shorter limit in order to try another manager.
+   */
+  public static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
 
   private final Supplier<Credentials> credentials;
   private final BiPredicate<Id, X509Certificate> allowsAsManager;
@@ -133,6 +140,15 @@ public final class ClusterTls {
   }
 
   /**
+   * Runs a handshake with this node's credentials in memory, once per process. The first handshake
+   * loads hundreds of classes. On a slow host, that would block an event loop and exceed the peer's
+   * timeout. This method blocks.
+   */
+  public void prepare() {
+    TlsWarmUp.runOnce(credentials.get());
+  }
+
+  /**
    * Configures server options for TLS. Client certificates are optional because an enrolling node
    * does not have one yet. Use {@link #peerIdentity} to authorize a node, and {@link UserRequests}
    * for a user.
@@ -142,6 +158,8 @@ public final class ClusterTls {
     // the event loop, which also serves heartbeats and API requests.
     return configureMember(options, trustManager().withUserCertificates())
         .setClientAuth(ClientAuth.REQUEST)
+        .setSslHandshakeTimeout(HANDSHAKE_TIMEOUT.toSeconds())
+        .setSslHandshakeTimeoutUnit(TimeUnit.SECONDS)
         .setSslEngineOptions(new JdkSSLEngineOptions().setUseWorkerThread(true));
   }
 

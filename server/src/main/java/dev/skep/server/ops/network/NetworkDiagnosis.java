@@ -41,13 +41,16 @@ final class NetworkDiagnosis {
         nodes.stream().sorted(Comparator.comparing(node -> node.meta().name())).toList();
     List<Node> probing = sorted.stream().filter(NetworkDiagnosis::canProbe).toList();
     List<Finding> problems = new ArrayList<>();
-    problems.addAll(new TunnelDiagnosis(false, probing, results).findings());
-    problems.addAll(new TunnelDiagnosis(true, probing, results).findings());
+    // A node that is too slow to respond or to set up its tunnels explains the failures to reach
+    // it.
+    List<Node> withTunnels = probing.stream().filter(node -> hasProbed(node, results)).toList();
+    problems.addAll(new TunnelDiagnosis(false, withTunnels, results).findings());
+    problems.addAll(new TunnelDiagnosis(true, withTunnels, results).findings());
     List<Finding> skipped = new ArrayList<>();
     int tested = 0;
     for (Node node : sorted) {
       Optional<NetworkProbeView> result = Optional.ofNullable(results.get(node.id()));
-      boolean probed = result.filter(view -> !view.tunnels().isEmpty()).isPresent();
+      boolean probed = hasProbed(node, results);
       if (probed) {
         tested++;
       } else if (node.isDown()) {
@@ -61,6 +64,10 @@ final class NetworkDiagnosis {
       problems.addAll(storedProblems(node, probed));
     }
     return new NetworkCheckView(nodes.size(), tested, problems, skipped);
+  }
+
+  private static boolean hasProbed(Node node, Map<Id, NetworkProbeView> results) {
+    return results.containsKey(node.id()) && !results.get(node.id()).tunnels().isEmpty();
   }
 
   private static String skipReason(Node node, int probingNodes) {

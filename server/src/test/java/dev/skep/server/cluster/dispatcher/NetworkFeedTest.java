@@ -82,4 +82,20 @@ class NetworkFeedTest {
     return (Networks)
         SessionCodec.decode(SessionCodec.encode(channel.sent(Networks.class).getFirst()));
   }
+
+  @Test
+  void nodeIsLaggingWhileItDoesNotApplyAnUpdate() {
+    ClusterFixture fixture = new ClusterFixture();
+    fixture.assignOnNetwork("front", ClusterFixture.M2);
+    ClusterNetworks networks = ClusterNetworks.of(fixture.store.state());
+    NetworkFeed feed = new NetworkFeed(new FakeChannel(ClusterFixture.M2, Role.WORKER), List.of());
+    feed.send(networks.revision(), () -> networks, NetworkSegments::new);
+
+    for (int i = 0; i < NetworkFeed.CHECKS_UNTIL_LAGGING; i++) {
+      assertThat(feed.checkLag(0)).isFalse();
+    }
+
+    assertThat(feed.checkLag(0)).isTrue();
+    assertThat(feed.checkLag(networks.revision())).isFalse();
+  }
 }

@@ -44,6 +44,11 @@ class ClusterTlsTest {
   }
 
   @Test
+  void warmUpCompletesAHandshake() throws Exception {
+    assertThat(TlsWarmUp.handshake(authority.tls(WORKER, Role.WORKER).credentials())).isTrue();
+  }
+
+  @Test
   void joiningNodeConnectsWithoutCertificate() throws Exception {
     int port = serve(authority.tls(MANAGER, Role.MANAGER));
 

@@ -143,4 +143,17 @@ class NetworkDiagnosisTest {
             "the node has no cluster networks; check that skepd runs as root",
             "the node is simulated");
   }
+
+  @Test
+  void doesNotBlameThePortsOfNodesThatAreTooSlowToProbe() {
+    fails("a", 0, "c", "d");
+    results.put(Samples.id("c"), new NetworkProbeView(List.of()));
+    results.remove(Samples.id("d"));
+    errors.put(Samples.id("d"), "timed out");
+
+    assertThat(problems()).containsExactly("no-response [d] timed out");
+    assertThat(check().skipped())
+        .extracting(Finding::message)
+        .containsExactly("the node has not set up its tunnels yet");
+  }
 }

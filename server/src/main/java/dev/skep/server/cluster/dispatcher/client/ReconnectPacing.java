@@ -1,6 +1,10 @@
 package dev.skep.server.cluster.dispatcher.client;
 
+import dev.skep.api.util.Backoff;
+import dev.skep.server.cluster.pki.ClusterTls;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
@@ -38,6 +42,24 @@ record ReconnectPacing(long windowMillis) {
   }
 
   /**
+   * Returns the timeout after slow attempts. It doubles each time that all managers have been
+   * tried, because this host may be the slow one. A single frozen manager does not extend it.
+   *
+   * @param slowAttempts the number of {@linkplain #isSlow slow} attempts since the last session
+   * @param managers the number of known managers
+   */
+  Duration timeout(int slowAttempts, int managers) {
+    Duration base = timeout();
+    Duration max = Collections.max(List.of(base, ClusterTls.HANDSHAKE_TIMEOUT));
+    return new Backoff(base, max).delayAfter(1L + slowAttempts / Math.max(1, managers));
+  }
+
+  /** Returns whether a failed attempt that took the given time indicates an overloaded host. */
+  static boolean isSlow(Duration elapsed) {
+    return elapsed.compareTo(SLOW_ATTEMPT) >= 0;
+  }
+
+  /**
    * Returns the additional delay after a session has ended. The first quarter of the window is left
    * free for the election.
    */
@@ -47,8 +69,8 @@ record ReconnectPacing(long windowMillis) {
 
   /** Returns the additional delay after a failed attempt that took the given time. */
   Duration afterFailure(Duration elapsed, RandomGenerator random) {
-    return elapsed.compareTo(SLOW_ATTEMPT) < 0
-        ? Duration.ZERO
-        : Duration.ofMillis(random.nextLong(2 * windowMillis + 1));
+    return isSlow(elapsed)
+        ? Duration.ofMillis(random.nextLong(2 * windowMillis + 1))
+        : Duration.ZERO;
   }
 }

@@ -34,11 +34,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The node side of the agent session. It finds the leader, stays connected to it, passes its
- * messages to the agent, and sends the agent's reports. All work runs sequentially on one virtual
- * thread.
+ * messages to the agent, and sends the agent's reports. All work runs sequentially on one thread.
  */
 public final class SessionClient implements AutoCloseable {
   private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
@@ -54,6 +54,11 @@ public final class SessionClient implements AutoCloseable {
    * cluster has no leader.
    */
   private static final int MAX_REDIRECTS = 3;
+
+  /** Time without a session after which the cause is logged. An election takes less. */
+  private static final Duration WARNING_DELAY = Duration.ofSeconds(10);
+
+  private static final Duration WARNING_INTERVAL = Duration.ofMinutes(5);
 
   private static final Logger LOG = LoggerFactory.getLogger(SessionClient.class);
 
@@ -73,6 +78,11 @@ public final class SessionClient implements AutoCloseable {
   private volatile boolean closed;
   private volatile @Nullable DepartureAnnouncer departure;
   private int redirects;
+  private int slowAttempts;
+
+  /** When a failure to connect is next logged as a warning. */
+  private long nextWarningNanos = System.nanoTime() + WARNING_DELAY.toNanos();
+
   private ReconnectPacing pacing = ReconnectPacing.NONE;
 
   /** Callbacks for changes to the node's membership. Implementations may block. */
@@ -133,7 +143,8 @@ public final class SessionClient implements AutoCloseable {
     this.clock = clock;
     this.random = random;
     this.process = Id.random(random);
-    this.thread = Thread.ofVirtual().name("skep-session").unstarted(this::run);
+    // Virtual threads are not preempted. On a host with one CPU, a busy one would delay heartbeats.
+    this.thread = Thread.ofPlatform().daemon().name("skep-session").unstarted(this::run);
   }
 
   /** Starts the session thread. */
@@ -197,6 +208,11 @@ public final class SessionClient implements AutoCloseable {
     try {
       Duration delay = connect(address);
       Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+      if (established) {
+        slowAttempts = 0;
+      } else if (ReconnectPacing.isSlow(elapsed)) {
+        slowAttempts++;
+      }
       return delay.plus(
           established ? pacing().afterSession(random) : pacing().afterFailure(elapsed, random));
     } finally {
@@ -209,14 +225,31 @@ public final class SessionClient implements AutoCloseable {
     return pacing.forNode(isManager, agent.needsLeases());
   }
 
+  private Duration timeout() {
+    return pacing().timeout(slowAttempts, managers.all().size());
+  }
+
+  private void logFailure(String address, IOException failure) {
+    long now = System.nanoTime();
+    if (established) {
+      LOG.atInfo().addKeyValue("manager", address).log("session ended: {}", failure.getMessage());
+      return;
+    }
+    boolean overdue = now - nextWarningNanos >= 0;
+    if (overdue) {
+      nextWarningNanos = now + WARNING_INTERVAL.toNanos();
+    }
+    LOG.atLevel(overdue ? Level.WARN : Level.DEBUG)
+        .addKeyValue("manager", address)
+        .log("cannot establish a session; will retry: {}", failure.getMessage());
+  }
+
   private Duration connect(String address) throws InterruptedException {
-    try (ManagerLink link = connector.open(address, pacing().timeout())) {
+    try (ManagerLink link = connector.open(address, timeout())) {
       current.set(link);
       return runSession(link, address);
     } catch (IOException e) {
-      LOG.atDebug()
-          .addKeyValue("manager", address)
-          .log("cannot establish a session: {}", e.getMessage());
+      logFailure(address, e);
       ClusterTrustManager.findValidityError(e).ifPresent(membership::onCertificateOutsideValidity);
       if (RootReplacedException.caused(e)) {
         membership.onRootReplaced();
@@ -257,8 +290,7 @@ public final class SessionClient implements AutoCloseable {
   private Event awaitHelloResponse(ManagerLink link) throws IOException, InterruptedException {
     Event event;
     do {
-      event =
-          link.next(pacing().timeout()).orElseThrow(() -> new IOException("no response to hello"));
+      event = link.next(timeout()).orElseThrow(() -> new IOException("no response to hello"));
     } while (event instanceof Event.Woken);
     return event;
   }
@@ -287,6 +319,7 @@ public final class SessionClient implements AutoCloseable {
     established = true;
 
     while (!closed) {
+      nextWarningNanos = System.nanoTime() + WARNING_DELAY.toNanos();
       Event event = session.next();
       switch (event) {
         case Event.Received(Redirect redirect) -> {
@@ -427,6 +460,7 @@ public final class SessionClient implements AutoCloseable {
             UnusedImages _,
             SessionMessage.ImageFetchResult _,
             RequestedPulls _,
+            SessionMessage.LaggingNodes _,
             SessionMessage.ProxyUpdate _ ->
             agent.onResponse(message);
         case SessionMessage.DepartureAck ack ->

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.dispatcher.client;
 
+import dev.skep.api.wire.codec.SessionCodec;
 import dev.skep.server.cluster.dispatcher.SessionSocket;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
@@ -8,6 +9,7 @@ import io.vertx.core.http.WebSocketClient;
 import io.vertx.core.http.WebSocketClientOptions;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Opens connections to managers using the node's credentials. Resumed TLS sessions keep their
@@ -36,6 +38,8 @@ public final class WebSocketConnector implements ManagerLink.Connector, AutoClos
                 // The trust manager identifies the peer by the certificate subject instead of the
                 // hostname.
                 .setVerifyHost(false)
+                .setSslHandshakeTimeout(ClusterTls.HANDSHAKE_TIMEOUT.toSeconds())
+                .setSslHandshakeTimeoutUnit(TimeUnit.SECONDS)
                 .setConnectTimeout((int) WebSocketLink.CONNECT_TIMEOUT.toMillis())
                 .setMaxFrameSize(SessionSocket.MAX_FRAME_BYTES)
                 .setMaxMessageSize(WebSocketLink.MAX_MANAGER_MESSAGE_BYTES)));
@@ -48,6 +52,8 @@ public final class WebSocketConnector implements ManagerLink.Connector, AutoClos
   @Override
   public ManagerLink open(String address, Duration timeout)
       throws IOException, InterruptedException {
+    SessionCodec.prepare();
+    tls.prepare();
     return WebSocketLink.open(currentClient(), address, timeout);
   }
 

@@ -17,7 +17,7 @@ import java.time.Duration;
 final class AnonymousConnections {
   /**
    * Time allowed for sending a complete request. A joining node sends it immediately, so this only
-   * allows for slow networks. The preceding TLS handshake has the same timeout.
+   * allows for slow networks.
    */
   static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
 

@@ -15,6 +15,7 @@ import dev.skep.api.store.StoreException;
 import dev.skep.api.util.Futures;
 import dev.skep.api.util.TokenBucket;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.codec.SessionCodec;
 import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.audit.AuditLog;
@@ -182,6 +183,8 @@ final class ClusterServer implements AutoCloseable {
    * @throws IOException if the address cannot be bound; the message is written for operators
    */
   int listen(HostPort address) throws IOException {
+    SessionCodec.prepare();
+    tls.prepare();
     try {
       return server
           .listen(address.port(), address.host())

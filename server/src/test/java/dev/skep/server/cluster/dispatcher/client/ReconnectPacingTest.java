@@ -45,4 +45,12 @@ class ReconnectPacingTest {
     assertThat(pacing.forNode(false, true)).isEqualTo(ReconnectPacing.NONE);
     assertThat(ReconnectPacing.NONE.timeout()).hasSeconds(5);
   }
+
+  @Test
+  void timeoutGrowsOnlyAfterEveryManagerWasSlow() {
+    assertThat(ReconnectPacing.NONE.timeout(2, 3)).hasSeconds(5);
+    assertThat(ReconnectPacing.NONE.timeout(3, 3)).hasSeconds(10);
+    assertThat(ReconnectPacing.NONE.timeout(300, 3)).hasSeconds(30);
+    assertThat(new ReconnectPacing(60_000).timeout(300, 3)).hasSeconds(65);
+  }
 }
