@@ -8,17 +8,23 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Removes the cgroup directories that a test bed's containers leave under /sys/fs/cgroup. Supports
- * cgroup v1 and v2.
+ * Limits the CPU time of hosts, and removes the cgroup directories that a test bed's containers
+ * leave under /sys/fs/cgroup. Supports cgroup v1 and v2.
  */
 final class ControlGroups {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
 
   /** Timeout for removing a cgroup, which stays busy briefly after its last process is killed. */
   private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(5);
+
+  /** The kernel's default period for CPU limits. */
+  private static final long CPU_PERIOD_MICROS = 100_000;
+
+  private static final String LIMITED_LEAF = "system";
 
   private ControlGroups() {}
 
@@ -35,6 +41,44 @@ final class ControlGroups {
             "cgroup %s is still in use; see its cgroup.procs file".formatted(tree));
       }
     }
+  }
+
+  /**
+   * Limits the CPU time of the named cgroup and its descendants, and creates it if necessary.
+   *
+   * @param cores the limit, as a number of cores
+   * @return the file that moves a process into a child of the cgroup when its ID is written
+   */
+  static Path limitCpu(String name, double cores) throws IOException {
+    String quota = Long.toString(Math.round(cores * CPU_PERIOD_MICROS));
+    Path group = cpuGroup(name);
+    // In cgroup v2, only a leaf can contain processes.
+    Path leaf = Files.createDirectories(group.resolve(LIMITED_LEAF));
+    if (isUnified()) {
+      Path parent = ROOT;
+      for (Path child : Path.of(name)) {
+        Files.writeString(parent.resolve("cgroup.subtree_control"), "+cpu");
+        parent = parent.resolve(child);
+      }
+      Files.writeString(group.resolve("cpu.max"), quota + " " + CPU_PERIOD_MICROS);
+    } else {
+      Files.writeString(group.resolve("cpu.cfs_period_us"), Long.toString(CPU_PERIOD_MICROS));
+      Files.writeString(group.resolve("cpu.cfs_quota_us"), quota);
+    }
+    return leaf.resolve("cgroup.procs");
+  }
+
+  /** Returns the file that {@link #limitCpu} returned, or empty if the cgroup has no limit. */
+  static Optional<Path> limitedMembers(String name) {
+    return Optional.of(cpuGroup(name).resolve(LIMITED_LEAF, "cgroup.procs")).filter(Files::exists);
+  }
+
+  private static Path cpuGroup(String name) {
+    return (isUnified() ? ROOT : ROOT.resolve("cpu")).resolve(name);
+  }
+
+  private static boolean isUnified() {
+    return Files.exists(ROOT.resolve("cgroup.controllers"));
   }
 
   /** Returns the directories of the named cgroup: one in cgroup v2, or one per controller in v1. */

@@ -6,8 +6,11 @@ import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.ProcessIdentity;
 import dev.skep.testbed.process.ProcessSpec;
 import dev.skep.testbed.process.TestBedException;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -119,7 +122,13 @@ public final class Host {
     Path record = files.recordFile(spec.name());
     Path log = logs().resolve(spec.log()).toAbsolutePath();
     TestBedDirectory.deleteTree(HostProcess.exitFile(record));
-    List<String> command = commandPrefix();
+    List<String> command = new ArrayList<>();
+    // Join the cgroup first, because a JVM sizes its thread pools from the limit when it starts.
+    ControlGroups.limitedMembers(bed.controlGroup() + "/" + name)
+        .ifPresent(members ->
+            command.addAll(
+                List.of("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", members.toString())));
+    command.addAll(commandPrefix());
     command.addAll(
         List.of(
             "sh",
@@ -242,6 +251,45 @@ public final class Host {
     TestBedDirectory.write(files.process(), launch.process().toString());
     bed.bridge().plug(name, launch.process(), address, bed.addresses().gateway());
     service.accept(this);
+  }
+
+  /**
+   * Limits the total CPU time of the host's processes and containers until the host is killed.
+   * Commands that a test runs with {@link #exec} or {@link #docker} are not limited.
+   *
+   * @param cores the limit, as a number of cores
+   */
+  public void limitCpu(double cores) {
+    try {
+      Path members = ControlGroups.limitCpu(bed.controlGroup() + "/" + name, cores);
+      for (ProcessHandle process : runningProcesses()) {
+        try {
+          Files.writeString(members, Long.toString(process.pid()));
+        } catch (IOException e) {
+          if (process.isAlive()) {
+            throw e;
+          }
+        }
+      }
+    } catch (IOException e) {
+      throw new TestBedException("cannot limit the CPU time of " + name + ": " + e, e);
+    }
+  }
+
+  /** Returns all processes of the host, except those in containers. */
+  public List<ProcessHandle> runningProcesses() {
+    Optional<Path> namespace = files.init().flatMap(init -> pidNamespace(init.pid()));
+    return ProcessHandle.allProcesses()
+        .filter(process -> namespace.isPresent() && pidNamespace(process.pid()).equals(namespace))
+        .toList();
+  }
+
+  private static Optional<Path> pidNamespace(long pid) {
+    try {
+      return Optional.of(Files.readSymbolicLink(Path.of("/proc/" + pid + "/ns/pid")));
+    } catch (IOException e) {
+      return Optional.empty(); // The process has exited.
+    }
   }
 
   /** Fills the {@linkplain #disk() disk} completely. */

@@ -98,7 +98,7 @@ public final class RealCluster implements AutoCloseable {
    * Joins a host to the cluster. On a busy machine, the command can time out while the join
    * continues in the background.
    */
-  private static void join(Host host, String... command) {
+  static void join(Host host, String... command) {
     ExecResult joined = skep(host, command);
     if (!joined.stderr().contains("will continue in the background")) {
       joined.orThrow();
@@ -200,7 +200,7 @@ public final class RealCluster implements AutoCloseable {
     bed.hosts().forEach(this::awaitDaemon);
   }
 
-  private static void launchDaemon(Host host, String... flags) {
+  static void launchDaemon(Host host, String... flags) {
     List<String> command = new ArrayList<>(SkepdCommand.commandLine());
     command.addAll(
         List.of(
@@ -226,7 +226,7 @@ public final class RealCluster implements AutoCloseable {
         });
   }
 
-  private static boolean isResponding(Host host) {
+  static boolean isResponding(Host host) {
     return Files.exists(socket(host)) && skep(host, "info").succeeded();
   }
 
