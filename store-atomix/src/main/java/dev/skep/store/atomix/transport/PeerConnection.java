@@ -76,6 +76,9 @@ final class PeerConnection {
   /** Whether the current connection is being closed because the peer has sent nothing. */
   private boolean readTimedOut;
 
+  /** Whether a request has timed out since the peer last sent anything on this connection. */
+  private boolean unanswered;
+
   private boolean connecting;
   private boolean closed;
   private long lastId;
@@ -145,7 +148,7 @@ final class PeerConnection {
           failure(DeliveryStatus.NOT_SENT, "the peer is not reading from the connection"));
       return;
     }
-    if (pending.isEmpty()) {
+    if (pending.isEmpty() && !unanswered) {
       lastReadNanos = System.nanoTime();
     }
     pending.put(request.frame.id(), request);
@@ -154,6 +157,7 @@ final class PeerConnection {
 
   private void onTimeout(PendingRequest request, Duration timeout) {
     boolean sent = pending.remove(request.frame.id()) != null;
+    unanswered |= sent;
     queued.remove(request);
     request.response.completeExceptionally(
         failure(
@@ -222,6 +226,7 @@ final class PeerConnection {
   private void onConnected(Channel newChannel) {
     connecting = false;
     channel = newChannel;
+    unanswered = false;
     failures = 0;
     for (PendingRequest request = queued.poll(); request != null; request = queued.poll()) {
       send(newChannel, request);
@@ -293,6 +298,7 @@ final class PeerConnection {
     @Override
     protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
       lastReadNanos = System.nanoTime();
+      unanswered = false;
       Frame frame = Frame.read(bytes);
       PendingRequest request = pending.remove(frame.id());
       if (request == null) {

@@ -132,6 +132,24 @@ class PeerTransportTest {
   }
 
   @Test
+  void silentPeerIsListeningUntilItCannotBeConnectedAgain() throws Exception {
+    PeerTransport a = manager("a");
+    manager("b");
+    send(a, "b", ECHO, "hello");
+    assertThat(a.isListening("b")).isTrue();
+
+    // As after a power loss, the connection stays open, and a new one cannot be opened.
+    addresses.remove("b");
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    while (a.isListening("b") && System.nanoTime() - deadline < 0) {
+      assertThat(a.request("b", NO_REPLY, new byte[0], Duration.ofMillis(100)))
+          .failsWithin(TIMEOUT);
+    }
+
+    assertThat(a.isListening("b")).isFalse();
+  }
+
+  @Test
   void handlesLargeAndConcurrentRequests() throws Exception {
     PeerTransport a = manager("a");
     manager("b");
