@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A shell that never sends a heartbeat stands in for a watchdog on a slow host. */
+/** A shell that never sends a heartbeat simulates a watchdog on a slow host. */
 class WatchdogProcessTest {
   private static final String SLOW = "while :; do sleep 1; done";
 

@@ -196,7 +196,8 @@ final class SimulatedFleetNode implements SessionAgent {
 
   @Override
   public void onResponse(SessionMessage response) {
-    if (!(response instanceof SessionMessage.RequestedPulls || response instanceof SessionMessage.LaggingNodes)) {
+    if (!(response instanceof SessionMessage.RequestedPulls
+        || response instanceof SessionMessage.LaggingNodes)) {
       throw new IllegalStateException("unexpected response");
     }
   }

@@ -106,7 +106,9 @@ public final class ProbeListener implements AutoCloseable {
 
   private static SSLContext context(Credentials credentials) {
     try {
-      return new ClusterTls(() -> credentials).context();
+      ClusterTls tls = new ClusterTls(() -> credentials);
+      tls.prepare();
+      return tls.context();
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("TLS 1.3 is not available in this JVM", e);
     }

@@ -14,6 +14,7 @@ import dev.skep.server.cluster.pki.SigningRequest;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -59,7 +60,9 @@ final class ReachabilityProbe {
                 + address
                 + ": "
                 + e.getMessage()
-                + ". Allow connections from the managers to this host, or "
+                + (e instanceof HandshakeTimeoutException
+                    ? ". Check this host's CPU load and try again, or "
+                    : ". Allow connections from the managers to this host, or ")
                 + ADVERTISE_ADDR_HINT);
       }
       if (!belongsTo(state, node, presented)) {
@@ -127,9 +130,18 @@ final class ReachabilityProbe {
               tls.getSocketFactory().createSocket(socket, address.host(), address.port(), true)) {
         tlsSocket.startHandshake();
         return (X509Certificate) tlsSocket.getSession().getPeerCertificates()[0];
+      } catch (SocketTimeoutException e) {
+        throw new HandshakeTimeoutException(e);
       }
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("TLS 1.3 is not available in this JVM", e);
+    }
+  }
+
+  /** Indicates that the port is open, but the server is too slow or does not use TLS. */
+  private static final class HandshakeTimeoutException extends IOException {
+    HandshakeTimeoutException(SocketTimeoutException cause) {
+      super("the port is open, but the TLS handshake timed out", cause);
     }
   }
 }

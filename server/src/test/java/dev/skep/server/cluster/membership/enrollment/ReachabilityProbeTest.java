@@ -20,6 +20,8 @@ import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SigningRequest;
 import dev.skep.server.cluster.pki.TestCertificateAuthority;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
@@ -103,6 +105,15 @@ class ReachabilityProbeTest {
               "could not connect to prospective new cluster member using its advertised address: "
                   + raft)
           .hasMessageContaining("--advertise-addr");
+    }
+  }
+
+  @Test
+  void errorDoesNotBlameTheFirewallForASlowHandshake() throws IOException {
+    try (ServerSocket _ = new ServerSocket(api.port(), 1, InetAddress.ofLiteral(api.host()))) {
+      assertThatThrownBy(this::check)
+          .hasMessageContaining("the port is open")
+          .hasMessageNotContaining("Allow connections");
     }
   }
 
