@@ -12,6 +12,11 @@ unit=/etc/systemd/system/skepd.service
 staging=/var/cache/skep-install
 # Space for an archive, its extracted files, and the Raft log.
 required_mib=600
+# The version in RHEL 9. The package build reads this line, and checks the release against it.
+minimum_glibc=2.34
+# The first version with pidfd_getfd(2), which keeps sockets open during a restart, and with WireGuard.
+minimum_kernel=5.6
+minimum_engine=20.10
 
 usage() {
   cat << 'EOF'
@@ -65,6 +70,10 @@ usable_formats() { # Prints the formats in order of preference. An installation 
 
 skep_home() { if [ "$(installed_format)" = deb ]; then echo /usr/lib/skep; else echo /opt/skep; fi; }
 
+has_systemd() { [ -d /run/systemd/system ]; }
+
+is_container() { systemd-detect-virt --quiet --container 2> /dev/null; }
+
 has_engine() { has dockerd || [ -S /var/run/docker.sock ] || [ -n "$(setting engine '')" ]; }
 
 is_engine_stopped() { [ -z "$(setting engine '')" ] && has dockerd && ! systemctl --quiet is-active docker; }
@@ -77,9 +86,51 @@ has_module() { # Tests for the kernel module $1. If it is built in, the kernel h
   [ -d "/sys/module/$1" ] || modprobe -qn "$1" 2> /dev/null || grep -qw "$2" /proc/kallsyms
 }
 
+is_older() { # Tests whether the major and minor version in $1 precede those in $2.
+  awk -v a="$1" -v b="$2" 'BEGIN { split(a, x, "."); split(b, y, "."); exit !(x[1] * 1000 + x[2] < y[1] * 1000 + y[2]) }'
+}
+
+check_kernel() {
+  if is_older "$(uname -r)" $minimum_kernel; then
+    echo "Linux $(uname -r) is too old; upgrade the kernel to $minimum_kernel or later"
+    return
+  fi
+  modules='nf_tables:nft_do_chain vxlan:vxlan_xmit'
+  # A container cannot see the host's modules until they are loaded, and these are loaded on first use.
+  is_container || modules="$modules bridge:br_dev_xmit veth:veth_xmit
+    nft_ct:nft_ct_get_eval nft_nat:nft_nat_eval nft_chain_nat:nft_nat_do_chain nft_masq:nft_masq_init
+    nft_numgen:nft_ng_inc_eval nft_fib_ipv4:nft_fib4_eval nft_reject_ipv4:nft_reject_ipv4_eval"
+  missing=''
+  for module in $modules; do
+    has_module "${module%:*}" "${module#*:}" || missing="${missing:+$missing, }${module%:*}"
+  done
+  [ -z "$missing" ] ||
+    echo "kernel modules are missing: $missing; install the modules of kernel $(uname -r), or reboot if the kernel was upgraded"
+}
+
+check_c_library() {
+  distributions='Debian 12, Ubuntu 22.04, RHEL 9, or later'
+  if ! glibc=$(getconf GNU_LIBC_VERSION 2> /dev/null); then
+    echo "the C library is not glibc; use a distribution such as $distributions"
+  elif is_older "${glibc#glibc }" $minimum_glibc; then
+    echo "$glibc is too old; skep requires $minimum_glibc or later, as in $distributions"
+  elif [ "$(getconf LONG_BIT)" != 64 ]; then
+    echo 'the C library is for 32-bit programs; install the 64-bit edition of the distribution'
+  fi
+}
+
 check_disk() {
   df -Pm /opt /usr/lib /var/cache /var/lib 2> /dev/null | awk -v need=$required_mib 'NR > 1 && $4 < need && !seen[$6]++ {
     printf "not enough disk space on %s: %d MiB are free, and skep needs %d MiB\n", $6, $4, need }'
+}
+
+engine_version() { # Prints the version of the running engine, or else of the installed one, or nothing.
+  # A request to a stopped engine would start it through its socket unit.
+  if ! is_engine_stopped; then
+    timeout 20 docker --host "$(setting engine unix:///var/run/docker.sock)" version --format '{{.Server.Version}}' \
+      2> /dev/null | grep '^[0-9]' && return
+  fi
+  [ -n "$(setting engine '')" ] || dockerd --version 2> /dev/null | sed -n 's/^Docker version \([0-9][^ ,]*\).*/\1/p'
 }
 
 check_engine() {
@@ -89,8 +140,8 @@ check_engine() {
     echo "the Docker snap cannot read skep's files; replace it with the docker.io or docker-ce package"
   elif readlink /var/run/docker.sock | grep -q podman; then
     echo '/var/run/docker.sock belongs to Podman; replace it with the Docker Engine'
-  elif has dockerd; then
-    dockerd --version | awk -F '[ ,]' '$3 + 0 > 0 && $3 + 0 < 20 { print "Docker Engine " $3 " is too old; install 20.10 or later" }'
+  elif engine=$(engine_version) && [ -n "$engine" ] && is_older "$engine" $minimum_engine; then
+    echo "the container engine has version $engine; install Docker Engine $minimum_engine or later"
   fi
 }
 
@@ -105,14 +156,16 @@ check() { # Prints one line for each requirement that this host does not meet. C
     echo "skep nodes require Linux, but this host runs $(uname -s)"
     return
   fi
-  [ -d /run/systemd/system ] || echo 'systemd is not running; use a distribution with systemd, or install the tarball manually'
-  getconf GNU_LIBC_VERSION > /dev/null 2>&1 || echo 'skep requires glibc; use a distribution such as Debian or Ubuntu'
+  has_systemd || echo 'systemd is not running; use a distribution with systemd, or install the tarball manually'
+  case $(architecture) in
+    amd64 | arm64) ;;
+    *) echo "the architecture $(architecture) is not supported; use an amd64 or arm64 host" ;;
+  esac
+  check_kernel
+  check_c_library
   for program in flock gzip sha256sum tar; do
     has $program || echo "$program is missing; install it"
   done
-  hint="install the modules of kernel $(uname -r), or reboot if the kernel was upgraded"
-  has_module nf_tables nft_do_chain || echo "the kernel does not support nftables; $hint"
-  has_module vxlan vxlan_xmit || echo "the kernel does not support VXLAN; $hint"
   has_nftables || has apt-get || has dnf || echo 'libnftables.so.1 is missing; install nftables'
   check_engine
   check_package
@@ -133,8 +186,9 @@ install_package() { # Installs the package $1 with apt, or $2 with dnf.
 }
 
 install_dependencies() {
-  has_nftables || install_package libnftables1 nftables
+  # The engine is first, so that nothing has changed if the distribution has no package for it.
   has_engine || install_package docker.io moby-engine
+  has_nftables || install_package libnftables1 nftables
   if [ -z "$(setting engine '')" ] && systemctl cat docker.service > /dev/null 2>&1; then
     quietly systemctl enable docker.service
     start_service start docker
@@ -148,7 +202,12 @@ $(journalctl --quiet --no-pager --output cat --lines 10 --unit "$2")"
 
 matches_checksum() { [ -f "$1" ] && [ "$(sha256sum < "$1")" = "$2  -" ]; }
 
-# Checks that skepd in the archive $1 runs on this host and accepts its settings and data, and prints its version.
+require_working_cli() { # Runs the CLI in the directory $1. Its class cache and JVM options differ from those of skepd.
+  output=$("$1/bin/skep" --version 2>&1) || fail "the skep command does not run on this host:
+$(printf '%s\n' "$output" | head -n 15)"
+}
+
+# Checks that the archive $1 runs on this host and accepts its settings and data, and prints its version.
 validate() (
   # The staging directory may be mounted with noexec.
   directory=/opt/skep.validate
@@ -160,6 +219,7 @@ validate() (
     *) quietly tar -C $directory -xzf "$1" && home=$directory/skep ;;
   esac
   output=$("$home/bin/skepd" --validate 2>&1) || fail "${1##*/} cannot run on this host: $output"
+  require_working_cli "$home"
   "$home/bin/skepd" --version
 )
 
@@ -196,6 +256,7 @@ install_archive() { # Installs the deb or tarball at the absolute path $1, and w
     *'(deleted)') start_service restart skepd ;;
     *) start_service start skepd ;;
   esac
+  require_working_cli "$(skep_home)"
 }
 
 grant_access() { # Adds the user $1 to the group of the daemon's socket.

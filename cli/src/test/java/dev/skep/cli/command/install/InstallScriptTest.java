@@ -1,0 +1,121 @@
+package dev.skep.cli.command.install;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs {@code install.sh} with shell functions in place of the programs that describe a host. */
+@EnabledOnOs(OS.LINUX)
+class InstallScriptTest {
+  /** The oldest supported host. Each step that would change it prints a line instead. */
+  private static final String HOST =
+      """
+      machine=x86_64 kernel=5.6.0-1-amd64 libc='glibc 2.34' bits=64 absent=''
+      installed=20.10.5+dfsg1 running=20.10.5+dfsg1 config=$PWD/skepd.yml
+      uname() { case $1 in -s) echo Linux ;; -m) echo "$machine" ;; -r) echo "$kernel" ;; esac; }
+      getconf() { case $1 in LONG_BIT) echo "$bits" ;; *) [ -n "$libc" ] && echo "$libc" ;; esac; }
+      dockerd() { echo "Docker version $installed, build 1234567"; }
+      timeout() { echo "$running"; }
+      readlink() { false; }
+      systemctl() { [ -n "$running" ]; }
+      has_module() { case " $absent " in *" $1 "*) false ;; esac; }
+      is_container() { false; }
+      has_systemd() { true; }
+      has_nftables() { true; }
+      has_previous_files() { false; }
+      check_disk() { true; }
+      check_package() { true; }
+      find_archive() { echo skep.deb; }
+      skep_home() { echo "$PWD"; }
+      lock() { echo 'change: lock'; }
+      install_dependencies() { echo 'change: dependencies'; }
+      apt_get() { echo 'change: package'; }
+      quietly() { true; }
+      start_service() { true; }
+      mkdir bin; ln -s /bin/true bin/skep
+      """;
+
+  @TempDir private Path directory;
+
+  private record Result(int exitCode, String output) {}
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "true",
+        "machine=aarch64 kernel=6.1.0-rpi7-rpi-v8",
+        "kernel=5.14.0-503.el9.x86_64",
+        "kernel=10.0-rc1 libc='glibc 3.0'",
+        "installed=29.0.1 running=''",
+        "is_container() { true; }; absent=nft_numgen"
+      })
+  void installsOnSupportedHost(String difference) throws Exception {
+    Result result = install(difference);
+
+    assertThat(result.output()).contains("change: package", "skepd is running");
+    assertThat(result.exitCode()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          kernel=5.4.0-216-generic        | Linux 5.4.0-216-generic is too old
+          kernel=4.18.0-553.el8.x86_64    | upgrade the kernel to 5.6 or later
+          absent='vxlan nft_numgen'       | kernel modules are missing: vxlan, nft_numgen;
+          machine=armv7l                  | the architecture armv7l is not supported
+          libc=''                         | the C library is not glibc
+          libc='glibc 2.31'               | glibc 2.31 is too old; skep requires 2.34
+          libc='glibc 2.4'                | glibc 2.4 is too old
+          machine=aarch64 bits=32         | the C library is for 32-bit programs
+          installed=19.03.15 running=''   | version 19.03.15; install Docker Engine 20.10 or later
+          running=18.09.1                 | the container engine has version 18.09.1
+          running=4.9.3; echo 'engine: unix:///run/podman/podman.sock' > skepd.yml | version 4.9.3
+          """)
+  void rejectsUnsupportedHostBeforeAnyChange(String difference, String reason) throws Exception {
+    Result result = install(difference);
+
+    assertThat(result.output()).contains("nothing was changed", reason).doesNotContain("change:");
+    assertThat(result.exitCode()).isOne();
+  }
+
+  @Test
+  void failsIfInstalledCliCrashes() throws Exception {
+    Result result = install("rm bin/skep; echo 'echo SIGILL; exit 134' > bin/skep; chmod +x bin/*");
+
+    assertThat(result.output())
+        .contains("the skep command does not run on this host", "SIGILL")
+        .doesNotContain("skepd is running");
+    assertThat(result.exitCode()).isOne();
+  }
+
+  private Result install(String difference) throws IOException, InterruptedException {
+    try (InputStream script =
+        Objects.requireNonNull(RemoteHost.class.getResourceAsStream("install.sh"))) {
+      Files.copy(script, directory.resolve("install.sh"));
+    }
+    String commands =
+        "skep_functions_only=1; . ./install.sh\n" + HOST + difference + "\ninstall_release root";
+    Process shell =
+        new ProcessBuilder("sh", "-c", commands)
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(shell.getInputStream().readAllBytes(), UTF_8);
+    return new Result(shell.waitFor(), output);
+  }
+}
