@@ -6,7 +6,7 @@ services:
     command: sh -c 'test -e /data/index.html || hostname > /data/index.html; exec httpd -f -h /data'
     stop_grace_period: 1s
     ports: ["8080:80"]
-    volumes: ["data:/data", /anonymous]
+    volumes: ["data:/data", /anonymous, "/var/run/docker.sock:/docker.sock"]
     secrets: [text]
   singleton:
     image: web:1
