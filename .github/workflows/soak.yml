@@ -31,8 +31,7 @@ jobs:
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
       - uses: mamba-org/setup-micromamba@v2
-      - if: matrix.target == 'soak-package' || matrix.target == 'soak-install'
-        run: sudo apt-get update && sudo apt-get install -y debhelper debian-archive-keyring debootstrap lintian
+      - run: sudo apt-get update && sudo apt-get install -y debhelper debian-archive-keyring debootstrap lintian qemu-user
       - run: sudo env "JAVA_HOME=$JAVA_HOME" "PATH=$PATH" make "$TARGET"
         env:
           TARGET: ${{ matrix.target }}
