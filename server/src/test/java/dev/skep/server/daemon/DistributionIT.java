@@ -211,6 +211,11 @@ class DistributionIT {
   }
 
   @Test
+  void omitsTrustStoreOfBuildMachine() {
+    assertThat(unpacked.resolve("runtime/lib/security/cacerts")).doesNotExist();
+  }
+
+  @Test
   void includesSchemasForEditors() {
     assertThat(unpacked.resolve("schemas/manifest.schema.json")).isNotEmptyFile();
   }

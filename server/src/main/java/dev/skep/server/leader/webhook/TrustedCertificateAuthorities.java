@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The certificate authorities trusted for webhooks: those in Java's trust store plus those in the
  * host's CA bundle, including any added with {@code update-ca-certificates}. They are loaded once,
- * on first use.
+ * on first use. The Java runtime of a release has no trust store.
  */
 public final class TrustedCertificateAuthorities {
   /** Locations of the CA bundle on Debian, Red Hat, SUSE and their derivatives. */
@@ -65,6 +65,9 @@ public final class TrustedCertificateAuthorities {
   private X509TrustManager createTrustManager() throws GeneralSecurityException, IOException {
     List<Certificate> all = new ArrayList<>(List.of(trustManagerFor(null).getAcceptedIssuers()));
     all.addAll(loadHostCertificates());
+    if (all.isEmpty()) {
+      LOG.warn("this host trusts no CA; install the ca-certificates package, and restart skepd");
+    }
     return trusting(all);
   }
 
@@ -116,10 +119,7 @@ public final class TrustedCertificateAuthorities {
     try (InputStream file = Files.newInputStream(bundle.get())) {
       return List.copyOf(CertificateFactory.getInstance("X.509").generateCertificates(file));
     } catch (GeneralSecurityException | IOException e) {
-      LOG.warn(
-          "cannot read the host's CA bundle {}; using only Java's trust store: {}",
-          bundle.get(),
-          e.getMessage());
+      LOG.warn("cannot read the host's CA bundle {}: {}", bundle.get(), e.getMessage());
       return List.of();
     }
   }
