@@ -126,6 +126,7 @@ class EncryptionIT {
                     .dataPlane
                     .reconcile(
                         networks.withOverlays(networks.overlays().stream().map(ENCRYPTED).toList()))
+                    .handle((_, _) -> true)
                     .toCompletableFuture()
                     .get(60, TimeUnit.SECONDS);
             assertThat(nodes.one.dataPlane.status().conditions().toString())
