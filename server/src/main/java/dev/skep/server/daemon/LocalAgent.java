@@ -206,7 +206,7 @@ final class LocalAgent implements NodeAgent {
     // A request to an engine that hangs would outlast the manager's timeout for a new session.
     return (engineProbe.error().isEmpty() ? agent.describe() : runtime.describeHost())
         .withDataPathAddress(dataPath.explicit() ? dataPath.address() : "")
-        .withConflictingPorts(network.portsInUse().get())
+        .withConflictingPorts(conflictingPorts())
         .withNetwork(networkStatus.status().orElse(null));
   }
 
@@ -218,6 +218,12 @@ final class LocalAgent implements NodeAgent {
     return runtime
         .networkStatus()
         .flatMap(engine -> network.status().get().map(kernel -> combine(kernel, engine)));
+  }
+
+  private List<Node.Port> conflictingPorts() {
+    return network.enabled()
+        ? networkStatus.conflictingPorts(network.portsInUse().get())
+        : List.of();
   }
 
   private NodeNetworkStatus combine(
@@ -258,7 +264,7 @@ final class LocalAgent implements NodeAgent {
     long applied = network.enabled() ? agent.networkRevision() : ignoredNetworkRevision;
     return new Heartbeat(
         proxy.map(manager -> manager.limitRevision(applied)).orElse(applied),
-        network.portsInUse().get(),
+        conflictingPorts(),
         engineProbe.error(),
         0);
   }

@@ -1,5 +1,6 @@
 package dev.skep.server.daemon;
 
+import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.wire.agent.SessionMessage.NetworkReport;
@@ -60,6 +61,11 @@ final class NetworkStatusReporter {
                 Stream.concat(pathConditions.get().stream(), lasting(status.conditions()).stream())
                     .toList()))
         .map(status -> previous.addTo(status, nanoTime.getAsLong()));
+  }
+
+  /** Returns the given conflicting ports, and after a restart also those not yet checked again. */
+  synchronized List<Node.Port> conflictingPorts(List<Node.Port> detected) {
+    return previous.addTo(detected);
   }
 
   private List<Condition> lasting(List<Condition> conditions) {

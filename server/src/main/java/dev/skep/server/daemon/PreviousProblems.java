@@ -1,6 +1,7 @@
 package dev.skep.server.daemon;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
@@ -26,7 +27,7 @@ final class PreviousProblems {
   /** The time that the slowest check, which is the search for a path's MTU, needs at most. */
   static final Duration DETECTION_TIME = Duration.ofSeconds(15);
 
-  private static final Problems NONE = new Problems(List.of(), List.of());
+  private static final Problems NONE = new Problems(List.of(), List.of(), List.of());
   private static final Logger LOG = LoggerFactory.getLogger(PreviousProblems.class);
 
   private final Path file;
@@ -35,10 +36,12 @@ final class PreviousProblems {
   private OptionalLong detectingSinceNanos = OptionalLong.empty();
 
   /** The content of the file. */
-  record Problems(List<Condition> conditions, List<ClosedPort> closedPorts) {
+  record Problems(
+      List<Condition> conditions, List<ClosedPort> closedPorts, List<Node.Port> conflictingPorts) {
     Problems {
       conditions = List.copyOf(conditions);
       closedPorts = List.copyOf(closedPorts);
+      conflictingPorts = List.copyOf(conflictingPorts);
     }
   }
 
@@ -70,7 +73,18 @@ final class PreviousProblems {
         status
             .withConditions(concat(previous.conditions(), status.conditions()))
             .withClosedPorts(concat(previous.closedPorts(), status.closedPorts()));
-    save(new Problems(merged.conditions(), merged.closedPorts()));
+    save(new Problems(merged.conditions(), merged.closedPorts(), saved.conflictingPorts()));
+    return merged;
+  }
+
+  /**
+   * Adds the published ports that other processes were using, and saves the result. They expire
+   * together with the previous problems of the status.
+   */
+  List<Node.Port> addTo(List<Node.Port> conflictingPorts) {
+    List<Node.Port> merged =
+        concat(previous.conflictingPorts(), conflictingPorts).stream().distinct().toList();
+    save(new Problems(saved.conditions(), saved.closedPorts(), merged));
     return merged;
   }
 
@@ -79,7 +93,8 @@ final class PreviousProblems {
     List<Id> services = status.closedPorts().stream().map(ClosedPort::service).toList();
     return new Problems(
         previous.conditions().stream().filter(old -> !types.contains(old.type())).toList(),
-        previous.closedPorts().stream().filter(old -> !services.contains(old.service())).toList());
+        previous.closedPorts().stream().filter(old -> !services.contains(old.service())).toList(),
+        previous.conflictingPorts());
   }
 
   private static <T> List<T> concat(List<T> first, List<T> second) {

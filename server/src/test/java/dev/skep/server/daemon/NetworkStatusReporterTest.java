@@ -3,8 +3,10 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.SessionMessage.NetworkReport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,6 +62,21 @@ class NetworkStatusReporterTest {
     assertThat(restarted.poll()).contains(new NetworkReport(before));
     nanos += PreviousProblems.DETECTION_TIME.toNanos();
     assertThat(restarted.poll()).contains(new NetworkReport(HEALTHY));
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void keepsConflictingPortsUntilTheyHaveBeenCheckedAgain() {
+    List<Node.Port> ports = List.of(new Node.Port(Protocol.TCP, 80));
+    start().conflictingPorts(ports);
+
+    NetworkStatusReporter restarted = start();
+    restarted.poll();
+
+    assertThat(restarted.conflictingPorts(List.of())).isEqualTo(ports);
+    nanos += PreviousProblems.DETECTION_TIME.toNanos();
+    restarted.poll();
+    assertThat(restarted.conflictingPorts(List.of())).isEmpty();
     assertThat(directory).isEmptyDirectory();
   }
 
