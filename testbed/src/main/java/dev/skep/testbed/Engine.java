@@ -29,6 +29,16 @@ final class Engine {
    */
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
+  /** The oldest API version that Docker Engine 29.0 accepts. */
+  static final String ENGINE_29_MIN_API = "1.44";
+
+  /** The other defaults of Engine 29. The hard limit is lower, so that any machine allows it. */
+  private static final String ENGINE_29_SETTINGS =
+      """
+      "features": {"containerd-snapshotter": true},
+      "default-ulimits": {"nofile": {"Name": "nofile", "Soft": 1024, "Hard": 16384}},
+      """;
+
   private final Host host;
   private final Path config;
 
@@ -40,11 +50,13 @@ final class Engine {
   /** Starts the engine and waits until it responds. */
   void start(TestBed bed) {
     TestBedDirectory.write(config, configuration(bed));
+    ProcessSpec spec =
+        ProcessSpec.of(PROCESS, PROCESS, "--config-file", config.toString())
+            // containerd writes its dumps to this directory.
+            .env("TMPDIR", host.logs().toString());
     HostProcess process =
         host.start(
-            ProcessSpec.of(PROCESS, PROCESS, "--config-file", config.toString())
-                // containerd writes its dumps to this directory.
-                .env("TMPDIR", host.logs().toString()));
+            host.imitatesEngine29() ? spec.env("DOCKER_MIN_API_VERSION", ENGINE_29_MIN_API) : spec);
     boolean finished =
         Wait.until(START_TIMEOUT, () -> isResponding(host.dockerSocket()) || !process.isAlive());
     if (!finished || !process.isAlive()) {
@@ -86,7 +98,7 @@ final class Engine {
       "cgroup-parent": "/%s/%s",
       "exec-opts": ["native.cgroupdriver=cgroupfs"],
       "insecure-registries": ["%s/32"],
-      "live-restore": %s
+      %s"live-restore": %s
     }
     """
         .formatted(
@@ -94,6 +106,7 @@ final class Engine {
             bed.controlGroup(),
             host.name(),
             bed.addresses().registry(),
+            host.imitatesEngine29() ? ENGINE_29_SETTINGS : "",
             bed.spec().liveRestore());
   }
 

@@ -17,7 +17,16 @@ public enum Engines {
    */
   NEWEST,
   /** Alternating engines: the installed one on node-1, the latest on node-2, and so on. */
-  MIXED;
+  MIXED,
+
+  /**
+   * The latest engine from Debian sid, configured with the defaults of Docker Engine 29: the
+   * containerd image store, API 1.44 as the minimum, and a soft limit of 1,024 open files.
+   */
+  LIKE_29,
+
+  /** Like {@link #MIXED}, except that node-2 runs the engine of {@link #LIKE_29}. */
+  MIXED_29;
 
   /** The system property that selects the engines for a test run. */
   public static final String PROPERTY = "skep.testbed.engines";
@@ -48,11 +57,20 @@ public enum Engines {
   }
 
   String label() {
-    return name().toLowerCase(Locale.ROOT);
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /** Returns whether the host with the given number, counting from 1, runs the latest engine. */
   boolean usesNewest(int host) {
-    return this == NEWEST || this == MIXED && host % 2 == 0;
+    return switch (this) {
+      case NONE, INSTALLED -> false;
+      case NEWEST, LIKE_29 -> true;
+      case MIXED, MIXED_29 -> host % 2 == 0;
+    };
+  }
+
+  /** Returns whether the host with the given number, counting from 1, imitates Engine 29. */
+  boolean imitates29(int host) {
+    return this == LIKE_29 || this == MIXED_29 && host == 2;
   }
 }

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -171,12 +172,32 @@ public final class Host {
 
   /** Runs the Docker CLI against the Docker-compatible API on one of this host's sockets. */
   public ExecResult docker(Path socket, String... arguments) {
+    Map<String, String> environment = new HashMap<>(dockerCliEnvironment());
     // Isolate the CLI from the calling user's Docker configuration.
-    Map<String, String> environment =
-        Map.of("DOCKER_CONFIG", files.path().resolve("docker-cli").toString());
+    environment.put("DOCKER_CONFIG", files.path().resolve("docker-cli").toString());
     return Command.of(List.of("docker", "--host", "unix://" + socket), arguments)
         .withEnvironment(environment)
         .run();
+  }
+
+  /**
+   * Returns the environment variables that this machine's Docker CLI needs for the host's sockets.
+   * A CLI before version 25 must be made to send an API version that Engine 29 accepts.
+   */
+  public Map<String, String> dockerCliEnvironment() {
+    return imitatesEngine29() && InstalledCli.IS_TOO_OLD_FOR_ENGINE_29
+        ? Map.of("DOCKER_API_VERSION", Engine.ENGINE_29_MIN_API)
+        : Map.of();
+  }
+
+  /** Queries the Docker CLI on first use. */
+  private static final class InstalledCli {
+    static final boolean IS_TOO_OLD_FOR_ENGINE_29 =
+        Command.of("docker", "--version").run().text().matches("Docker version (1\\d|2[0-4])\\..*");
+  }
+
+  boolean imitatesEngine29() {
+    return bed.spec().engines().imitates29(bed.hosts().indexOf(this) + 1);
   }
 
   /**

@@ -18,7 +18,7 @@ public final class TestBedMain {
       """
       usage: TestBedMain COMMAND [--dir DIRECTORY] …      (default directory: /tmp/skep-bed)
         up [--hosts 3] [--no-registry] [--disks MEBIBYTES]
-           [--engines none|installed|newest|mixed]
+           [--engines none|installed|newest|mixed|like-29|mixed-29]
                             Start a test bed in the background
         down                Stop the test bed and delete its files
         status              List the hosts

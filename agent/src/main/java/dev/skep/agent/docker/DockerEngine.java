@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * (see {@link EngineApiException#statusOf}), and {@link RuntimeFailure.Unavailable} if it is
  * unreachable, times out or sends an invalid response.
  *
- * <p>Requests have no version prefix, so each engine uses its latest API version.
+ * <p>Callers pass paths without a version. {@link ApiVersionNegotiator} adds it.
  */
 public final class DockerEngine implements AutoCloseable {
   /** An idle timeout for streams that may be silent indefinitely, such as events and logs. */
@@ -69,6 +69,7 @@ public final class DockerEngine implements AutoCloseable {
   private final Timeouts timeouts;
   private volatile boolean closed;
   private final DockerHttpClient http;
+  private final ApiVersionNegotiator versions = new ApiVersionNegotiator();
 
   /**
    * Timeouts for engine calls.
@@ -108,6 +109,14 @@ public final class DockerEngine implements AutoCloseable {
           exchange.client().pingCmd().exec();
           return true;
         });
+  }
+
+  /**
+   * Returns the path prefix for a request that the caller sends to the engine by other means, such
+   * as {@code /v1.51}. It is empty if the engine reports no API version.
+   */
+  public String versionPrefix() throws RuntimeFailure {
+    return call(timeouts.read(), EngineExchange::negotiateVersion);
   }
 
   /** Runs a read-only command and returns its response. */
@@ -173,7 +182,7 @@ public final class DockerEngine implements AutoCloseable {
 
   /** Like {@link #open(String)}, with a custom timeout for the response headers. */
   InputStream open(String uri, Duration timeout) throws RuntimeFailure {
-    EngineExchange exchange = new EngineExchange(config, http, Long.MAX_VALUE);
+    EngineExchange exchange = new EngineExchange(config, http, versions, Long.MAX_VALUE);
     try {
       return await(timeout, exchange.start(() -> exchange.openBody(uri)));
     } catch (RuntimeFailure | RuntimeException e) {
@@ -254,7 +263,7 @@ public final class DockerEngine implements AutoCloseable {
       Runnable onOpened,
       Consumer<T> consumer)
       throws RuntimeFailure, InterruptedException {
-    try (EngineExchange exchange = new EngineExchange(config, http, MAX_ITEM_BYTES)) {
+    try (EngineExchange exchange = new EngineExchange(config, http, versions, MAX_ITEM_BYTES)) {
       StreamCallback<T> callback = new StreamCallback<>(exchange, onOpened, consumer);
       command.apply(exchange.client()).exec(callback);
       return callback.awaitEnd(idleTimeout);
@@ -331,7 +340,7 @@ public final class DockerEngine implements AutoCloseable {
 
   /** Runs a call on its own thread, because the transport's timeouts ignore Unix sockets. */
   private <T> T call(Duration timeout, Function<EngineExchange, T> call) throws RuntimeFailure {
-    try (EngineExchange exchange = new EngineExchange(config, http, MAX_RESPONSE_BYTES)) {
+    try (EngineExchange exchange = new EngineExchange(config, http, versions, MAX_RESPONSE_BYTES)) {
       return await(timeout, exchange.start(() -> call.apply(exchange)));
     }
   }
@@ -380,7 +389,7 @@ public final class DockerEngine implements AutoCloseable {
   }
 
   private boolean isResponsive() {
-    try (EngineExchange exchange = new EngineExchange(config, http, MAX_RESPONSE_BYTES)) {
+    try (EngineExchange exchange = new EngineExchange(config, http, versions, MAX_RESPONSE_BYTES)) {
       exchange
           .start(() -> exchange.client().pingCmd().exec())
           .get(PING_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);

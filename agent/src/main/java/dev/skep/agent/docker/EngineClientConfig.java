@@ -19,6 +19,7 @@ record EngineClientConfig(URI getDockerHost) implements DockerClientConfig {
     return EngineModel.MAPPER;
   }
 
+  /** Makes docker-java omit the version, which {@link ApiVersionNegotiator} adds. */
   @Override
   public RemoteApiVersion getApiVersion() {
     return RemoteApiVersion.UNKNOWN_VERSION;

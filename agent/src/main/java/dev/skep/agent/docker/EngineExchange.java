@@ -41,6 +41,7 @@ final class EngineExchange implements DockerHttpClient {
 
   private final EngineClientConfig config;
   private final DockerHttpClient pool;
+  private final ApiVersionNegotiator versions;
   private final long maxBytes;
 
   /** Runs the cleanup actions on close, or immediately if they are registered later. */
@@ -49,9 +50,14 @@ final class EngineExchange implements DockerHttpClient {
   /** Only the thread that reads the response accesses this count. */
   private long bytesRead;
 
-  EngineExchange(EngineClientConfig config, DockerHttpClient pool, long maxBytes) {
+  EngineExchange(
+      EngineClientConfig config,
+      DockerHttpClient pool,
+      ApiVersionNegotiator versions,
+      long maxBytes) {
     this.config = config;
     this.pool = pool;
+    this.versions = versions;
     this.maxBytes = maxBytes;
   }
 
@@ -168,7 +174,16 @@ final class EngineExchange implements DockerHttpClient {
     }
   }
 
+  /** Queries the engine, and returns the path prefix of the API version to use. */
+  String negotiateVersion() {
+    return versions.negotiate(this::send);
+  }
+
   private Response open(Request request) {
+    return versions.execute(request, this::send);
+  }
+
+  private Response send(Request request) {
     Response response = pool.execute(request);
     onClose(response::close);
     return new LimitedResponse(response, new LimitedBody(response.getBody()));

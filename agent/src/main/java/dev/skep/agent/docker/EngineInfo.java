@@ -11,6 +11,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.EngineFeature;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.FeatureLevel;
+import dev.skep.api.wire.docker.ApiVersion;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -76,9 +77,9 @@ final class EngineInfo {
   }
 
   private static boolean isAtLeast(int requiredMinor, Version version) {
-    String api = orEmpty(version.getApiVersion());
-    String minor = api.substring(api.indexOf('.') + 1);
-    return !api.startsWith("1.") || Integer.parseInt(minor) >= requiredMinor;
+    return ApiVersion.parse(version.getApiVersion())
+        .map(api -> api.compareTo(new ApiVersion(1, requiredMinor)) >= 0)
+        .orElse(true);
   }
 
   private static Map<String, String> labels(SystemInfo info) {

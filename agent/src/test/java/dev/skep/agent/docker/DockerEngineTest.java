@@ -8,6 +8,7 @@ import com.github.dockerjava.api.model.Event;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.value.ImageName;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -52,6 +53,59 @@ class DockerEngineTest {
   void stop() throws IOException {
     engine.close();
     fake.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1.12, 1.41, /v1.41", "1.44, 1.53, /v1.51", "1.55, 1.60, /v1.55"})
+  void usesTheAcceptedVersionThatIsClosestToTheNewestTestedOne(
+      String min, String max, String prefix) throws RuntimeFailure {
+    fake.stub("/info", 200, "{}").setApiVersions(min, max);
+    info();
+    fake.takePaths();
+
+    info();
+
+    assertThat(fake.takePaths()).containsExactly(prefix + "/info");
+    assertThat(engine.versionPrefix()).isEqualTo(prefix);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1.12, 1.41, 1.24, 1.51, /v1.51",
+    "1.12, 1.41, 1.44, 1.52, /v1.51",
+    "1.24, 1.51, 1.55, 1.60, /v1.55",
+    "1.44, 1.52, 1.12, 1.41, /v1.41"
+  })
+  void noCallFailsWhenTheEngineIsReplaced(
+      String oldMin, String oldMax, String min, String max, String prefix) throws RuntimeFailure {
+    fake.stub("/info", 200, "{}").setApiVersions(oldMin, oldMax);
+    info();
+
+    fake.setApiVersions(min, max);
+    info();
+    info();
+
+    assertThat(fake.takePaths()).endsWith(prefix + "/info");
+  }
+
+  @Test
+  void uploadIsSentOnceAfterTheEngineIsReplaced() throws RuntimeFailure {
+    fake.stub("/info", 200, "{}").stub("/images/load", 200, "{}").setApiVersions("1.12", "1.41");
+    info();
+    fake.takePaths();
+
+    fake.setApiVersions("1.44", "1.52");
+    engine.loadImage(new ByteArrayInputStream(new byte[] {'x'}));
+
+    assertThat(fake.takePaths()).containsExactly("/_ping", "/version", "/v1.51/images/load");
+  }
+
+  @Test
+  void invalidRequestIsNotRepeated() {
+    fake.stub("/info", 400, "{\"message\":\"bad\"}").setApiVersions("1.44", "1.52");
+
+    assertThatThrownBy(this::info).hasMessage("bad");
+    assertThat(fake.takePaths()).containsOnlyOnce("/v1.51/info");
   }
 
   @Test

@@ -1,5 +1,7 @@
 package dev.skep.agent.docker;
 
+import dev.skep.api.wire.docker.ApiVersion;
+import dev.skep.api.wire.docker.ApiVersionRange;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -12,8 +14,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Scanner;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 
 /**
@@ -27,6 +31,8 @@ final class FakeEngine implements AutoCloseable {
   private final ServerSocketChannel server;
   private final Map<String, String> responses = new ConcurrentHashMap<>();
   private final Semaphore disconnects = new Semaphore(0);
+  private final List<String> paths = new CopyOnWriteArrayList<>();
+  private volatile Optional<ApiVersionRange> versions = Optional.empty();
 
   FakeEngine(Path socket) throws IOException {
     this.socket = socket;
@@ -56,6 +62,28 @@ final class FakeEngine implements AutoCloseable {
   FakeEngine stubRaw(String key, String text) {
     responses.put(key, text);
     return this;
+  }
+
+  /** Makes the engine report its API versions and reject all others, as a real engine does. */
+  void setApiVersions(String min, String max) {
+    String body = "{\"MinAPIVersion\":\"%s\",\"ApiVersion\":\"%s\"}".formatted(min, max);
+    stub("/version", 200, body);
+    versions = ApiVersionRange.parse(body);
+  }
+
+  /** Returns the paths of the requests since the previous call. */
+  List<String> takePaths() {
+    List<String> taken = List.copyOf(paths);
+    paths.clear();
+    return taken;
+  }
+
+  private String withVersionCheck(String path, String response, ApiVersionRange range) {
+    return ApiVersion.of(path)
+        .flatMap(range::unsupportedReason)
+        .map(reason -> "HTTP/1.1 400 X\r\nConnection: close\r\n\r\n" + reason)
+        .orElse(response)
+        .replaceFirst("\r\n", "\r\nApi-Version: " + range.max() + "\r\n");
   }
 
   /** Waits until the client closes one of the connections that were left open. */
@@ -92,6 +120,17 @@ final class FakeEngine implements AutoCloseable {
               .map(Map.Entry::getValue)
               .findFirst()
               .orElse("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK");
+      String path = request.replaceAll("^\\S+ ([^? ]+).*", "$1");
+      paths.add(path);
+      if (versions.isPresent()) {
+        response = withVersionCheck(path, response, versions.get());
+      }
+      if (headers.contains("Transfer-Encoding: chunked")) {
+        while (!lines.nextLine().equals("0")) {
+          // Closing the connection before the body has arrived would fail the client's write.
+        }
+        lines.nextLine();
+      }
       Channels.newOutputStream(connection).write(response.getBytes(StandardCharsets.UTF_8));
       if (!response.contains("Connection: close")) {
         lines.forEachRemaining(_ -> {});

@@ -2,6 +2,8 @@ package dev.skep.cli.client;
 
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 
+import dev.skep.api.wire.docker.ApiVersion;
+import dev.skep.api.wire.docker.ApiVersionRange;
 import dev.skep.api.wire.json.Tree;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -11,13 +13,15 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Client for a Docker Engine on its Unix socket. Requests are unversioned, so the engine uses its
- * latest API version. All methods throw {@link DaemonException} on failure.
+ * Client for a Docker Engine on its Unix socket. Requests use the newest API version whose Swarm
+ * objects skep can read, or the closest one that the engine accepts. All methods throw {@link
+ * DaemonException} on failure.
  */
 public final class EngineClient {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
   private final Path socket;
+  private @Nullable String versionPrefix;
 
   public EngineClient(Path socket) {
     this.socket = socket;
@@ -56,6 +60,17 @@ public final class EngineClient {
   }
 
   private <T> T send(String method, String path, @Nullable Tree body, ResponseReader<T> reader) {
+    if (versionPrefix == null) {
+      versionPrefix =
+          ApiVersionRange.of(exchange("GET", "/version", null, HttpResponse::json))
+              .map(range -> range.negotiate(ApiVersion.MAX_SUPPORTED).prefix())
+              .orElse("");
+    }
+    return exchange(method, versionPrefix + path, body, reader);
+  }
+
+  private <T> T exchange(
+      String method, String path, @Nullable Tree body, ResponseReader<T> reader) {
     try (DaemonChannel channel =
         UnixChannel.connect(socket, "the Docker Engine", REQUEST_TIMEOUT)) {
       HttpResponse response = HttpRequestSender.request(channel, method, path, body);

@@ -86,7 +86,9 @@ record ContainerPrune(DockerRequest request, PruneFilters filters) {
   private BufferedResponse send(HttpMethod method, String uri) {
     return request
         .relay()
-        .sendWithoutTimeout(method, uri, Buffer.buffer())
+        .versionPrefix()
+        .thenCompose(
+            prefix -> request.relay().sendWithoutTimeout(method, prefix + uri, Buffer.buffer()))
         .toCompletableFuture()
         .join();
   }

@@ -1,5 +1,7 @@
 package dev.skep.server.dockerapi;
 
+import dev.skep.api.wire.docker.ApiVersion;
+import dev.skep.api.wire.docker.ApiVersionRange;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.engineproxy.EngineAddress;
@@ -25,6 +27,7 @@ import io.vertx.ext.web.handler.BodyHandler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -97,29 +100,38 @@ public final class DockerApi implements AutoCloseable {
     proxy.close();
   }
 
-  /** Checks that the client may use the API, and that its API version is supported. */
+  /**
+   * Checks that the client may use the API, and that its API version is supported. A version that
+   * is too old for the engine is rejected on every route, as in Docker Swarm. Otherwise, a client
+   * would work only until it needs the engine.
+   */
   private void checkAccess(RoutingContext context) {
     Authorizer.require(Authentication.principalOf(context.request()), Permission.NODE_READ);
-    ApiVersion version = ApiVersion.of(context.request().path()).orElse(ApiVersion.BASELINE);
-    if (version.compareTo(ApiVersion.BASELINE) <= 0) {
-      checkVersion(context, version, ApiVersion.BASELINE);
+    Optional<ApiVersion> version = ApiVersion.of(context.request().path());
+    if (version.isEmpty()) {
+      context.next();
+      return;
+    }
+    CompletableFuture<Optional<ApiVersionRange>> versions = engine.versions().toCompletableFuture();
+    if (versions.isDone()) {
+      checkVersion(context, version.get(), versions.join());
       return;
     }
     // Pause the request so that its body is not discarded while the engine is queried.
     context.request().pause();
-    Future.fromCompletionStage(
-            engine.send(HttpMethod.GET, "/_ping", Buffer.buffer()), vertx.getOrCreateContext())
-        .map(reply -> ApiVersion.advertised(String.valueOf(reply.headers().get("Api-Version"))))
-        .onComplete(advertised -> {
+    Future.fromCompletionStage(versions, vertx.getOrCreateContext())
+        .onSuccess(range -> {
           context.request().resume();
-          checkVersion(
-              context, version, advertised.succeeded() ? advertised.result() : ApiVersion.BASELINE);
+          checkVersion(context, version.get(), range);
         });
   }
 
-  private void checkVersion(RoutingContext context, ApiVersion version, ApiVersion advertised) {
-    version
-        .unsupportedReason(advertised)
+  private void checkVersion(
+      RoutingContext context, ApiVersion version, Optional<ApiVersionRange> engineVersions) {
+    ApiVersionRange advertised = engineVersions.orElse(ApiVersionRange.DEFAULT).advertised();
+    // The cluster's routes also accept newer clients than an old engine does.
+    new ApiVersionRange(advertised.min(), advertised.max().atLeast(ApiVersion.NEWEST_TESTED))
+        .unsupportedReason(version)
         .ifPresentOrElse(reason -> fail(context, DockerException.invalid(reason)), context::next);
   }
 
@@ -189,7 +201,7 @@ public final class DockerApi implements AutoCloseable {
     }
     response
         .setStatusCode(status)
-        .putHeader("Api-Version", ApiVersion.BASELINE.toString())
+        .putHeader("Api-Version", ApiVersion.NEWEST_TESTED.toString())
         .putHeader("Docker-Experimental", "false")
         .putHeader("Ostype", "linux");
     if (json.isPresent()) {
@@ -256,21 +268,27 @@ public final class DockerApi implements AutoCloseable {
    * proxied requests must be valid for the engine.
    */
   private void ping(RoutingContext context) {
-    engine
-        .send(HttpMethod.GET, "/_ping", Buffer.buffer())
-        .whenComplete((reply, failure) -> {
+    CompletableFuture<Optional<ApiVersionRange>> versions = engine.versions().toCompletableFuture();
+    versions
+        .thenCompose(_ -> engine.send(HttpMethod.GET, "/_ping", Buffer.buffer()))
+        .whenComplete((reply, _) -> {
           HttpServerResponse response = context.response();
+          Optional<ApiVersionRange> range = versions.join();
           if (reply != null) {
             response.headers().setAll(reply.headers()).remove("Content-Length");
-            String version = String.valueOf(reply.headers().get("Api-Version"));
-            response.putHeader("Api-Version", ApiVersion.advertised(version).toString());
+            range = range.or(() -> rangeOfPing(reply));
           } else {
-            response
-                .putHeader("Api-Version", ApiVersion.BASELINE.toString())
-                .putHeader("Ostype", "linux");
+            response.putHeader("Ostype", "linux");
           }
+          response.putHeader(
+              "Api-Version", range.orElse(ApiVersionRange.DEFAULT).advertised().max().toString());
           response.putHeader("Swarm", SystemHandlers.swarmHeader(request(context).status()));
           response.end(context.request().method().equals(HttpMethod.HEAD) ? "" : "OK");
         });
+  }
+
+  private static Optional<ApiVersionRange> rangeOfPing(BufferedResponse reply) {
+    return ApiVersion.parse(reply.headers().get("Api-Version"))
+        .map(max -> new ApiVersionRange(ApiVersion.MIN_SUPPORTED, max));
   }
 }

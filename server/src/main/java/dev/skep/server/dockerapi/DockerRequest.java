@@ -1,6 +1,7 @@
 package dev.skep.server.dockerapi;
 
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.docker.ApiVersion;
 import dev.skep.api.wire.docker.JsonTypes;
 import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.json.JsonReader;
@@ -95,7 +96,7 @@ record DockerRequest(
 
   /** Reads a summary from the local engine, without forwarding any part of the client's URI. */
   CompletionStage<BufferedResponse> engineSummary(Summary summary) {
-    String version = ApiVersion.of(context.request().path()).map(it -> "/v" + it).orElse("");
+    String version = ApiVersion.of(context.request().path()).map(ApiVersion::prefix).orElse("");
     String path = "/" + summary.name().toLowerCase(Locale.ROOT);
     return relay.send(HttpMethod.GET, version + path, Buffer.buffer());
   }

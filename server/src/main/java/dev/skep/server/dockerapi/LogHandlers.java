@@ -5,6 +5,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.docker.ApiVersion;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.LogQuery;

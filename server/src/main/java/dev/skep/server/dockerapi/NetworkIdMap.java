@@ -4,7 +4,6 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.engineproxy.EngineRelay;
 import dev.skep.server.httpclient.BufferedResponse;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -84,7 +83,7 @@ record NetworkIdMap(
    */
   static CompletionStage<NetworkIdMap> fetch(EngineRelay engine, History history) {
     return engine
-        .send(HttpMethod.GET, "/networks", Buffer.buffer())
+        .call(HttpMethod.GET, "/networks")
         .thenApply(NetworkIdMap::parseNetworks)
         .exceptionally(_ -> List.of())
         .thenApply(networks -> {

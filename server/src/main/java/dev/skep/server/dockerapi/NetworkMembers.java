@@ -12,7 +12,6 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -65,7 +64,7 @@ final class NetworkMembers {
         ? CompletableFuture.completedStage(none)
         : request
             .relay()
-            .send(HttpMethod.GET, "/networks/" + engineId, Buffer.buffer())
+            .call(HttpMethod.GET, "/networks/" + engineId)
             // The agent may have removed the engine's network in the meantime.
             .thenApply(reply ->
                 reply.isOk()

@@ -11,7 +11,6 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.ops.OperationException;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -69,7 +68,7 @@ record NetworkPrune(DockerRequest request, PruneFilters filters) {
   }
 
   private BufferedResponse sendToLocalEngine(HttpMethod method, String uri) {
-    return await(request.relay().send(method, uri, Buffer.buffer()));
+    return await(request.relay().call(method, uri));
   }
 
   private boolean isLocalCandidate(Tree network) {
@@ -114,12 +113,13 @@ record NetworkPrune(DockerRequest request, PruneFilters filters) {
   private void keepNetworksWithContainers(Node node, List<Network> candidates) {
     try {
       EngineAddress engine = await(request.ops().containers().engineOf(node.id()));
-      for (Tree local : get(engine, "/networks").items()) {
+      String networks = await(request.relay().versionPrefix(engine)) + "/networks";
+      for (Tree local : get(engine, networks).items()) {
         candidates.removeIf(network ->
             isAttachable(network)
                 && local instanceof Mapping bridge
                 && NetworkIdMap.clusterId(bridge).equals(network.id().toString())
-                && get(engine, "/networks/" + bridge.text("Id")).at("Containers").isPresent());
+                && get(engine, networks + "/" + bridge.text("Id")).at("Containers").isPresent());
       }
     } catch (CompletionException | DockerException e) {
       LOG.warn(

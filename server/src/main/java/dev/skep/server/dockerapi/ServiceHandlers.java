@@ -8,6 +8,7 @@ import dev.skep.api.model.ServiceSpec.SwarmSyntax;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.wire.docker.ApiVersion;
 import dev.skep.api.wire.docker.InvalidFieldListener;
 import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.ReferenceResolver;

@@ -1,6 +1,7 @@
 package dev.skep.server.dockerapi;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.wire.docker.ApiVersionRange;
 import dev.skep.api.wire.docker.ClusterResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
@@ -30,8 +31,11 @@ final class SystemHandlers {
     return editEngineResponse(
         request.engineSummary(DockerRequest.Summary.VERSION),
         version -> {
-          ApiVersion advertised = ApiVersion.advertised(version.text("ApiVersion"));
-          return version.with("ApiVersion", Tree.of(advertised.toString()));
+          ApiVersionRange advertised =
+              ApiVersionRange.of(version).orElse(ApiVersionRange.DEFAULT).advertised();
+          return version
+              .with("ApiVersion", Tree.of(advertised.max().toString()))
+              .with("MinAPIVersion", Tree.of(advertised.min().toString()));
         });
   }
 

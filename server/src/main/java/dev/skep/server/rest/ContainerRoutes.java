@@ -10,12 +10,14 @@ import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.ops.ContainerOperations;
+import dev.skep.server.ops.containers.EngineExecClient;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Stream;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** API routes for exec, file copy and port forwarding in task containers. */
@@ -72,6 +74,7 @@ final class ContainerRoutes {
     relay(
         context,
         context.ops().containers().daemonOf(context.ref()),
+        CompletableFuture.completedStage(""),
         startExecPath(execId(context)));
   }
 
@@ -89,12 +92,23 @@ final class ContainerRoutes {
     String execId = execId(context);
     Optional<EngineAddress> engine = containers.localEngine();
     HttpExchanges.channel(request).closeFuture().addListener(_ -> containers.hangUp(execId));
-    context.proxy().forward(request, engine, "/exec/" + execId + "/start");
+    String path = "/exec/" + execId + "/start";
+    request.pause();
+    engine
+        .map(EngineExecClient::versionPrefix)
+        .orElse(CompletableFuture.completedStage(""))
+        .whenComplete((prefix, failure) -> {
+          if (failure == null) {
+            context.proxy().forward(request, engine, prefix + path);
+          } else {
+            context.routing().fail(failure);
+          }
+        });
   }
 
   private static void resizeExec(RequestContext context) {
     String uri = "/exec/" + execId(context) + "/resize?" + context.routing().request().query();
-    relay(context, context.ops().containers().locate(context.ref()).engine(), uri);
+    relayToEngine(context, context.ops().containers().locate(context.ref()).engine(), uri);
   }
 
   private static void openTerminal(RequestContext context) {
@@ -150,14 +164,22 @@ final class ContainerRoutes {
             ? containers.locate(context.ref())
             : containers.copy(
                 context.ref(), request.getParam("path", ""), request.method().equals(PUT));
-    relay(
+    relayToEngine(
         context,
         location.engine(),
         "/containers/" + location.container() + "/archive?" + request.query());
   }
 
+  private static void relayToEngine(
+      RequestContext context, CompletionStage<EngineAddress> engine, String uri) {
+    relay(context, engine, engine.thenCompose(EngineExecClient::versionPrefix), uri);
+  }
+
   private static void relay(
-      RequestContext context, CompletionStage<EngineAddress> address, String uri) {
+      RequestContext context,
+      CompletionStage<EngineAddress> address,
+      CompletionStage<String> versionPrefix,
+      String uri) {
     HttpServerRequest request = context.routing().request();
     // The other end trusts this connection fully. The client must not be able to switch it to
     // another protocol, or to have the headers that delimit the request body removed.
@@ -168,13 +190,14 @@ final class ContainerRoutes {
       request.headers().set("Upgrade", "tcp");
     }
     request.pause();
-    address.whenComplete((engine, failure) -> {
-      if (failure == null) {
-        context.proxy().forward(request, Optional.of(engine), uri);
-      } else {
-        context.routing().fail(failure);
-        request.resume();
-      }
-    });
+    address
+        .thenAcceptBoth(
+            versionPrefix,
+            (engine, prefix) -> context.proxy().forward(request, Optional.of(engine), prefix + uri))
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            context.routing().fail(failure);
+          }
+        });
   }
 }

@@ -1,5 +1,8 @@
 package dev.skep.server.dockerapi;
 
+import static org.awaitility.Awaitility.await;
+
+import dev.skep.api.wire.docker.ApiVersion;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
@@ -24,6 +27,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.SocketAddress;
@@ -33,7 +37,9 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -51,7 +57,12 @@ final class DockerClient implements AutoCloseable {
       [{"Name":"bridge","Labels":{}},{"Name":"back","Labels":{"dev.skep.network":"1"}}]\
       """;
 
+  private volatile String minApiVersion = "1.12";
   private volatile String apiVersion = "1.41";
+  private final Set<HttpConnection> engineConnections = ConcurrentHashMap.newKeySet();
+
+  /** The versioned URIs of the GET and DELETE requests that the fake engine has received. */
+  private final List<String> engineRequests = new CopyOnWriteArrayList<>();
 
   /** The IDs of the networks that were deleted from the fake engine. */
   private final List<String> deletedNetworks = new CopyOnWriteArrayList<>();
@@ -111,6 +122,19 @@ final class DockerClient implements AutoCloseable {
   private Router engine() {
     Router engine = Router.router(vertx);
     engine
+        .route()
+        .handler(context -> {
+          engineConnections.add(context.request().connection());
+          String uri = context.request().uri();
+          if (ApiVersion.of(uri).isPresent()
+              && !context.request().method().equals(HttpMethod.POST)) {
+            engineRequests.add(uri);
+            context.reroute(uri.substring(uri.indexOf('/', 1)));
+          } else {
+            context.next();
+          }
+        });
+    engine
         .get("/_ping")
         .handler(context ->
             context
@@ -124,7 +148,12 @@ final class DockerClient implements AutoCloseable {
             context.response().end("{\"NCPU\":2,\"Swarm\":{\"LocalNodeState\":\"inactive\"}}"));
     engine
         .getWithRegex(".*/version")
-        .handler(context -> context.response().end("{\"ApiVersion\":\"1.41\"}"));
+        .handler(context ->
+            context
+                .response()
+                .end(
+                    "{\"ApiVersion\":\"%s\",\"MinAPIVersion\":\"%s\"}"
+                        .formatted(apiVersion, minApiVersion)));
     containers.addTo(engine);
     engine
         .postWithRegex(".*/(create|connect)")
@@ -175,8 +204,16 @@ final class DockerClient implements AutoCloseable {
     return engine;
   }
 
-  void setEngineApiVersion(String version) {
-    apiVersion = version;
+  /** Replaces the engine with one that has other API versions, and waits until skep notices. */
+  void replaceEngine(String min, String max) {
+    minApiVersion = min;
+    apiVersion = max;
+    List.copyOf(engineConnections).forEach(HttpConnection::close);
+    await().until(() -> !"1.41".equals(get("/_ping").headers().get("Api-Version")));
+  }
+
+  List<String> engineRequests() {
+    return List.copyOf(engineRequests);
   }
 
   List<String> deletedNetworks() {

@@ -124,11 +124,43 @@ class SwarmHandlersTest {
   }
 
   @Test
+  void rejectsClientThatIsTooOldForTheEngineOnEveryRoute() {
+    init("{}");
+    assertThat(docker.get("/v1.41/services").status()).isEqualTo(200);
+    assertThat(docker.get("/version").body().at("MinAPIVersion").text()).isEqualTo("1.24");
+
+    docker.replaceEngine("1.44", "1.54");
+
+    for (String path :
+        List.of("_ping", "version", "info", "services", "networks", "events", "containers/json")) {
+      assertThat(docker.get("/v1.41/" + path).message())
+          .isEqualTo(
+              "client version 1.41 is too old. Minimum supported API version is 1.44, please upgrade your client to a newer version");
+    }
+    assertThat(docker.get("/v1.44/services").status()).isEqualTo(200);
+    assertThat(docker.get("/version").body().at("MinAPIVersion").text()).isEqualTo("1.44");
+  }
+
+  @Test
+  void ownRequestsToTheEngineUseTheNegotiatedVersion() {
+    init("{}");
+    docker.post("/networks/prune", "");
+    assertThat(docker.engineRequests()).contains("/v1.41/networks");
+
+    docker.replaceEngine("1.44", "1.54");
+    docker.post("/networks/prune", "");
+    docker.post("/containers/prune", "");
+
+    assertThat(docker.engineRequests())
+        .contains("/v1.51/networks", "/v1.51/containers/json?all=true");
+  }
+
+  @Test
   void acceptsApiVersion152OnlyIfEngineSupportsIt() {
     init("{}");
     assertThat(docker.get("/v1.52/nodes").message()).endsWith("API version is 1.51");
 
-    docker.setEngineApiVersion("1.54");
+    docker.replaceEngine("1.44", "1.54");
 
     assertThat(docker.get("/_ping").headers().get("Api-Version")).isEqualTo("1.52");
     assertThat(docker.get("/v1.53/nodes").message()).endsWith("API version is 1.52");

@@ -11,6 +11,7 @@ import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(OrderAnnotation.class)
 class PushedImagesIT {
   @RegisterExtension
-  static final RealClusterExtension CLUSTER = RealClusterExtension.of(3, Engines.MIXED);
+  static final RealClusterExtension CLUSTER = RealClusterExtension.of(3, Engines.MIXED_29);
 
   @TempDir static Path files;
 
@@ -39,10 +40,10 @@ class PushedImagesIT {
 
   /** Runs the CLI against a host's daemon and engine. */
   private static ExecResult skep(int host, String... arguments) {
-    return RealCluster.skep(
-        host(host),
-        Map.of("PATH", System.getenv("PATH"), "DOCKER_HOST", "unix://" + host(host).dockerSocket()),
-        arguments);
+    Map<String, String> environment = new HashMap<>(host(host).dockerCliEnvironment());
+    environment.put("PATH", System.getenv("PATH"));
+    environment.put("DOCKER_HOST", "unix://" + host(host).dockerSocket());
+    return RealCluster.skep(host(host), environment, arguments);
   }
 
   private static ExecResult apply(String... options) {
@@ -220,6 +221,44 @@ class PushedImagesIT {
 
   @Test
   @Order(5)
+  void imageBuiltInTheContainerdStoreRollsOut() throws IOException {
+    Files.writeString(files.resolve("version"), "three");
+    skep(2, "apply", "-f", files + "/compose.yml", "--build", "--wait").orThrow();
+    awaitVersion("app_web", "three", 1, 2, 3);
+
+    assertThat(skep(2, "apply", "-f", files + "/compose.yml", "--build").orThrow().stdout())
+        .contains("Unchanged");
+  }
+
+  @Test
+  @Order(6)
+  void containerdStoreLosesOnlyUnusedImagesThatSkepPulled() {
+    RealCluster cluster = CLUSTER.get();
+    cluster.daemon(host(2)).kill();
+    cluster.startDaemon(host(2), "--image-limit=1");
+    createService("first", cluster.image("skep/web:1"), 2);
+    cluster.await("the first task", () -> !containers(host(2), "first").isEmpty());
+    String image =
+        host(2)
+            .docker("inspect", "-f", "{{.Image}}", containers(host(2), "first").getFirst())
+            .orThrow()
+            .text();
+    skep(1, "service", "rm", "first").orThrow();
+    cluster.await(
+        "the container to be removed",
+        () -> host(2).docker("ps", "-aq", "--filter=name=first").orThrow().text().isEmpty());
+
+    // Each pull starts a collection.
+    createService("second", cluster.image("skep/web:2"), 2);
+
+    cluster.await(
+        "the image to be removed", () -> !host(2).docker("image", "inspect", image).succeeded());
+    cluster.await("the second task", () -> !containers(host(2), "second").isEmpty());
+    host(2).docker("image", "inspect", "tool:1").orThrow();
+  }
+
+  @Test
+  @Order(7)
   void spareCopyIsReplacedWhenItsNodeFails() throws IOException {
     String image = push("spare");
     List<Integer> holders =

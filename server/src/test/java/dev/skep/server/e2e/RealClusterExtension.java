@@ -42,11 +42,11 @@ public final class RealClusterExtension implements BeforeAllCallback {
 
   /**
    * Creates the extension for the shared cluster, which has three hosts with different engine
-   * versions. The third host runs ufw. The cluster is {@linkplain RealCluster#reset reset} before
-   * each class uses it.
+   * versions. The second host imitates Engine 29, and the third runs ufw. The cluster is
+   * {@linkplain RealCluster#reset reset} before each class uses it.
    */
   static RealClusterExtension shared() {
-    return new RealClusterExtension(3, Engines.configuredOr(Engines.MIXED), true);
+    return new RealClusterExtension(3, Engines.configuredOr(Engines.MIXED_29), true);
   }
 
   /** Returns the cluster, in which every host is initially a ready manager. */

@@ -130,6 +130,25 @@ public class SwarmWorkflowsIT {
   }
 
   @Test
+  void oldClientIsAcceptedExactlyWhereTheEngineAcceptsIt() {
+    for (Host host : cluster().bed().hosts()) {
+      boolean accepted = oldClient(host, host.dockerSocket(), "ps").succeeded();
+      for (String command : List.of("ps", "service ls", "network ls")) {
+        ExecResult result = oldClient(host, RealCluster.socket(host), command);
+        assertThat(result.succeeded()).as(result.toString()).isEqualTo(accepted);
+        assertThat(result.stderr().contains("version 1.41 is too old")).isNotEqualTo(accepted);
+      }
+    }
+  }
+
+  private static ExecResult oldClient(Host host, Path socket, String command) {
+    return host.exec(
+        "sh",
+        "-c",
+        "DOCKER_API_VERSION=1.41 docker --host unix://%s %s".formatted(socket, command));
+  }
+
+  @Test
   @Order(1)
   void scalingSpreadsTasksEvenlyAndRemovesNewestFirst() {
     String pause = cluster().image("skep/pause:1");
@@ -459,16 +478,19 @@ public class SwarmWorkflowsIT {
         "-c",
         "echo hello; exec skep-pause");
     Host host = cluster().host(2);
-    HostProcess follower =
-        host.start(
-            ProcessSpec.of(
-                "follower",
-                "docker",
-                "--host=unix://" + RealCluster.socket(host),
-                "service",
-                "logs",
-                "--follow",
-                "talk"));
+    ProcessSpec command =
+        ProcessSpec.of(
+            "follower",
+            "docker",
+            "--host=unix://" + RealCluster.socket(host),
+            "service",
+            "logs",
+            "--follow",
+            "talk");
+    for (var variable : host.dockerCliEnvironment().entrySet()) {
+      command = command.env(variable.getKey(), variable.getValue());
+    }
+    HostProcess follower = host.start(command);
     awaitLines(follower, 2);
     runSkep("service", "scale", "-d", "talk=3");
     awaitLines(follower, 3);

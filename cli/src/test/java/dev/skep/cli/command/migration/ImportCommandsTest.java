@@ -32,26 +32,27 @@ class ImportCommandsTest {
     daemon = new ScriptedDaemon(tempDir.resolve("s"));
     engine =
         new ScriptedDaemon(tempDir.resolve("e"))
-            .json("GET /swarm", 200, "{\"SubnetSize\": 24}")
+            .json("GET /version", 200, "{\"ApiVersion\": \"1.54\", \"MinAPIVersion\": \"1.44\"}")
+            .json("GET /v1.52/swarm", 200, "{\"SubnetSize\": 24}")
             .json(
-                "GET /services",
+                "GET /v1.52/services",
                 200,
                 """
                 [{"Spec": {"Name": "shop_web", "Labels": {"com.docker.stack.namespace": "shop"},
                   "TaskTemplate": {"ContainerSpec": {"Image": "web:1"},
                                    "Networks": [{"Target": "h1"}]}}}]
                 """)
-            .json("GET /networks", 200, "[]")
-            .json("GET /networks/h1", 200, "{\"Id\": \"h1\", \"Name\": \"host\"}")
-            .json("GET /configs", 200, "[]")
+            .json("GET /v1.52/networks", 200, "[]")
+            .json("GET /v1.52/networks/h1", 200, "{\"Id\": \"h1\", \"Name\": \"host\"}")
+            .json("GET /v1.52/configs", 200, "[]")
             .json(
-                "GET /secrets",
+                "GET /v1.52/secrets",
                 200,
                 "[{\"ID\": \"s1\", \"Spec\": {\"Name\": \"key\"}}, {\"Spec\": {\"Name\": \"old\"}}]")
-            .json("GET /nodes", 200, "[]")
-            .json("GET /tasks", 200, "[]")
-            .json("GET /info", 200, "{\"Swarm\": {\"NodeID\": \"n1\"}}")
-            .json("GET /nodes/n1", 200, "{\"Spec\": {\"Availability\": \"active\"}}");
+            .json("GET /v1.52/nodes", 200, "[]")
+            .json("GET /v1.52/tasks", 200, "[]")
+            .json("GET /v1.52/info", 200, "{\"Swarm\": {\"NodeID\": \"n1\"}}")
+            .json("GET /v1.52/nodes/n1", 200, "{\"Spec\": {\"Availability\": \"active\"}}");
   }
 
   @AfterEach
@@ -119,17 +120,17 @@ class ImportCommandsTest {
         .json("GET /secrets", 200, "[{\"name\": \"old\"}]")
         .json("POST /secrets", 200, "{\"changes\": []}");
     engine
-        .json("POST /services/create", 201, "{\"ID\": \"r1\"}")
+        .json("POST /v1.52/services/create", 201, "{\"ID\": \"r1\"}")
         .json(
-            "GET /tasks",
+            "GET /v1.52/tasks",
             200,
             """
             [{"Status": {"State": "running", "ContainerStatus": {"ContainerID": "c1"}}}]
             """)
-        .json("POST /containers/c1/exec", 201, "{\"Id\": \"x1\"}")
-        .raw("POST /exec/x1/start", "HTTP/1.1 200 OK\r\n\r\n\1\0\0\0\0\0\0\3abc")
-        .json("GET /exec/x1/json", 200, "{\"ExitCode\": 0}")
-        .json("DELETE /services/r1", 200, "");
+        .json("POST /v1.52/containers/c1/exec", 201, "{\"Id\": \"x1\"}")
+        .raw("POST /v1.52/exec/x1/start", "HTTP/1.1 200 OK\r\n\r\n\1\0\0\0\0\0\0\3abc")
+        .json("GET /v1.52/exec/x1/json", 200, "{\"ExitCode\": 0}")
+        .json("DELETE /v1.52/services/r1", 200, "");
 
     assertThat(importTo("made", "--with-secrets"))
         .as(err.toString(StandardCharsets.UTF_8))
@@ -139,10 +140,10 @@ class ImportCommandsTest {
         .startsWith("POST /secrets ")
         .contains("\"name\":\"key\"", "\"content\":\"YWJj\"");
     assertThat(engine.requests())
-        .contains("DELETE /services/r1")
+        .contains("DELETE /v1.52/services/r1")
         .anySatisfy(request ->
             assertThat(request)
-                .startsWith("POST /services/create")
+                .startsWith("POST /v1.52/services/create")
                 .contains("\"LogDriver\":{\"Name\":\"none\"}", "node.id==n1"));
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("secret key\n").doesNotContain("abc");
     assertThat(Files.readString(tempDir.resolve("made/REPORT.md"))).doesNotContain("Secrets");
@@ -151,7 +152,7 @@ class ImportCommandsTest {
   @Test
   void failsOnDrainedManagerBeforeCreatingHelperService() {
     daemon.json("GET /secrets", 200, "[]");
-    engine.json("GET /nodes/n1", 200, "{\"Spec\": {\"Availability\": \"drain\"}}");
+    engine.json("GET /v1.52/nodes/n1", 200, "{\"Spec\": {\"Availability\": \"drain\"}}");
     assertThat(importTo("made", "--with-secrets")).isEqualTo(1);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .contains("availability is drain", "docker node update --availability active n1");
@@ -162,13 +163,16 @@ class ImportCommandsTest {
   void reportsWhyHelperTaskDidNotStart() {
     daemon.json("GET /secrets", 200, "[]");
     engine
-        .json("POST /services/create", 201, "{\"ID\": \"r1\"}")
-        .json("GET /tasks", 200, "[{\"Status\": {\"State\": \"pending\", \"Err\": \"no place\"}}]")
-        .json("DELETE /services/r1", 200, "");
+        .json("POST /v1.52/services/create", 201, "{\"ID\": \"r1\"}")
+        .json(
+            "GET /v1.52/tasks",
+            200,
+            "[{\"Status\": {\"State\": \"pending\", \"Err\": \"no place\"}}]")
+        .json("DELETE /v1.52/services/r1", 200, "");
     assertThat(importTo("made", "--with-secrets", "--timeout=0s")).isEqualTo(3);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .contains("timed out after 0 s", "has not started: no place");
-    assertThat(engine.requests()).contains("DELETE /services/r1");
+    assertThat(engine.requests()).contains("DELETE /v1.52/services/r1");
   }
 
   @Test
@@ -178,7 +182,7 @@ class ImportCommandsTest {
             PosixFilePermissions.toString(Files.getPosixFilePermissions(tempDir.resolve("made"))))
         .isEqualTo("rwx------");
     engine.json(
-        "GET /services",
+        "GET /v1.52/services",
         200,
         """
         [{"Spec": {"Name": "web", "Labels": {"com.docker.stack.namespace": "../out"},
@@ -191,7 +195,7 @@ class ImportCommandsTest {
 
   @Test
   void reportsEngineThatIsNotSwarmManager() {
-    engine.json("GET /swarm", 503, "{\"message\": \"This node is not a swarm manager.\"}");
+    engine.json("GET /v1.52/swarm", 503, "{\"message\": \"This node is not a swarm manager.\"}");
     assertThat(importTo("made")).isEqualTo(1);
     assertThat(err.toString(StandardCharsets.UTF_8)).contains("This node is not a swarm manager.");
   }

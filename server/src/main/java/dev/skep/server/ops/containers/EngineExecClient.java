@@ -54,6 +54,11 @@ public final class EngineExecClient {
             new ExecView(execId, TRUE.equals(exec.isRunning()), orZero(exec.getExitCodeLong())));
   }
 
+  /** Returns the path prefix of the API version for a request that is relayed to an engine. */
+  public static CompletionStage<String> versionPrefix(EngineAddress engine) {
+    return withEngine(engine, DockerEngine::versionPrefix);
+  }
+
   /** Returns the host process of an exec instance. */
   static CompletionStage<TerminalHangup.ExecProcess> inspectExecProcess(
       EngineAddress engine, String execId) {
@@ -75,14 +80,22 @@ public final class EngineExecClient {
     return value == null ? 0 : value.intValue();
   }
 
-  /** Each call has its own client, so that no connection outlives the tunnel to a node. */
   private static <T> CompletionStage<T> call(
       EngineAddress address, Function<DockerClient, SyncDockerCmd<T>> command) {
+    return withEngine(address, engine -> engine.query(command));
+  }
+
+  private interface EngineCall<T> {
+    T run(DockerEngine engine) throws RuntimeFailure;
+  }
+
+  /** Each call has its own client, so that no connection outlives the tunnel to a node. */
+  private static <T> CompletionStage<T> withEngine(EngineAddress address, EngineCall<T> call) {
     return CompletableFuture.supplyAsync(
         () -> {
           try (DockerEngine engine =
               new DockerEngine(address.toUri(), new DockerEngine.Timeouts(TIMEOUT, TIMEOUT))) {
-            return engine.query(command);
+            return call.run(engine);
           } catch (RuntimeFailure e) {
             String message = EngineApiException.messageOf(e);
             int status = EngineApiException.statusOf(e);

@@ -61,7 +61,16 @@ class SlowReaderTest {
   @Test
   void slowReaderAppliesBackpressureToEngine(@TempDir Path directory) throws Exception {
     Path socket = directory.resolve("engine.sock");
-    UnixListener.listen(vertx, socket, request -> write(request.response().setChunked(true)))
+    UnixListener.listen(
+            vertx,
+            socket,
+            request -> {
+              if (request.path().equals("/_ping")) {
+                request.response().end("OK");
+              } else {
+                write(request.response().setChunked(true));
+              }
+            })
         .await();
     LogDecoder decoder = new LogDecoder(LogDecoderTest.TASK, true, false);
     Context loop = vertx.getOrCreateContext();
