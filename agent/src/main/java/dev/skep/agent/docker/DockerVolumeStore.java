@@ -34,6 +34,12 @@ import java.util.function.Predicate;
 public final class DockerVolumeStore implements VolumeStore {
   private static final String MOUNT_POINT = "/volume";
 
+  /**
+   * The name prefix of a helper that mounts an incomplete copy and its marker. Without it, a prune
+   * would delete only the marker of a copy that is being written, which would then appear complete.
+   */
+  private static final String GUARD_PREFIX = Volume.HELPER_PREFIX + "guard-";
+
   /** An empty tar archive consists of two blocks of zeros. */
   private static final int EMPTY_ARCHIVE_BYTES = 1024;
 
@@ -169,32 +175,50 @@ public final class DockerVolumeStore implements VolumeStore {
       removeVolume(VolumeListing.markerOf(copy));
       throw e;
     }
+    createHelper(
+        GUARD_PREFIX,
+        List.of(
+            mount(original.name(), MOUNT_POINT, false),
+            mount(VolumeListing.markerOf(copy), "/marker", false)));
   }
 
   @Override
   public void markComplete(String copy) throws RuntimeFailure {
+    for (Container container : containersOf(VolumeListing.markerOf(copy))) {
+      if (isHelper(container)) {
+        removeContainer(container);
+      }
+    }
     removeVolume(VolumeListing.markerOf(copy));
   }
 
   @Override
   public Archive attach(String name, boolean writable) throws RuntimeFailure {
     detach(name);
-    String helper = Volume.HELPER_PREFIX + UUID.randomUUID();
+    return new HelperArchive(
+        engine, createHelper(Volume.HELPER_PREFIX, List.of(mount(name, MOUNT_POINT, writable))));
+  }
+
+  private static Mount mount(String volume, String target, boolean writable) {
+    return new Mount()
+        .withType(MountType.VOLUME)
+        .withSource(volume)
+        .withTarget(target)
+        .withReadOnly(!writable)
+        .withVolumeOptions(new VolumeOptions().withNoCopy(true));
+  }
+
+  /** Creates a container that is never started, and returns its ID. */
+  private String createHelper(String prefix, List<Mount> mounts) throws RuntimeFailure {
+    String helper = prefix + UUID.randomUUID();
     engine.importImage(helper, new byte[EMPTY_ARCHIVE_BYTES]);
-    Mount mount =
-        new Mount()
-            .withType(MountType.VOLUME)
-            .withSource(name)
-            .withTarget(MOUNT_POINT)
-            .withReadOnly(!writable)
-            .withVolumeOptions(new VolumeOptions().withNoCopy(true));
     CreateContainer command = new CreateContainer(helper);
     command
         .withName(helper)
         .withCmd("never-started")
-        .withHostConfig(new HostConfig().withNetworkMode("none").withMounts(List.of(mount)));
+        .withHostConfig(new HostConfig().withNetworkMode("none").withMounts(mounts));
     try {
-      return new HelperArchive(engine, engine.createContainer(command));
+      return engine.createContainer(command);
     } catch (RuntimeFailure.Rejected e) {
       engine.run(docker -> docker.removeImageCmd(helper), HTTP_NOT_FOUND);
       throw e;
@@ -221,7 +245,7 @@ public final class DockerVolumeStore implements VolumeStore {
   @Override
   public void detach(String name) throws RuntimeFailure {
     for (Container container : containersOf(name)) {
-      if (isHelper(container)) {
+      if (isHelper(container) && !nameOf(container).startsWith(GUARD_PREFIX)) {
         removeContainer(container);
       }
     }

@@ -59,7 +59,8 @@ public interface VolumeStore extends AutoCloseable {
   void removeIfUnchanged(StoredVolume observed) throws RuntimeFailure;
 
   /**
-   * Creates an empty, incomplete volume with the name, labels and options of another volume.
+   * Creates an empty, incomplete volume with the name, labels and options of another volume. A
+   * volume prune deletes neither the volume nor its mark until it is complete.
    *
    * @param copy a unique ID that consists of letters, digits and hyphens
    * @throws RuntimeFailure.Rejected if a volume with that name already exists

@@ -4,10 +4,14 @@ import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.agent.docker.DockerVolumeStore;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -89,6 +93,25 @@ public class VolumeMoveIT {
           .allSatisfy(listed ->
               assertThat(listed.orThrow().stdout())
                   .doesNotContain("files", "skep-incomplete", "skep-volume-helper"));
+    }
+  }
+
+  @Test
+  void neitherAnIncompleteCopyNorItsMarkerCanBePruned() throws RuntimeFailure {
+    Host host = cluster.host(2);
+    try (DockerVolumeStore volumes = new DockerVolumeStore("unix://" + host.dockerSocket())) {
+      volumes.createCopy(
+          new StoredVolume("partial", Map.of(), Map.of(), true, "", false, ""), "c1");
+      volumes.attach("partial", true);
+      volumes.detach("partial");
+
+      // A prune deletes exactly the volumes that this filter lists.
+      assertThat(host.docker("volume", "ls", "--filter=dangling=true").orThrow().stdout())
+          .doesNotContain("partial", "skep-incomplete-c1");
+
+      volumes.markComplete("c1");
+      assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isFalse();
+      host.docker("volume", "rm", "partial").orThrow();
     }
   }
 

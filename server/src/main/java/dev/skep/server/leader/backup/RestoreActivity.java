@@ -88,11 +88,7 @@ final class RestoreActivity implements LeaderTask.Activity {
               volumes.removeIfUnchanged(observed);
             });
         case RestoreStep.Download(String copy) -> {
-          onNode(volumes -> {
-            volumes.createCopy(template(restore.stagingVolume()), copy);
-            // The helper container protects the volume from a prune.
-            volumes.attach(restore.stagingVolume(), false);
-          });
+          onNode(volumes -> volumes.createCopy(template(restore.stagingVolume()), copy));
           withRestic(restic -> restic.download(restore));
         }
         case RestoreStep.Create(String copy) ->
@@ -103,11 +99,7 @@ final class RestoreActivity implements LeaderTask.Activity {
           withRestic(restic -> restic.exchange(restore, volume));
         }
         case RestoreStep.MarkComplete(String copy) -> onNode(volumes -> volumes.markComplete(copy));
-        case RestoreStep.Keep(String copy) ->
-            onNode(volumes -> {
-              volumes.detach(restore.stagingVolume());
-              volumes.markComplete(copy);
-            });
+        case RestoreStep.Keep(String copy) -> onNode(volumes -> volumes.markComplete(copy));
       }
       return progress.after(step);
     } catch (RuntimeException e) {
