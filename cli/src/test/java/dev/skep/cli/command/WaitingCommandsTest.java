@@ -194,6 +194,17 @@ class WaitingCommandsTest {
     assertThat(waits.elapsed()).isEqualTo(Duration.ofSeconds(2));
   }
 
+  @Test
+  void applyPrintsTheCommittedChangeAsJsonAfterAnOutage() {
+    POLLS
+        .keySet()
+        .forEach(
+            poll -> daemon.json(poll, 503, "{\"code\":\"no-quorum\",\"message\":\"no leader\"}"));
+
+    assertThat(run("apply", "2s --output=json")).isEqualTo(4);
+    assertThat(waits.out()).contains("\"outcome\": \"unknown\"", "\"action\": \"created\"");
+  }
+
   @ParameterizedTest
   @MethodSource("commands")
   void invalidTimeoutChangesNothing(String command) {

@@ -149,6 +149,8 @@ public final class ApplyCommand extends ClientCommand {
         Map<String, Tree> fields = new LinkedHashMap<>(report.fields());
         fields.put("reasons", RecordMapper.toTree(waitOptions.failureReasons()));
         printOutcome(Tree.of(fields), waitOptions.failureOutcome(), String.valueOf(e.getMessage()));
+      } else {
+        printOutcome(report, "unknown", String.valueOf(e.getMessage()));
       }
       throw e;
     }
@@ -159,6 +161,8 @@ public final class ApplyCommand extends ClientCommand {
       if (e.code() == ExitCode.NOT_CONVERGED) {
         Tree pending = withRoutes(report, routes(upload, changes, false));
         printOutcome(pending, "timed-out", String.valueOf(e.getMessage()));
+      } else {
+        printOutcome(report, "unknown", String.valueOf(e.getMessage()));
       }
       throw e;
     }
