@@ -124,7 +124,7 @@ final class GetCommand extends ListCommand {
       invocation()
           .printNotice(
               ("warning: stack %s is exported as it was last applied, without the later changes to"
-                      + " %s; to see the values, run 'skep diff -f' on the export")
+                      + " %s; applying the export reverts those changes, even if they were a rollback. To see the values, run 'skep diff -f' on the export")
                   .formatted(stack, String.join(", ", changes)));
     }
   }

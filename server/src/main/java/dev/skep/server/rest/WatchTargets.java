@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Resolves the name of the object to watch. */
@@ -136,6 +137,10 @@ final class WatchTargets {
   private static ApiException notFound(ClusterState state, List<Kind> kinds, String ref) {
     List<String> names = candidates(state, kinds).map(Candidate::name).distinct().toList();
     String hint = NameSuggestions.hint(ref, names);
+    if (kinds.size() > 1 && ref.contains("/")) {
+      String known = Kind.withEvents().map(Kind::argumentName).collect(Collectors.joining(", "));
+      return ApiException.notFound("unknown kind in '%s': use one of %s".formatted(ref, known));
+    }
     String kind = kinds.size() == 1 ? kinds.getFirst().displayName() : "stack, service or node";
     return ApiException.notFound("no such " + kind + ": " + ref + hint);
   }

@@ -279,6 +279,8 @@ class CliWatchTest {
     assertThat(text(err)).contains("no such stack, service or node: shpo; did you mean 'shop'?");
     assertThat(skep("watch web")).isEqualTo(1);
     assertThat(text(err)).contains("did you mean 'shop_web'?");
+    assertThat(skep("watch job/web")).isEqualTo(1);
+    assertThat(text(err)).contains("unknown kind in 'job/web'", "service");
   }
 
   @Test
