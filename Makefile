@@ -31,7 +31,7 @@ LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInli
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
   soak-scenarios soak-ipvs soak-package soak-install soak-simulation soak-fuzz mutations
 
-.PHONY: help build test lint e2e test-one golden test-engine test-corpus coverage lint-workflows simulate soak soak-parts \
+.PHONY: help build test lint e2e test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
 
 help: ## List the available targets
@@ -66,6 +66,10 @@ test-engine: ## Run the tests that need one Docker Engine on your own engine, wi
 test-corpus: ## Compare skep with Docker on third-party stack files (CORPUS=directory)
 	@[ -d '$(CORPUS)' ] || { echo 'specify the corpus directory, as in: make test-corpus CORPUS=DIR' >&2; exit 2; }
 	@$(UNIT_TESTS) -pl manifests -am -Dgroups=corpus -Dskep.test.excluded=soak '-Dskep.corpus=$(abspath $(CORPUS))'
+
+test-arm64: require-root ## Build arm64 packages in target/arm64 on another architecture, and test them under emulation
+	@$(MAVEN) -q -T 1C -DskipTests package dependency:build-classpath -Dmdep.outputFile=target/test.classpath
+	@$(MAVEN) -q cyclonedx:makeAggregateBom && server/src/test/package/arm64
 
 coverage: ## Run `make test` with JaCoCo, print each module's coverage, and write reports to */target/site/jacoco
 	@rm -f target/jacoco.exec */target/site/jacoco/jacoco.csv
@@ -117,7 +121,7 @@ soak-scenarios: require-root ## Run PostgreSQL, Traefik, node failure, and netwo
 soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IPVS
 	@$(INTEGRATION_TESTS) -pl net-overlay -am -Dit.test=GuestIT -Dskep.guest.all=true
 
-soak-package: require-root packages ## Install, upgrade, remove, and purge the deb in a container with systemd (PREVIOUS=DEB upgrades from that package)
+soak-package: require-root packages ## Run the deb on old processors, and install, upgrade, remove, and purge it in a container with systemd (PREVIOUS=DEB upgrades from that package)
 	@server/src/test/package/run target/release/*.deb $(PREVIOUS)
 
 soak-install: require-root packages ## Create, upgrade, and shrink a cluster over SSH, and run the tutorial on it
