@@ -124,7 +124,7 @@ soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IP
 soak-package: require-root packages ## Run the deb on old processors, and install, upgrade, remove, and purge it in a container with systemd (PREVIOUS=DEB upgrades from that package)
 	@server/src/test/package/run target/release/*.deb $(PREVIOUS)
 
-soak-install: require-root packages ## Create, upgrade, and shrink a cluster over SSH, and run the tutorial on it
+soak-install: require-root packages ## Create, upgrade, reboot, and shrink a cluster over SSH, and run the tutorial on it
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=release -Dskep.it.forks=1
 
 soak-simulation: ## Run the simulations with 10,000 seeds

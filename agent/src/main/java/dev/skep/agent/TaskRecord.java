@@ -135,8 +135,8 @@ final class TaskRecord {
   }
 
   /**
-   * Ends a task that was meant to run when its host shut down. The container's exit code is only
-   * its response to the stop signal, so it indicates neither a failure nor a completion.
+   * Ends a task whose desired state was running when its host shut down. The container's exit code
+   * is only its response to the stop signal, so it indicates neither a failure nor a completion.
    */
   synchronized void markStoppedByShutdown() {
     if (shouldRun()) {

@@ -39,11 +39,12 @@ final class SshTestBed implements AutoCloseable {
 
   private final TestBed bed;
   private final Path shared;
+  private final String image;
 
   /** Starts the hosts node-1 to node-N, followed by the laptop. */
   SshTestBed(Path directory, int servers) {
     assertThat(RELEASE.resolve("SHA256SUMS")).as("the output of 'make packages'").exists();
-    String image = Command.of(SCRIPTS.resolve("image").toString()).run(TIMEOUT).text();
+    image = Command.of(SCRIPTS.resolve("image").toString()).run(TIMEOUT).text();
     shared = directory.resolve("shared");
     local("mkdir -p \"$0\"; cp -r \"$1\" \"$0/release\"", RELEASE.toString());
     bed =
@@ -53,7 +54,7 @@ final class SshTestBed implements AutoCloseable {
             .registry(true)
             .start();
     try {
-      bed.hosts().parallelStream().forEach(host -> boot(host, image));
+      bed.hosts().parallelStream().forEach(this::setUp);
       setUpLaptop();
       for (int number = 1; number <= servers; number++) {
         root(
@@ -70,7 +71,7 @@ final class SshTestBed implements AutoCloseable {
     }
   }
 
-  private void boot(Host host, String image) {
+  private void startContainer(Host host) {
     Path work = host.directory().resolve(CONTAINER);
     HostProcess process =
         host.start(
@@ -84,6 +85,27 @@ final class SshTestBed implements AutoCloseable {
     if (!process.isAlive()) {
       throw new TestBedException("the container did not start: " + process.logTail(10));
     }
+  }
+
+  /**
+   * Runs {@code systemctl reboot} on a host, and returns when it has started all its services
+   * again.
+   */
+  void reboot(int number) {
+    Host host = bed.host(number);
+    HostProcess container = host.process(CONTAINER).orElseThrow();
+    root(number, "systemd-run --no-block systemctl reboot");
+    Wait.until(TIMEOUT, () -> !container.isAlive());
+    assertThat(container.isAlive()).as("%s is still shutting down", host).isFalse();
+    // The network namespace belongs to the test bed host, and must not survive the reboot.
+    host.killHard();
+    host.boot();
+    startContainer(host);
+    root(number, "systemctl start multi-user.target");
+  }
+
+  private void setUp(Host host) {
+    startContainer(host);
     exec(
             host,
             "root",
