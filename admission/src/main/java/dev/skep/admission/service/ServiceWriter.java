@@ -98,7 +98,7 @@ public final class ServiceWriter {
         || (unforced.hasSameTaskConfig(current) && isRolloutIncomplete(state, service));
   }
 
-  /** After a failed rollback, the previous spec is no better than the current one. */
+  /** A failed rollback does not count, because its previous spec has also failed. */
   private static boolean hasFailedUpdate(Service service) {
     @Nullable UpdateStatus update = service.update();
     return update != null

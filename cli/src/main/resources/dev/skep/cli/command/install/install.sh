@@ -229,8 +229,7 @@ install_tarball() {
   trap 'rm -rf /opt/skep.next' EXIT
   quietly tar -C /opt/skep.next --strip-components 1 -xzf "$1"
   sync -f /opt/skep.next
-  # A running JVM opens its JARs by path, so it must stop before they are replaced.
-  systemctl stop skepd 2> /dev/null || true
+  # skepd keeps running until install_archive restarts it, because it announces only a restart to the cluster.
   if [ -e /opt/skep ]; then
     rm -rf /opt/skep.previous
     mv /opt/skep /opt/skep.previous
@@ -251,7 +250,7 @@ install_archive() { # Installs the deb or tarball at the absolute path $1, and w
     *) install_tarball "$1" ;;
   esac
   quietly systemctl enable skepd
-  # A policy-rc.d script can prevent the package from restarting the daemon.
+  # The old daemon still runs after a tarball, or if a policy-rc.d script has prevented the package from restarting it.
   case $(readlink "/proc/$(systemctl show --value -p MainPID skepd)/exe" || true) in
     *'(deleted)') start_service restart skepd ;;
     *) start_service start skepd ;;
