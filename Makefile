@@ -21,7 +21,7 @@ UNIT_TESTS = $(MAVEN) -Dsurefire.failIfNoSpecifiedTests=false test
 INTEGRATION_TESTS = $(MAVEN) -Pit -Dskep.unit.skip=true -Dfailsafe.failIfNoSpecifiedTests=false verify
 TEST_TIMEOUT = -Dskep.test.timeout=1800 -Djunit.jupiter.execution.timeout.threaddump.enabled=true
 WITH_SOAK = -Dskep.test.excluded=corpus -Dskep.soak=true
-ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario,release -Dskep.soak=true -pl agent,server -am \
+ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario,release,guest -Dskep.soak=true -pl agent,server -am \
   '-Dfailsafe.includes=dev/skep/agent/**/*IT.java,dev/skep/server/**/*IT.java'
 
 # With 500 or more seeds, the C2 compiler and a large young generation pay off. On two CPUs, JIT
@@ -29,7 +29,7 @@ ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario,release -Dskep.soak=true -pl
 LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
 
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
-  soak-scenarios soak-ipvs soak-package soak-install soak-simulation soak-fuzz mutations
+  soak-scenarios soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
 
 .PHONY: help build test lint e2e test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
@@ -126,6 +126,9 @@ soak-package: require-root packages ## Run the deb on old processors, and instal
 
 soak-install: require-root packages ## Create, upgrade, reboot, and shrink a cluster over SSH, and run the tutorial on it
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=release -Dskep.it.forks=1
+
+soak-guest: require-root packages ## Install the deb in a virtual machine with Debian's kernel, join it to a cluster, and reboot it
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dit.test=GuestHostIT '-Dskep.dist=$(abspath target/dist/skep)'
 
 soak-simulation: ## Run the simulations with 10,000 seeds
 	@$(MAKE) simulate SEEDS=10000

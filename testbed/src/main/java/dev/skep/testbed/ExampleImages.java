@@ -99,6 +99,22 @@ public record ExampleImages(
               "ECHO_IMAGE",
               Image.of("skep/routes:echo", "skep-echo")));
 
+  /**
+   * The images for a {@link GuestHost}: HAProxy, and the server and client that the {@code
+   * skep-probe} script describes. They share their layers, because each pull is slow in an
+   * emulator.
+   */
+  public static final ExampleImages PROBE =
+      new ExampleImages(
+          "probe",
+          ROUTES.packages(),
+          List.of("bin/skep-probe"),
+          Map.of(
+              "PROXY_IMAGE",
+              Image.of("skep/probe:haproxy", "haproxy"),
+              "PROBE_IMAGE",
+              Image.of("skep/probe:probe", "skep-probe")));
+
   /** The image for backups: restic and the SSH client that it needs for SFTP. */
   public static final ExampleImages BACKUP =
       new ExampleImages(

@@ -29,6 +29,7 @@ public final class QemuGuest {
   private static final String BUILD_SCRIPT = "guest.sh";
   private static final String BOOT_SCRIPT = "guest-boot.sh";
   private static final String INIT_SCRIPT = "guest-init.sh";
+  private static final String ACCELERATOR_SCRIPT = "accelerator.sh";
 
   private final Path directory;
 
@@ -60,7 +61,8 @@ public final class QemuGuest {
   public static QemuGuest prepare(Path cache) {
     Prerequisites.ensureForGuest();
     Path scripts = cache.toAbsolutePath();
-    Stream.of(BUILD_SCRIPT, BOOT_SCRIPT, INIT_SCRIPT).forEach(name -> writeScript(scripts, name));
+    Stream.of(BUILD_SCRIPT, BOOT_SCRIPT, INIT_SCRIPT, ACCELERATOR_SCRIPT)
+        .forEach(name -> writeScript(scripts, name));
     // An image that was built with a different Java version cannot be reused.
     Path imageDirectory = scripts.resolve("java-" + Runtime.version());
     if (!Files.exists(imageDirectory.resolve("system"))) {

@@ -76,7 +76,7 @@ public final class TestBed implements AutoCloseable {
             : Optional.empty();
   }
 
-  private Host newHost(String name, String address, Consumer<Host> service) {
+  Host newHost(String name, String address, Consumer<Host> service) {
     return new Host(this, name, address, new HostDirectory(files.hosts().resolve(name)), service);
   }
 

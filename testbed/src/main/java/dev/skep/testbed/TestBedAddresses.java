@@ -16,6 +16,8 @@ import java.util.Objects;
  */
 record TestBedAddresses(int number) {
   static final int MAX_NUMBER = 255;
+  private static final int GUEST = 240;
+  private static final int HYPERVISOR = 241;
   private static final int REGISTRY = 250;
   private static final int GATEWAY = 254;
 
@@ -30,6 +32,15 @@ record TestBedAddresses(int number) {
 
   String host(int index) {
     return address(index);
+  }
+
+  String guest() {
+    return address(GUEST);
+  }
+
+  /** Returns the address of the host on which the {@link GuestHost} runs. */
+  String hypervisor() {
+    return address(HYPERVISOR);
   }
 
   String registry() {

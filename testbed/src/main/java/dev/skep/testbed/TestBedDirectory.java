@@ -117,7 +117,15 @@ record TestBedDirectory(Path path) {
   void writeScripts() {
     try {
       Files.createDirectories(path.resolve("scripts"));
-      for (String name : List.of("bed.sh", "host.sh", "process.sh", "sid.sh")) {
+      for (String name :
+          List.of(
+              "bed.sh",
+              "host.sh",
+              "process.sh",
+              "sid.sh",
+              "accelerator.sh",
+              "guest-host-disk.sh",
+              "guest-host-boot.sh")) {
         Files.write(script(name), scriptOnClassPath(name));
       }
     } catch (IOException e) {

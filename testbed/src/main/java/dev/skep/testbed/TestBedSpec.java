@@ -28,7 +28,7 @@ record TestBedSpec(
 
   /**
    * Maximum number of hosts in a test bed. Host n gets the nth address of a /24 subnet, and the
-   * highest addresses are reserved for the registry and this machine.
+   * highest addresses are reserved for the guest, the registry and this machine.
    */
   static final int MAX_HOSTS = 200;
 

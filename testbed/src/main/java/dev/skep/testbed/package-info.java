@@ -15,8 +15,9 @@
  * a different Docker Engine}, that engine's binaries and libraries are overlaid on /usr as if they
  * had been upgraded, so all paths stay the same.
  *
- * <p>All hosts share this machine's kernel. Use a {@link dev.skep.testbed.QemuGuest} to run on a
- * different one.
+ * <p>All hosts share this machine's kernel. A {@link dev.skep.testbed.GuestHost} is a virtual
+ * machine with Debian's kernel on the same network. A {@link dev.skep.testbed.QemuGuest} boots
+ * faster, but only runs one Java program.
  *
  * <p>A test bed requires Linux, root privileges and a few Debian packages (see {@link
  * dev.skep.testbed.process.Prerequisites}).

@@ -22,12 +22,6 @@ echo "exec /java/bin/java -cp ${class_path#:} $*" >"$directory/program/run.sh"
   find . | "$(command -v busybox)" cpio -o -H newc
 } >"$directory/booted"
 # Use the HPET clock source, because TSC calibration is unreliable on a busy machine.
-set -- qemu-system-x86_64 -cpu max -smp 2 -m 2048 -M q35 -nodefaults -no-reboot -nographic -serial stdio \
-  -kernel "$directory/kernel" -append "console=ttyS0 loglevel=2 panic=-1 mitigations=off no_timer_check clocksource=hpet"
-# Some virtual machines expose KVM but cannot boot a kernel with it. To detect working KVM, boot without a root
-# file system and check that the kernel gets far enough to panic.
-accelerator=tcg,thread=multi,tb-size=512
-if timeout --foreground --kill-after=1 8 "$@" -accel kvm </dev/null 2>&1 | grep -q 'Unable to mount root'; then
-  accelerator=kvm
-fi
-exec timeout --foreground --kill-after=5 "$seconds" "$@" -accel "$accelerator" -initrd "$directory/booted" </dev/null
+exec timeout --foreground --kill-after=5 "$seconds" qemu-system-x86_64 -accel "$(sh "${0%/*}/accelerator.sh" "$directory/kernel")" \
+  -cpu max -smp 2 -m 2048 -M q35 -nodefaults -no-reboot -nographic -serial stdio -kernel "$directory/kernel" \
+  -append "console=ttyS0 loglevel=2 panic=-1 mitigations=off no_timer_check clocksource=hpet" -initrd "$directory/booted" </dev/null

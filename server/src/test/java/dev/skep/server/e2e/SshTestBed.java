@@ -32,8 +32,8 @@ final class SshTestBed implements AutoCloseable {
   static final String CREATE =
       "skep cluster create --name prod --release release ann@node-1 ann@node-2 ann@node-3";
 
-  private static final Path SCRIPTS = Path.of("src/test/package").toAbsolutePath();
-  private static final Path RELEASE =
+  static final Path SCRIPTS = Path.of("src/test/package").toAbsolutePath();
+  static final Path RELEASE =
       Path.of(System.getProperty("skep.release", "../target/release")).toAbsolutePath();
   private static final String CONTAINER = "container";
 

@@ -115,6 +115,16 @@ public final class Prerequisites {
         });
   }
 
+  /** Installs any missing tools that a guest host requires. */
+  public static void ensureForGuestHost() {
+    ensure(
+        "the guest host",
+        () ->
+            findMissing(
+                List.of(
+                    EMULATOR, new Tool("mke2fs", "e2fsprogs"), new Tool("ssh", "openssh-client"))));
+  }
+
   /** Installs a browser, and npm for downloading the tools that check web pages. */
   public static void ensureForBrowser() {
     ensure("the browser test", () -> findMissing(BROWSER));
