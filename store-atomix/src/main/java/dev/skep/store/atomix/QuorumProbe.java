@@ -142,8 +142,8 @@ final class QuorumProbe {
 
   private void startProbe(CompletableFuture<Boolean> result) {
     if (!isSelfHealthy.getAsBoolean()) {
+      // The other managers are still checked, because that is how they learn of the alarm.
       result.complete(false);
-      return;
     }
     Round round = new Round(result);
     CompletableFuture.delayedExecutor(timeout.toMillis(), TimeUnit.MILLISECONDS)

@@ -110,6 +110,16 @@ class QuorumProbeTest {
   }
 
   @Test
+  void unhealthyManagerStillContactsTheOthers() {
+    addVoters("a", "b", "c");
+    unhealthy.add("a");
+
+    assertThat(newProbe(TIMEOUT).hasHealthyQuorum().join()).isFalse();
+
+    awaitRequests(2);
+  }
+
+  @Test
   void halfOfManagersIsNotQuorum() throws Exception {
     addVoters("a", "b", "c", "d");
     reachable.add("b");
