@@ -52,17 +52,16 @@ class CliNetworkCheckTest {
 
     CliResult table = cli.skep("network", "check");
     assertThat(table.code()).isEqualTo(1);
+    // A node that does not respond explains the failed probe, so no port is blamed.
     assertThat(table.out().lines().map(line -> line.replaceAll(" +", " ").strip()))
         .containsExactly(
             "TYPE NODES MESSAGE",
-            "peer-unreachable node-1, node-2 no VXLAN traffic passes between node-1 (10.0.0.1) and"
-                + " node-2 (10.0.0.1); open UDP port 4789 on these hosts, inbound and outbound",
             "no-response node-2 node node-2 is unreachable",
             "",
-            "Tested 1 of 2 nodes and found 2 problems.");
+            "Tested 1 of 2 nodes and found 1 problem.");
     CliResult json = cli.skep("network", "check", "-o", "json");
     assertThat(json.code()).isEqualTo(1);
-    assertThat(ApiCodec.decode(json.out(), NetworkCheckView.class).problems()).hasSize(2);
+    assertThat(ApiCodec.decode(json.out(), NetworkCheckView.class).problems()).hasSize(1);
   }
 
   @Test
