@@ -42,7 +42,7 @@ jobs:
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring
+      - run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring debootstrap
       - name: Install Chromium, which Ubuntu provides only as a snap
         if: matrix.arch == 'arm64'
         run: |

@@ -16,7 +16,8 @@ cp -a "$1" root
 
 # apt uses separate sources and package lists, so this machine can run another distribution than the guest.
 mkdir -p apt/lists/partial apt/archives/partial
-echo "deb [signed-by=$work/root/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian" \
+mirror=$(sed -n 's/^DEF_MIRROR="\(.*\)"/\1/p' /usr/sbin/debootstrap)
+echo "deb [signed-by=$work/root/usr/share/keyrings/debian-archive-keyring.gpg] $mirror" \
   "$(. root/etc/os-release && echo "$VERSION_CODENAME") main" >apt/sources.list
 cat >apt/options <<OPTIONS
 Dir::Etc { SourceList "$work/apt/sources.list"; SourceParts /dev/null; Preferences /dev/null; PreferencesParts /dev/null; };

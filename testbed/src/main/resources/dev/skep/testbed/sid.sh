@@ -24,7 +24,9 @@ mirror() {
 }
 from=$(mirror)
 [ -n "$from" ] || { flock /run/skep-apt.lock apt-get -q update >&2; from=$(mirror); }
-[ -n "$from" ] || from=http://deb.debian.org/debian # Ubuntu has no Debian mirror in its sources.
+# Ubuntu has no Debian mirror in its sources.
+[ -n "$from" ] || [ ! -e /usr/sbin/debootstrap ] || from=$(sed -n 's/^DEF_MIRROR="\(.*\)"/\1/p' /usr/sbin/debootstrap)
+[ -n "$from" ] || { echo "no Debian mirror found in the apt sources: install debootstrap, which has a default" >&2; exit 1; }
 echo "deb [signed-by=$keyring] $from sid main" >apt/sid.list
 sid_apt update
 version=$(sid_apt download --print-uris "$1" | sed -n "s/.* $1_\([^ ]*\)_[^ _]*\.deb .*/\1/p")
