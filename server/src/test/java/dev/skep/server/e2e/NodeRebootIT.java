@@ -65,7 +65,9 @@ class NodeRebootIT {
     spreadTasksTo(WORKER);
     String before = hosts.root(WORKER, "docker ps -q");
 
-    // The start takes twice as long as the grace period for an unplanned restart.
+    // The start takes twice as long as the grace period for an unplanned restart. As during an
+    // upgrade, the daemon cannot use the runtime's helper for child processes.
+    hosts.root(WORKER, "chmod -x /usr/lib/skep/runtime/lib/jspawnhelper");
     assertNoRequestFails(
         WORKER,
         () ->

@@ -9,7 +9,9 @@ import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -18,12 +20,19 @@ import java.util.function.LongSupplier;
 /**
  * Delays a task's shutdown until no node routes new connections to it, so that requests do not
  * reach a server that is stopping. Network updates inform each node that the task is draining, and
- * the node's heartbeats confirm that it has applied them. The delay is at most one lease period.
+ * the node's heartbeats confirm that it has applied them. The delay is at most {@link #MIN_TIMEOUT}
+ * or one lease period, whichever is longer.
  *
  * <p>Only shutdowns that began under this leader are delayed. A previous leader may already have
  * sent the shutdown to the node, and that is never reversed. Not thread-safe.
  */
 final class DrainTracker {
+  /**
+   * The time that a slow node gets to apply an update. A node that has failed does not delay a
+   * shutdown for this long, because it is ignored as soon as its lease expires.
+   */
+  static final Duration MIN_TIMEOUT = Duration.ofSeconds(10);
+
   private final InstantSource clock;
   private final LongSupplier appliedNetworkRevision;
   private final Map<Id, DrainingTask> draining = new HashMap<>();
@@ -74,7 +83,7 @@ final class DrainTracker {
                 new DrainingTask(
                     task.node(),
                     stopping.get().abandonedInRevision(),
-                    clock.instant().plus(lease),
+                    clock.instant().plus(Collections.max(List.of(lease, MIN_TIMEOUT))),
                     false));
     return entry.released() ? task : task.withDesired(TaskState.RUNNING);
   }

@@ -88,10 +88,13 @@ class DrainTrackerTest {
   }
 
   @Test
-  void waitsAtMostOneLeaseDuration() {
+  void slowNodeDelaysShutdownBeyondOneLeaseButNotForever() {
     requestShutdown();
     assertThat(effectiveDesiredState()).isEqualTo(TaskState.RUNNING);
-    now = now.plus(LEASE);
+    now = now.plus(DrainTracker.MIN_TIMEOUT).minusMillis(1);
+    assertThat(tracker.release(store.state()::task)).isEmpty();
+
+    now = now.plusMillis(1);
     assertThat(tracker.release(store.state()::task)).containsKey(TASK);
     assertThat(effectiveDesiredState()).isEqualTo(TaskState.SHUTDOWN);
   }

@@ -30,7 +30,7 @@ public final class ProbeListener implements AutoCloseable {
   private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
 
   /** Maximum number of connections to one address. The leader needs only one. */
-  private static final int MAX_CONNECTIONS = 64;
+  static final int MAX_CONNECTIONS = 64;
 
   private static final Logger LOG = LoggerFactory.getLogger(ProbeListener.class);
 

@@ -22,8 +22,10 @@ import dev.skep.server.cluster.pki.TestCertificateAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -152,6 +154,25 @@ class ReachabilityProbeTest {
     try (ProbeListener listener = ProbeListener.open(unknownHost, List.of(api, raft))) {
       assertThat(listener).isNotNull();
       assertThatThrownBy(this::check).hasMessageContaining("a host that is not part of this swarm");
+    }
+  }
+
+  @Test
+  void listenerClosesConnectionsAboveItsLimit() throws IOException {
+    List<Socket> clients = new ArrayList<>();
+    try (ProbeListener _ = ProbeListener.open(joiningCredentials(), List.of(api))) {
+      for (int i = 0; i <= ProbeListener.MAX_CONNECTIONS; i++) {
+        clients.add(new Socket(api.host(), api.port()));
+      }
+
+      // A connection that was served would end with a TLS alert.
+      assertThat(clients.getLast().getInputStream().read()).isEqualTo(-1);
+      assertThat(clients.get(ProbeListener.MAX_CONNECTIONS - 1).getInputStream().read())
+          .isNotEqualTo(-1);
+    } finally {
+      for (Socket client : clients) {
+        client.close();
+      }
     }
   }
 
