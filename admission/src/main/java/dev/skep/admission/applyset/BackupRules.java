@@ -11,6 +11,7 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
+import java.util.List;
 import java.util.Optional;
 
 /** The rules for creating, updating and deleting backups. */
@@ -28,7 +29,9 @@ final class BackupRules {
           before.withSpec(desired.spec()).withMeta(before.meta().withLabels(desired.labels()));
       if (!before.spec().repository().url().equals(desired.spec().repository().url())) {
         // Neither repository would have all snapshots of the run.
-        after = BackupAdmission.failRun(tx, after, "its repository was changed");
+        after =
+            BackupAdmission.failRun(tx, after, "its repository was changed")
+                .withLastSnapshots(List.of());
       }
       tx.updateIfChanged(before, after);
       return after;

@@ -11,6 +11,7 @@ import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.Volume;
@@ -131,7 +132,22 @@ public final class BackupAdmission {
   /** Records results, which also ends the holds on their volumes. */
   public static AdmittedRequest record(
       ClusterState state, Request request, Id run, List<Result> results) {
-    return update(state, request, run, backup -> backup.addResults(results));
+    return update(
+        state,
+        request,
+        run,
+        backup -> {
+          ScheduledBackup after = backup.addResults(results);
+          for (Result it : results) {
+            if (it.node() != null && !backup.hasResult(it.target())) {
+              after =
+                  after.addLastSnapshot(
+                      new SavedSnapshot(
+                          it.target(), it.snapshot(), it.node(), request.receivedAt(), false));
+            }
+          }
+          return after;
+        });
   }
 
   /** Records that the retention policy was applied to targets. The error is empty on success. */

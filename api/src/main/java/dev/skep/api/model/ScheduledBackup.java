@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param results the results of the latest run that has started
  * @param restores the restores in progress and the latest finished ones, oldest first
  * @param lastSuccess the time at which the latest successful run finished, or null
+ * @param lastSnapshots the latest complete snapshot of each target in the current repository,
+ *     oldest first and at most {@link #MAX_LAST_SNAPSHOTS}
  */
 @Withers
 public record ScheduledBackup(
@@ -27,7 +29,8 @@ public record ScheduledBackup(
     JobHistory history,
     List<Result> results,
     List<VolumeRestore> restores,
-    @Nullable Instant lastSuccess)
+    @Nullable Instant lastSuccess,
+    List<SavedSnapshot> lastSnapshots)
     implements Resource, ScheduledBackupBuilder.With {
   /** The source of the events of backups and restores. */
   public static final String EVENT_SOURCE = "backup";
@@ -41,14 +44,18 @@ public record ScheduledBackup(
   /** Maximum number of restores that a backup records. The oldest finished one is dropped first. */
   public static final int MAX_RESTORES = 20;
 
+  /** Maximum number of targets whose latest snapshot is recorded: those of one run. */
+  public static final int MAX_LAST_SNAPSHOTS = BackupSpec.MAX_VOLUMES + 1;
+
   public ScheduledBackup {
     results = Immutable.list(results);
     restores = Immutable.list(restores);
+    lastSnapshots = Immutable.list(lastSnapshots);
   }
 
   /** Creates a backup that has never run. Its schedule starts when it is committed. */
   public static ScheduledBackup of(Metadata meta, BackupSpec spec) {
-    return new ScheduledBackup(meta, spec, JobHistory.EMPTY, List.of(), List.of(), null);
+    return new ScheduledBackup(meta, spec, JobHistory.EMPTY, List.of(), List.of(), null, List.of());
   }
 
   /** Returns the run in progress. */
@@ -71,6 +78,21 @@ public record ScheduledBackup(
     return withResults(
         Stream.concat(results.stream(), added.stream().filter(it -> !hasResult(it.target())))
             .toList());
+  }
+
+  /** Returns the latest complete snapshot of a target. */
+  public Optional<SavedSnapshot> lastSnapshot(String target) {
+    return lastSnapshots.stream().filter(it -> it.target().equals(target)).findAny();
+  }
+
+  /** Returns a copy in which a snapshot is the latest complete one of its target. */
+  public ScheduledBackup addLastSnapshot(SavedSnapshot snapshot) {
+    List<SavedSnapshot> all =
+        Stream.concat(
+                lastSnapshots.stream().filter(it -> !it.target().equals(snapshot.target())),
+                Stream.of(snapshot))
+            .toList();
+    return withLastSnapshots(all.subList(Math.max(0, all.size() - MAX_LAST_SNAPSHOTS), all.size()));
   }
 
   /** Returns the saved targets to which the retention policy has not been applied yet. */

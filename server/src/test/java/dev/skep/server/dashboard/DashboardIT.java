@@ -515,7 +515,8 @@ class DashboardIT {
                 JobHistory.EMPTY.withRuns(List.of(run)),
                 results,
                 List.of(restore),
-                null)));
+                null,
+                List.of())));
 
     show("backups");
     browser.awaitText("never");

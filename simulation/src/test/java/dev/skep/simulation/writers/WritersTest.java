@@ -153,6 +153,7 @@ class WritersTest {
           "ScheduledBackup.spec",
           "ScheduledBackup.results",
           "ScheduledBackup.restores",
+          "ScheduledBackup.lastSnapshots",
           // Written together with the history when a run succeeds.
           "ScheduledBackup.lastSuccess",
           "Stack.manifest",

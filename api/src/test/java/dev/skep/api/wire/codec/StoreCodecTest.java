@@ -34,6 +34,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
@@ -381,7 +382,13 @@ class StoreCodecTest {
     all.add(
         new Mutation.Put(
             new ScheduledBackup(
-                plain.meta(), spec, JobHistory.EMPTY.enqueue(time), results, restores, time)));
+                plain.meta(),
+                spec,
+                JobHistory.EMPTY.enqueue(time),
+                results,
+                restores,
+                time,
+                List.of(new SavedSnapshot("db-1", "1a2b3c4d", node.id(), time, true)))));
     all.add(new Mutation.Put(volume.withHold(new Volume.Hold(operation, time))));
     all.add(new Mutation.Put(volume.withHold(new Volume.Hold(operation, null))));
     Reason canceled = ReasonCode.VOLUME_OPERATION_CANCELED.of();
