@@ -2936,7 +2936,7 @@ components:
     StatusView:
       description: A summary of the cluster's health.
       type: object
-      required: [state, quorum, nodes, stacks, services, problems, omittedProblems, uncheckedNodes]
+      required: [state, quorum, nodes, stacks, services, problems, omittedProblems, warnings, uncheckedNodes]
       properties:
         state:
           type: string
@@ -2961,6 +2961,10 @@ components:
           type: integer
           format: int32
           description: The number of problems beyond that limit.
+        warnings:
+          type: array
+          items: { $ref: "#/components/schemas/StatusViewWarning" }
+          description: The risks that do not affect the state, at most 200.
         disk:
           $ref: "#/components/schemas/NodeStatusViewDisk"
           description: The fullest disk, if any node reported one.
@@ -2971,6 +2975,17 @@ components:
           type: integer
           format: int32
           description: The number of nodes that did not report their disks and certificates.
+    StatusViewWarning:
+      description: A risk in a cluster that otherwise works.
+      type: object
+      required: [reason, message]
+      properties:
+        reason:
+          type: string
+          description: The kind of risk as a CamelCase word, for example `EvenManagerCount`.
+        message:
+          type: string
+          description: A human-readable explanation, with the remedy.
     StatusViewQuorum:
       description: The availability of the managers.
       type: object

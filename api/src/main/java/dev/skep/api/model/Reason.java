@@ -109,17 +109,18 @@ public record Reason(String code, Map<String, String> arguments, List<Reason> ca
   public List<Remedy> remedies() {
     return flatten()
         .flatMap(reason -> reason.ownRemedies().stream())
+        .filter(remedy -> !remedy.command().isEmpty())
         .distinct()
         .sorted(Comparator.comparing(Remedy::losesData))
         .toList();
   }
 
-  /** Returns the remedies that the code declares, with the arguments filled in. */
+  /** Returns the remedies that the code declares. One that lacks an argument has no command. */
   List<Remedy> ownRemedies() {
     return ReasonCode.named(code).map(ReasonCode::remedies).orElse(List.of()).stream()
         .map(remedy ->
             new Remedy(
-                ReasonTemplate.render(remedy.command(), this),
+                ReasonTemplate.render("[" + remedy.command() + "]", this),
                 ReasonTemplate.render(remedy.description(), this),
                 remedy.losesData()))
         .toList();

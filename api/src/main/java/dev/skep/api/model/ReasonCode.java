@@ -23,6 +23,7 @@ import java.util.Optional;
  *   <li>{@code {causes}} is the messages of the causes, separated by commas.
  *   <li>{@code {remedy1}} is the command of the first remedy, and so on.
  *   <li>{@code [text]} is omitted if a placeholder in it has an empty value.
+ *   <li>A remedy is omitted, and its placeholder is empty, if its command has an empty placeholder.
  * </ul>
  *
  * <p>Codes and parameter names are stored and are part of the API, so a released one must not be
@@ -107,37 +108,40 @@ public enum ReasonCode {
       Category.VOLUME_UNAVAILABLE,
       "The node that has the task's volume is down. The task starts when the node returns.",
       "volume, node",
-      "waiting for volume {volume} on node {node}, which is down; if the node is lost, run "
-          + "'{remedy1}' to continue without its data",
-      destructive("skep volume release {volume}", "continue without the volume's data")),
+      "waiting for volume {volume} on node {node}, which is down; wait for the node, or start it"
+          + "[; if it is lost, {causes}]"),
+  VOLUME_NODE_SHUT_DOWN(
+      Category.VOLUME_UNAVAILABLE,
+      "The node that has the task's volume has announced a shutdown or a reboot.",
+      "volume, node",
+      "waiting for volume {volume} on node {node}, which is rebooting or was shut down; wait for "
+          + "the node, and the task starts again with its data"),
   VOLUME_NODE_UNSUITABLE(
       Category.VOLUME_UNAVAILABLE,
-      "The node that has the task's volume cannot run the task.",
-      "volume, node",
-      "waiting for volume {volume} on node {node}, which {causes}; to use another node, run"
-          + " '{remedy1}'",
-      safe("skep volume move {volume} NODE", "move the volume to another node")),
+      "The node that has the task's volume cannot run the task. `target` is a node to which the "
+          + "volume can be moved, and `availability` is set if the node is drained or paused.",
+      "volume, node, target, availability",
+      "waiting for volume {volume} on node {node}, which {causes}[; to use another node, run"
+          + " '{remedy1}'][; to use this node, run '{remedy2}']",
+      safe("skep volume move {volume} {target}", "move the volume to another node"),
+      safe("skep node update --availability active {node}{availability||}", "activate the node")),
   VOLUME_NODE_REMOVED(
       Category.VOLUME_UNAVAILABLE,
       "The node that has the task's volume has left the cluster.",
       "volume, node",
-      "waiting for volume {volume} on node {node}, which left the cluster; join the host "
-          + "again, or run '{remedy1}' to continue without its data",
-      destructive("skep volume release {volume}", "continue without the volume's data")),
+      "waiting for volume {volume} on node {node}, which left the cluster; join the host again"
+          + "[; if it is lost, {causes}]"),
   VOLUME_MISSING(
       Category.VOLUME_UNAVAILABLE,
       "The task's volume was deleted on its node.",
       "volume, node",
-      "waiting for volume {volume}, which was deleted on node {node}; drain the node and "
-          + "restore it there, or run '{remedy1}' to continue without its data",
-      destructive("skep volume release {volume}", "continue without the volume's data")),
+      "waiting for volume {volume}, which was deleted on node {node}[; {causes}]"),
   VOLUMES_ON_DIFFERENT_NODES(
       Category.VOLUME_UNAVAILABLE,
       "Two volumes of the task are on different nodes.",
       "volume, node, otherVolume, otherNode",
       "waiting for volume {volume} on node {node} and volume {otherVolume} on node "
-          + "{otherNode}, which must be on the same node; move one of them with 'skep volume "
-          + "move'",
+          + "{otherNode}, which must be on the same node; run '{remedy1}'",
       safe("skep volume move {otherVolume} {node}", "move {otherVolume} to the node of {volume}")),
   VOLUME_AMBIGUOUS(
       Category.VOLUME_UNAVAILABLE,
@@ -173,6 +177,26 @@ public enum ReasonCode {
       "The previous task has not stopped using the volume yet.",
       "volume, node",
       "waiting for the previous task to stop using volume {volume} on node {node}"),
+
+  // ---- ways to continue without the bound copy of a volume
+
+  VOLUME_RESTORABLE(
+      "A backup has a complete snapshot of the unavailable volume. `time` is that of the latest one.",
+      "volume, time",
+      "run '{remedy1}' to continue with the snapshot of {time}",
+      destructive("skep volume restore {volume}", "continue without the writes after {time}")),
+  VOLUME_SNAPSHOT_UNKNOWN(
+      "A backup covers the unavailable volume, but this cluster has recorded no snapshot of it.",
+      "volume, backup",
+      "run '{remedy1}' to look for a snapshot to restore, and if there is none, '{remedy2}' to "
+          + "continue without its data",
+      safe("skep backup snapshots {backup}", "list the snapshots in the repository"),
+      destructive("skep volume release {volume}", "continue without the volume's data")),
+  VOLUME_WITHOUT_BACKUP(
+      "No backup covers the unavailable volume.",
+      "volume",
+      "run '{remedy1}' to continue without its data, which no backup covers",
+      destructive("skep volume release {volume}", "continue without the volume's data")),
 
   // ---- failures of volume moves and restores
 

@@ -49,11 +49,12 @@ class ReasonCodeTest {
       ```json
       {
         "code": "VolumeNodeUnsuitable",
-        "message": "waiting for volume data on node node2, which is drained; to use another node, run 'skep volume move data NODE'",
-        "arguments": {"node": "node2", "volume": "data"},
+        "message": "waiting for volume data on node node2, which is drained; to use another node, run 'skep volume move data node1'; to use this node, run 'skep node update --availability active node2'",
+        "arguments": {"availability": "drain", "node": "node2", "target": "node1", "volume": "data"},
         "causes": [{"code": "NodeDrained", "message": "is drained", "arguments": {}, "causes": [], "remedies": []}],
         "remedies": [
-          {"command": "skep volume move data NODE", "description": "move the volume to another node", "losesData": false}
+          {"command": "skep volume move data node1", "description": "move the volume to another node", "losesData": false},
+          {"command": "skep node update --availability active node2", "description": "activate the node", "losesData": false}
         ]
       }
       ```
@@ -152,7 +153,10 @@ class ReasonCodeTest {
                 return match.group(2).substring(match.group(2).lastIndexOf('|') + 1);
               }
               return match.group(1).startsWith("remedy")
-                  ? code.remedies().get(Integer.parseInt(match.group(1).substring(6)) - 1).command()
+                  ? withoutConditions(
+                      code.remedies()
+                          .get(Integer.parseInt(match.group(1).substring(6)) - 1)
+                          .command())
                   : match.group();
             });
     return "| `%s` | %s | %s | `%s` |\n"
@@ -167,8 +171,12 @@ class ReasonCodeTest {
     return "| `%s` | `%s` | %s | %s |\n"
         .formatted(
             code.wireName(),
-            remedy.command(),
+            withoutConditions(remedy.command()),
             remedy.description(),
             remedy.losesData() ? "yes" : "no");
+  }
+
+  private static String withoutConditions(String command) {
+    return command.replaceAll("\\{\\w+\\|\\|}", "");
   }
 }

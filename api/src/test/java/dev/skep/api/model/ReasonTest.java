@@ -11,7 +11,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ReasonTest {
-  private static final Reason NODE_DOWN = ReasonCode.VOLUME_NODE_DOWN.of("data", "node1");
+  private static final Reason NODE_DOWN =
+      ReasonCode.VOLUME_NODE_DOWN
+          .of("data", "node1")
+          .causedBy(ReasonCode.VOLUME_WITHOUT_BACKUP.of("data"));
 
   @Test
   void messageIncludesArgumentsAndRemedy() {
@@ -19,8 +22,9 @@ class ReasonTest {
     assertThat(NODE_DOWN.arguments()).isEqualTo(Map.of("volume", "data", "node", "node1"));
     assertThat(NODE_DOWN.message())
         .isEqualTo(
-            "waiting for volume data on node node1, which is down; if the node is lost, run 'skep"
-                + " volume release data' to continue without its data");
+            "waiting for volume data on node node1, which is down; wait for the node, or start it;"
+                + " if it is lost, run 'skep volume release data' to continue without its data,"
+                + " which no backup covers");
   }
 
   @Test
@@ -67,12 +71,12 @@ class ReasonTest {
 
   @Test
   void remediesThatCanLoseDataComeLastAcrossCauses() {
-    Reason unsuitable = ReasonCode.VOLUME_NODE_UNSUITABLE.of("logs", "node2");
+    Reason unsuitable = ReasonCode.VOLUME_NODE_UNSUITABLE.of("logs", "node2", "node3", "");
     Reason both = ReasonCode.TASKS_WAITING.of(2).causedBy(List.of(NODE_DOWN, unsuitable));
 
     assertThat(both.remedies())
         .extracting(remedy -> remedy.command() + " " + remedy.losesData())
-        .containsExactly("skep volume move logs NODE false", "skep volume release data true");
+        .containsExactly("skep volume move logs node3 false", "skep volume release data true");
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.skep.cli.text;
 
 import static dev.skep.api.value.Strings.pluralize;
 
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.api.wire.rest.StatusView;
@@ -15,9 +16,6 @@ import org.jspecify.annotations.Nullable;
 public final class StatusFormatter {
   /** Maximum number of listed problems. At two lines each, the output fits on 24 lines. */
   private static final int MAX_PROBLEMS = 7;
-
-  /** Maximum length of a problem's message. */
-  private static final int MAX_MESSAGE_LENGTH = 200;
 
   private StatusFormatter() {}
 
@@ -52,6 +50,7 @@ public final class StatusFormatter {
                 ? "the fullest is %d%% full, on %s%s"
                     .formatted(fullest.usedPercent(), fullest.node(), unchecked)
                 : "not checked"));
+    warnings(status.warnings(), out);
     return out.text();
   }
 
@@ -71,12 +70,21 @@ public final class StatusFormatter {
                       : problem.kind() + " " + problem.name(),
                   HealthFormatter.summary(health),
                   HumanDuration.since(health.since(), now)));
-      out.add(
-          "  " + DockerFormat.truncate(HealthFormatter.problem(health, true), MAX_MESSAGE_LENGTH));
+      // The message is not truncated, because it ends with the remedy.
+      out.add("  " + HealthFormatter.problem(health, true));
     }
     int more = problems.size() + status.omittedProblems() - MAX_PROBLEMS;
     out.addIf(more > 0, "... and " + more + " more; for a longer list, run 'skep status -o json'");
     out.add("");
+  }
+
+  private static void warnings(List<StatusView.Warning> warnings, LineBuilder out) {
+    out.addIf(!warnings.isEmpty(), "");
+    warnings.stream()
+        .limit(MAX_PROBLEMS)
+        .forEach(warning -> out.add("Warning: " + Strings.oneLine(warning.message())));
+    int more = warnings.size() - MAX_PROBLEMS;
+    out.addIf(more > 0, "... and " + more + " more; for a longer list, run 'skep status -o json'");
   }
 
   private static String quorum(StatusView.Quorum quorum) {

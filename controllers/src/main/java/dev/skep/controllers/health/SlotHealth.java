@@ -10,7 +10,9 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ReasonCode.Category;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.value.DockerTaskErrors;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
@@ -90,7 +92,9 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     } else if (isIn(Category.VOLUME_BUSY, waitReason)) {
       return Optional.of(progressing("WaitingForVolume", waitMessage, since));
     } else if (isIn(Category.VOLUME_UNAVAILABLE, waitReason)) {
-      return Optional.of(degraded("VolumeUnavailable", waitMessage, since));
+      Reason reason = waitReason.orElseThrow();
+      return Optional.of(
+          degraded("VolumeUnavailable", afterLongShutdown(reason).orElse(reason).message(), since));
     } else if (node.filter(Node::isDown).isPresent()) {
       String message = "node " + node.get().meta().name() + " is down";
       return Optional.of(progressing("Rescheduling", message, since));
@@ -101,6 +105,17 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
       return Optional.of(degraded("AddressUnavailable", waitMessage, since));
     }
     return Optional.empty();
+  }
+
+  /** Returns the advice for a lost node if an announced shutdown lasts longer than a reboot. */
+  private Optional<Reason> afterLongShutdown(Reason reason) {
+    String volume = reason.argument("volume");
+    return reason.is(ReasonCode.VOLUME_NODE_SHUT_DOWN)
+        ? BackupTargets.locate(state, volume).stream()
+            .filter(node -> VolumeRecovery.isLost(node, now))
+            .findFirst()
+            .map(node -> VolumeRecovery.nodeDown(state, volume, node))
+        : Optional.empty();
   }
 
   private static boolean isIn(Category category, Optional<Reason> waitReason) {

@@ -265,7 +265,9 @@ public record Placement(
 
     private void placeOnVolumeNode(Task task, OnNode required, TaskRequirements requirements) {
       CandidateNode node = Objects.requireNonNull(candidates.get(required.node().id()));
-      Optional<Reason> unsuitable = UnschedulableReason.forVolume(required, node, requirements);
+      Optional<Reason> unsuitable =
+          UnschedulableReason.forVolume(
+              state, required, it -> Objects.requireNonNull(candidates.get(it.id())), requirements);
       Optional<String> inUse =
           node.node().acceptsTasks() ? volumes.findVolumeInUse(task, required) : Optional.empty();
       if (inUse.isPresent()) {

@@ -90,7 +90,7 @@ public final class PlacementCheck {
     return switch (volumeRequirement(task)) {
       case Blocked(Reason reason) -> Optional.of(reason);
       case OnNode required ->
-          UnschedulableReason.forVolume(required, toCandidate.apply(required.node()), requirements);
+          UnschedulableReason.forVolume(state, required, toCandidate, requirements);
       case AnyNode _ ->
           cache.computeIfAbsent(
               Optional.ofNullable(task.slotNode()), node -> findReason(node, toCandidate));

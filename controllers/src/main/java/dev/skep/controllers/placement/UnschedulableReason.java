@@ -5,6 +5,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.state.Capacity;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.NodeReservations;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -69,10 +71,18 @@ final class UnschedulableReason {
 
   /** Returns why the node that has a task's volume cannot run the task, or empty if it can. */
   static Optional<Reason> forVolume(
-      VolumeRequirement.OnNode required, CandidateNode node, TaskRequirements requirements) {
-    return forNode(node, requirements)
+      ClusterState state,
+      VolumeRequirement.OnNode required,
+      Function<Node, CandidateNode> toCandidate,
+      TaskRequirements requirements) {
+    return forNode(toCandidate.apply(required.node()), requirements)
         .map(cause ->
-            VolumeWaitReasons.nodeUnsuitable(required.decidingVolume(), required.node(), cause));
+            VolumeWaitReasons.nodeUnsuitable(
+                state,
+                required.decidingVolume(),
+                required.node(),
+                cause,
+                other -> toCandidate.apply(other).firstFailedFilter(requirements) == null));
   }
 
   /**

@@ -55,13 +55,13 @@ final class VolumePlacement {
       if (volume != null && volume.node() != null) {
         Optional<Node> node = state.node(volume.node());
         if (node.isEmpty()) {
-          return new Blocked(VolumeWaitReasons.nodeRemoved(volume));
+          return new Blocked(VolumeWaitReasons.nodeRemoved(state, volume));
         }
         if (volume.move() != null) {
           return new Blocked(VolumeWaitReasons.moving(volume));
         }
         if (volume.missing()) {
-          return new Blocked(VolumeWaitReasons.missing(volume));
+          return new Blocked(VolumeWaitReasons.missing(state, volume));
         }
         located.put(use.name(), node.get());
       } else if (boundInPass.containsKey(use.name())) {
@@ -137,13 +137,17 @@ final class VolumePlacement {
             .toList());
   }
 
-  private static VolumeRequirement commonNode(List<String> names, Map<String, Node> located) {
+  private VolumeRequirement commonNode(List<String> names, Map<String, Node> located) {
     Map.Entry<String, Node> first = located.entrySet().iterator().next();
     for (Map.Entry<String, Node> other : located.entrySet()) {
       if (!other.getValue().id().equals(first.getValue().id())) {
+        // A volume on a node that is down cannot be moved, so that node is the obstacle.
+        Map.Entry<String, Node> lost = first.getValue().isDown() ? first : other;
         return new Blocked(
-            VolumeWaitReasons.differentNodes(
-                first.getKey(), first.getValue(), other.getKey(), other.getValue()));
+            lost.getValue().isDown()
+                ? VolumeWaitReasons.nodeDown(state, lost.getKey(), lost.getValue())
+                : VolumeWaitReasons.differentNodes(
+                    first.getKey(), first.getValue(), other.getKey(), other.getValue()));
       }
     }
     return new OnNode(names, first.getValue(), first.getKey());

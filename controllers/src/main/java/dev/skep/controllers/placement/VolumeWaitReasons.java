@@ -4,7 +4,11 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeRecovery;
 import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -15,20 +19,45 @@ public final class VolumeWaitReasons {
 
   private VolumeWaitReasons() {}
 
-  /** Returns the wait reason for a volume on a node that is down. */
-  public static Reason nodeDown(String volume, Node node) {
-    return ReasonCode.VOLUME_NODE_DOWN.of(volume, node.meta().name());
+  /** Returns the wait reason for a volume on a node that is down or is shutting down. */
+  public static Reason nodeDown(ClusterState state, String volume, Node node) {
+    return node.isShuttingDown()
+        ? ReasonCode.VOLUME_NODE_SHUT_DOWN.of(volume, node.meta().name())
+        : VolumeRecovery.nodeDown(state, volume, node);
   }
 
-  /** Returns the wait reason for a volume on a node that cannot run the task. */
-  static Reason nodeUnsuitable(String volume, Node node, Reason cause) {
-    return node.status().state() == Node.State.DOWN
-        ? nodeDown(volume, node)
-        : ReasonCode.VOLUME_NODE_UNSUITABLE.of(volume, node.meta().name()).causedBy(cause);
+  /**
+   * Returns the wait reason for a volume on a node that cannot run the task.
+   *
+   * @param canRun whether another node can run the task
+   */
+  static Reason nodeUnsuitable(
+      ClusterState state, String volume, Node node, Reason cause, Predicate<Node> canRun) {
+    if (node.isDown() || node.isShuttingDown()) {
+      return nodeDown(state, volume, node);
+    }
+    // A move needs both nodes, and is rejected if the target already has a copy.
+    String target =
+        state.nodesById().stream()
+            .filter(_ -> node.status().state() == Node.State.READY)
+            .filter(other -> !other.id().equals(node.id()) && other.acceptsTasks())
+            .filter(other -> !other.description().hasLocalVolume(volume) && canRun.test(other))
+            .map(other -> other.meta().name())
+            .findFirst()
+            .orElse("");
+    String availability =
+        node.availability() == Node.Availability.ACTIVE
+            ? ""
+            : node.availability().name().toLowerCase(Locale.ROOT);
+    return ReasonCode.VOLUME_NODE_UNSUITABLE
+        .of(volume, node.meta().name(), target, availability)
+        .causedBy(cause);
   }
 
-  static Reason nodeRemoved(Volume volume) {
-    return ReasonCode.VOLUME_NODE_REMOVED.of(volume.name(), volume.hostname());
+  static Reason nodeRemoved(ClusterState state, Volume volume) {
+    return ReasonCode.VOLUME_NODE_REMOVED
+        .of(volume.name(), volume.hostname())
+        .causedBy(VolumeRecovery.options(state, volume.name()));
   }
 
   static Reason moving(Volume volume) {
@@ -44,8 +73,10 @@ public final class VolumeWaitReasons {
         .of(volume.name());
   }
 
-  static Reason missing(Volume volume) {
-    return ReasonCode.VOLUME_MISSING.of(volume.name(), volume.hostname());
+  static Reason missing(ClusterState state, Volume volume) {
+    return ReasonCode.VOLUME_MISSING
+        .of(volume.name(), volume.hostname())
+        .causedBy(VolumeRecovery.options(state, volume.name()));
   }
 
   static Reason differentNodes(String volume, Node node, String other, Node otherNode) {

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -18,7 +19,6 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.WaitReason;
 import dev.skep.controllers.placement.NodeEligibility;
-import dev.skep.controllers.placement.VolumeWaitReasons;
 import dev.skep.controllers.slots.Dependents;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.SingletonFence;
@@ -82,6 +82,15 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     }
     if (change.resource() instanceof Volume volume) {
       VolumeUsers.followersOf(state, volume.name()).forEach(task -> affected.add(SlotId.of(task)));
+    }
+    if (change.resource() instanceof ScheduledBackup) {
+      // The wait reason of a pinned task on a node that is down names the latest snapshot.
+      state
+          .nodes()
+          .filter(Node::isDown)
+          .flatMap(node -> state.tasksOnNode(node.id()))
+          .filter(task -> PlacedTask.of(task, state).waitsForVolumeNode())
+          .forEach(task -> affected.add(SlotId.of(task)));
     }
     for (Service service : Dependents.affectedBy(change, state)) {
       state
@@ -209,9 +218,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
   }
 
   private static Plan waitForVolumeNode(SlotView view, PlacedTask placed) {
-    Reason reason =
-        VolumeWaitReasons.nodeDown(
-            placed.volume().orElseThrow().volume().name(), placed.node().orElseThrow());
+    Reason reason = view.volumeWait().orElseThrow();
     Plan plan = Plan.of(List.of(view.event(placed.task(), "WaitingForVolume", reason)));
     return view.waitReason().equals(Optional.of(reason))
         ? Plan.empty()

@@ -5,6 +5,7 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -82,7 +83,9 @@ public final class SchedulerController
           case Change.Deleted(Node ignored) -> true;
           case Change.Updated(Cluster before, Cluster after) ->
               before.spec().encryptNetworks() != after.spec().encryptNetworks();
-          default -> change.resource() instanceof Volume;
+          // The wait reasons for volumes name the latest snapshot.
+          default ->
+              change.resource() instanceof Volume || change.resource() instanceof ScheduledBackup;
         };
     return relevant ? Set.of(Scope.CLUSTER) : Set.of();
   }

@@ -14,6 +14,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.placement.VolumeWaitReasons;
 import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
@@ -41,6 +42,7 @@ import java.util.function.BiFunction;
  * @param startsFirst whether the current update order lets the next task run alongside the one that
  *     it replaces
  * @param waitReason the stored wait reason of the newest desired task; empty if there is none
+ * @param volumeWait why the newest desired task waits for the node of its volume, if it does
  * @param taskIds derives the IDs of new tasks
  */
 public record SlotView(
@@ -52,6 +54,7 @@ public record SlotView(
     SingletonFence fence,
     boolean startsFirst,
     Optional<Reason> waitReason,
+    Optional<Reason> volumeWait,
     TaskIds taskIds) {
 
   /**
@@ -129,6 +132,13 @@ public record SlotView(
             .filter(spec -> EffectivePolicy.of(spec, service.update()).order() == Order.START_FIRST)
             .isPresent(),
         newestDesired.flatMap(placed -> state.waitReason(placed.task().id())),
+        newestDesired
+            .filter(PlacedTask::waitsForVolumeNode)
+            .map(placed ->
+                VolumeWaitReasons.nodeDown(
+                    state,
+                    placed.volume().orElseThrow().volume().name(),
+                    placed.node().orElseThrow())),
         TaskIds.of(state));
   }
 

@@ -127,7 +127,9 @@ class NodeDepartureTest {
     fixture.node("a", Kind.SHUTDOWN);
     cluster.settleAfter(MINUTE);
     assertThat(cluster.running("db")).isEmpty();
-    assertThat(cluster.waitReason("db")).startsWith("waiting for volume data on node a");
+    assertThat(cluster.waitReason("db"))
+        .startsWith("waiting for volume data on node a, which is rebooting")
+        .doesNotContain("skep ");
 
     fixture.node("a", Node.State.READY);
     cluster.settle();

@@ -16,6 +16,7 @@ export function ClusterStatus({ cluster }) {
     ${error && html`<${ErrorMessage} error=${error} />`}
     <${Summary} cluster=${cluster} quorum=${value?.quorum} />
     ${problems.length > 0 && html`<${Problems} problems=${problems} omitted=${value.omittedProblems} />`}
+    ${value?.warnings.length > 0 && html`<${Warnings} warnings=${value.warnings} />`}
   `;
 }
 
@@ -57,6 +58,11 @@ function Tile({ title, href, total, adjective, issues }) {
     </a>
   </li>`;
 }
+
+const Warnings = ({ warnings }) => html`<section aria-label="Warnings">
+  <header><h2>Warnings</h2></header>
+  ${warnings.map(({ message }) => html`<p key=${message} class="warning">${message}</p>`)}
+</section>`;
 
 /** The kinds of problems that concern a part of a node, and are identified by that node. */
 const NODE_PARTS = new Set(['certificate', 'disk']);

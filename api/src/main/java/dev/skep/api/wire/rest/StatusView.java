@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param services the number of services in each state
  * @param problems everything that is not healthy, worst first and at most {@link #MAX_PROBLEMS}
  * @param omittedProblems the number of problems beyond that limit
+ * @param warnings the risks that do not affect the state, at most {@link #MAX_PROBLEMS}
  * @param disk the fullest disk, or null if no node reported one
  * @param certificate the certificate that expires first, or null if no node reported one
  * @param uncheckedNodes the number of nodes that did not report their disks and certificates
@@ -28,6 +29,7 @@ public record StatusView(
     Counts services,
     List<Problem> problems,
     int omittedProblems,
+    List<Warning> warnings,
     @Nullable Disk disk,
     @Nullable Certificate certificate,
     int uncheckedNodes) {
@@ -37,6 +39,7 @@ public record StatusView(
 
   public StatusView {
     problems = Immutable.list(problems);
+    warnings = Immutable.list(warnings);
   }
 
   /**
@@ -64,4 +67,12 @@ public record StatusView(
    * @param health the condition
    */
   public record Problem(String kind, String id, String name, HealthView health) {}
+
+  /**
+   * A risk in a cluster that otherwise works.
+   *
+   * @param reason the kind of risk as a CamelCase word, for example {@code EvenManagerCount}
+   * @param message a human-readable explanation, with the remedy
+   */
+  public record Warning(String reason, String message) {}
 }

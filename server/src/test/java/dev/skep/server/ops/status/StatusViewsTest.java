@@ -149,4 +149,33 @@ class StatusViewsTest {
     return spec.withTask(
         spec.task().withContainer(spec.task().container().withImage(image.toString())));
   }
+
+  @Test
+  void warnsAboutTwoManagersButNotAboutOneOrThree() {
+    assertThat(status(true, NodeChecks.NONE).warnings()).isEmpty();
+
+    demote("c");
+    StatusView two = status(true, NodeChecks.NONE);
+    assertThat(two.state()).isEqualTo(HealthView.HEALTHY);
+    assertThat(StatusFormatter.format(two, NOW))
+        .contains("Warning: 2 managers tolerate no more failures than 1", "'skep node promote c'");
+
+    demote("b");
+    assertThat(status(true, NodeChecks.NONE).warnings()).isEmpty();
+  }
+
+  private void demote(String name) {
+    Node worker = Samples.node(name).withRole(Node.Role.WORKER).withManager(null);
+    commit("demote " + name, List.of(new Mutation.Put(worker)));
+  }
+
+  @Test
+  void remedyAtTheEndOfALongMessageIsPrinted() {
+    String message = "x".repeat(300) + "; run 'skep volume restore data'";
+    HealthView health = HealthView.degraded("VolumeUnavailable", message, NOW);
+    NodeChecks checks =
+        NodeChecks.NONE.plus(List.of(new StatusView.Problem("service", "d", "db", health)));
+
+    assertThat(StatusFormatter.format(status(true, checks), NOW)).contains(message);
+  }
 }

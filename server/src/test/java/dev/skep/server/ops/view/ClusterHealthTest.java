@@ -342,7 +342,7 @@ class ClusterHealthTest {
             noSuitableNode(ReasonCode.NODE_DRAINED.of(1), connecting),
             "Progressing WaitingForNode"),
         Arguments.of(
-            ReasonCode.VOLUME_NODE_UNSUITABLE.of("data", "a").causedBy(connecting),
+            ReasonCode.VOLUME_NODE_UNSUITABLE.of("data", "a", "", "").causedBy(connecting),
             "Progressing WaitingForNode"),
         Arguments.of(ReasonCode.VOLUME_NODE_DOWN.of("data", "a"), "Degraded VolumeUnavailable"),
         Arguments.of(ReasonCode.VOLUME_MOVING.of("data", "a"), "Progressing WaitingForVolume"),

@@ -1,0 +1,66 @@
+package dev.skep.server.ops.status;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.StatusView;
+import dev.skep.api.wire.rest.StatusView.Warning;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Finds the risks that {@code skep status} reports although they make nothing unhealthy. */
+final class StatusWarnings {
+  private StatusWarnings() {}
+
+  static List<Warning> of(ClusterState state) {
+    return Stream.concat(managerCount(state), abandonedCopies(state))
+        .limit(StatusView.MAX_PROBLEMS)
+        .toList();
+  }
+
+  /** An even number of managers needs a larger quorum than the next smaller number. */
+  private static Stream<Warning> managerCount(ClusterState state) {
+    long managers = state.nodes().filter(node -> node.role() == Node.Role.MANAGER).count();
+    if (managers == 0 || managers % 2 == 1) {
+      return Stream.empty();
+    }
+    String command =
+        state
+            .nodes()
+            .filter(node -> node.role() == Node.Role.WORKER && node.acceptsTasks())
+            .map(node -> "skep node promote " + node.meta().name())
+            .min(Comparator.naturalOrder())
+            .orElse("skep node add --role manager HOST");
+    return Stream.of(
+        new Warning(
+            "EvenManagerCount",
+            "%d managers tolerate no more failures than %d%s; to add a manager, run '%s'"
+                .formatted(
+                    managers,
+                    managers - 1,
+                    managers == 2 ? ", and the failure of either one breaks the quorum" : "",
+                    command)));
+  }
+
+  /** Reports the copies that a release or restore gave up, once their nodes are available. */
+  private static Stream<Warning> abandonedCopies(ClusterState state) {
+    return state
+        .volumes()
+        .sorted(Comparator.comparing(Volume::name))
+        .flatMap(volume ->
+            volume.releasedNodes().stream()
+                .flatMap(id -> state.node(id).stream())
+                .filter(node -> !node.isDown() && node.description().hasLocalVolume(volume.name()))
+                .map(node -> abandonedCopy(volume.name(), node.meta().name())));
+  }
+
+  private static Warning abandonedCopy(String volume, String node) {
+    return new Warning(
+        "ReleasedVolumeCopy",
+        ("node %2$s has a released copy of volume %1$s, which may have writes that the copy in use"
+                + " lacks; recover them on that node, and then delete the copy with 'skep volume rm"
+                + " --node %2$s %1$s'")
+            .formatted(volume, node));
+  }
+}
