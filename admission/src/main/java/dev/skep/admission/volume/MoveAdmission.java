@@ -62,7 +62,13 @@ public final class MoveAdmission {
     requireStoppable(state, source, name);
     requireVacant(state, target, name, replace);
     Volume.Move move = new Volume.Move(target.id(), request.transaction(), replace);
-    VolumeLookup.store(state, tx, volume.boundTo(source).withMove(move));
+    VolumeLookup.store(
+        state,
+        tx,
+        (volume.node() == null
+                ? volume.boundTo(source)
+                : volume.withProvisional(false).withMoveFailure(null))
+            .withMove(move));
     String message =
         "moving from node %s to node %s".formatted(source.meta().name(), target.meta().name());
     return tx.event(volume, "VolumeMoveStarted", message).build();

@@ -377,6 +377,11 @@ public record Node(
       return volumes != null && volumes.local().contains(name);
     }
 
+    /** Returns the stamp that the node reported for a local volume, or null if there is none. */
+    public @Nullable VolumeStamp volumeStamp(String name) {
+      return volumes == null ? null : volumes.stamps().get(name);
+    }
+
     /** Returns whether the node reported all of its local volumes, and none has this name. */
     public boolean lacksLocalVolume(String name) {
       return volumes != null && !volumes.truncated() && !volumes.local().contains(name);

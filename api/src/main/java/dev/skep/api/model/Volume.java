@@ -21,14 +21,23 @@ import org.jspecify.annotations.Nullable;
  *     is not bound
  * @param provisional whether no container is known to have mounted the volume yet. A provisional
  *     binding is dropped if its tasks terminate without creating a container.
- * @param missing whether the bound node had the volume and then reported that it no longer exists,
- *     for example after a prune. No task that follows the binding is assigned in this case.
+ * @param missing whether the bound instance was deleted. The node may have a re-created volume with
+ *     the same name. No task that follows the binding starts in this case.
  * @param move the move in progress, or null. During a move, the tasks that follow the binding are
  *     stopped, and no new ones are assigned.
  * @param releasedNodes the nodes whose copy of the volume was given up, oldest first and at most
  *     {@link #MAX_RELEASED_NODES}. The scheduler ignores these copies when it binds the volume.
  * @param hold the hold of a backup or restore, or null. It affects tasks in the same way as a move.
  * @param moveFailure why the latest move failed, or null. A new move or binding clears it.
+ * @param generation the revision at which the current instance was bound, or 0 if the volume is not
+ *     bound. It also increases across restores of the cluster state. The commit replaces 0.
+ * @param lineage the generation with which the current data began, or 0 if the volume is not bound.
+ *     A move or restore continues the lineage, and the first binding after a release starts a new
+ *     one. The commit replaces 0.
+ * @param stamped whether the bound node has reported the {@link #stamp}. From then on, a volume
+ *     without it is not the bound instance.
+ * @param newer the latest stamp that a node has reported from a generation that the cluster state
+ *     has lost in a restore, or null. No task that follows the binding runs while there is one.
  */
 @Withers
 public record Volume(
@@ -40,7 +49,11 @@ public record Volume(
     @Nullable Move move,
     List<Id> releasedNodes,
     @Nullable Hold hold,
-    @Nullable Reason moveFailure)
+    @Nullable Reason moveFailure,
+    long generation,
+    long lineage,
+    boolean stamped,
+    @Nullable VolumeStamp newer)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
@@ -90,7 +103,7 @@ public record Volume(
 
   /** Creates a volume that is not bound to a node. */
   public static Volume unbound(Metadata meta) {
-    return new Volume(meta, null, "", false, false, null, List.of(), null, null);
+    return new Volume(meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null);
   }
 
   /** Creates a volume that is bound to the given node. */
@@ -120,11 +133,40 @@ public record Volume(
         : hold.until() == null ? "being restored" : "being backed up";
   }
 
-  /** Returns a copy that is bound to the given node and has no move in progress. */
+  /** Returns whether the bound node does not have the current data. */
+  public boolean isMissingOrOutdated() {
+    return missing || newer != null;
+  }
+
+  /** Returns the stamp of the bound instance. */
+  public VolumeStamp stamp() {
+    return new VolumeStamp(id(), generation, hostname, true);
+  }
+
+  /** Returns whether a copy with the given stamp, or with none, can be the bound instance. */
+  public boolean matches(@Nullable VolumeStamp found) {
+    return !stamped || (found != null && found.isSameInstance(stamp()));
+  }
+
+  /**
+   * Returns a copy that is bound to whichever instance the given node has, and has no move in
+   * progress. Its commit starts a new generation.
+   */
   public Volume boundTo(Node target) {
-    List<Id> released = releasedNodes.stream().filter(id -> !id.equals(target.id())).toList();
-    return new Volume(
-        meta, target.id(), target.meta().name(), false, false, null, released, hold, null);
+    return unbound(meta)
+        .withNode(target.id())
+        .withHostname(target.meta().name())
+        .withReleasedNodes(releasedNodes.stream().filter(id -> !id.equals(target.id())).toList())
+        .withHold(hold)
+        .withLineage(lineage);
+  }
+
+  /** Returns a copy that is bound to the same instance under the new node ID of its host. */
+  public Volume takenOverBy(Node successor) {
+    @Nullable VolumeStamp found = successor.description().volumeStamp(name());
+    Volume moved =
+        boundTo(successor).withGeneration(generation).withStamped(stamped).withNewer(newer);
+    return moved.withMissing(stamped ? !matches(found) : missing);
   }
 
   /** Returns an unbound copy that also ignores the data on the given nodes. */

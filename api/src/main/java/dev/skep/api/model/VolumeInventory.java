@@ -2,7 +2,10 @@ package dev.skep.api.model;
 
 import dev.skep.api.value.Immutable;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /**
  * The named volumes on a node's Docker Engine, as last reported by its agent. The inventory can be
@@ -10,18 +13,22 @@ import java.util.List;
  *
  * @param local the names of the volumes whose data is stored on the node, sorted
  * @param nonLocal the names of the other volumes, such as NFS, plugin, and tmpfs volumes, sorted
+ * @param stamps the stamps of the local volumes that have one, by name
  * @param truncated whether names were omitted because a list exceeded {@link #MAX_NAMES}
  */
-public record VolumeInventory(List<String> local, List<String> nonLocal, boolean truncated) {
+public record VolumeInventory(
+    List<String> local, List<String> nonLocal, Map<String, VolumeStamp> stamps, boolean truncated) {
   /** Maximum number of names in each list, because every change is written to the Raft log. */
   public static final int MAX_NAMES = 1_000;
 
   /** The inventory of a node that has no named volumes. */
-  public static final VolumeInventory EMPTY = new VolumeInventory(List.of(), List.of(), false);
+  public static final VolumeInventory EMPTY =
+      new VolumeInventory(List.of(), List.of(), Map.of(), false);
 
   public VolumeInventory {
     local = Immutable.list(local);
     nonLocal = Immutable.list(nonLocal);
+    stamps = Immutable.map(stamps);
   }
 
   /** Creates an inventory from names in any order, and truncates it if it is too large. */
@@ -29,6 +36,14 @@ public record VolumeInventory(List<String> local, List<String> nonLocal, boolean
     return new VolumeInventory(
         local.stream().sorted().limit(MAX_NAMES).toList(),
         nonLocal.stream().sorted().limit(MAX_NAMES).toList(),
+        Map.of(),
         local.size() > MAX_NAMES || nonLocal.size() > MAX_NAMES);
+  }
+
+  /** Returns a copy with those of the given stamps whose volumes are listed. */
+  public VolumeInventory withStamps(Map<String, VolumeStamp> all) {
+    Map<String, VolumeStamp> listed = new HashMap<>(all);
+    listed.keySet().retainAll(Set.copyOf(local));
+    return new VolumeInventory(local, nonLocal, listed, truncated);
   }
 }

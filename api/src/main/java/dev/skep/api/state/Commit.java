@@ -7,6 +7,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
@@ -141,7 +142,11 @@ final class Commit {
                 draft.time(),
                 draft::revisionOf,
                 service -> ServiceConvergence.hasConverged(before, service, draft.time()))
-            .apply(resource, existing);
+            .apply(
+                resource instanceof Volume volume
+                    ? new VolumeRules(draft).withGeneration(volume)
+                    : resource,
+                existing);
     if (existing.isPresent()) {
       draft.replace(existing.get(), stamped);
     } else {

@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import java.util.Comparator;
@@ -51,6 +52,17 @@ record VolumeRules(StateDraft draft) {
         : null;
   }
 
+  /** Returns a volume that has a generation and a lineage if it is bound. */
+  Volume withGeneration(Volume volume) {
+    if (volume.node() == null || volume.generation() != 0) {
+      return volume;
+    }
+    long revision = draft.revision().value();
+    return volume
+        .withGeneration(revision)
+        .withLineage(volume.lineage() == 0 ? revision : volume.lineage());
+  }
+
   /**
    * Binds the unbound volumes among the given ones to the node that a task is being assigned to.
    * Returns the reason to reject the assignment, or null if all volumes are now bound to that node.
@@ -67,8 +79,7 @@ record VolumeRules(StateDraft draft) {
       if (volume.node() == null) {
         store(
             existing,
-            volume
-                .withNode(node.id())
+            withGeneration(volume.withNode(node.id()))
                 .withHostname(node.meta().name())
                 .withProvisional(!node.description().hasLocalVolume(name)));
       } else if (!node.id().equals(volume.node())) {
@@ -114,41 +125,82 @@ record VolumeRules(StateDraft draft) {
     }
   }
 
-  /**
-   * Records which of a node's bound volumes have disappeared or reappeared. The binding of a
-   * deleted volume is dropped if no service mounts it, so that a removed stack can be deployed
-   * again with new volumes.
-   */
+  /** Updates the volumes of which a node has, or had, a copy. */
   void afterInventory(Node before, Node after) {
     @Nullable VolumeInventory inventory = after.description().volumes();
     if (inventory == null || inventory.equals(before.description().volumes())) {
       return;
     }
-    List<Volume> bound =
+    List<Volume> volumes =
         draft
             .all(Kind.VOLUME)
             .map(Volume.class::cast)
-            .filter(volume -> after.id().equals(volume.node()))
+            .filter(volume ->
+                after.id().equals(volume.node())
+                    || volume.releasedNodes().contains(after.id())
+                    || inventory.stamps().containsKey(volume.name()))
             .sorted(Comparator.comparing(Volume::name))
             .toList();
-    for (Volume volume : bound) {
-      boolean exists = after.description().hasLocalVolume(volume.name());
-      if (exists && volume.missing()) {
-        store(Optional.of(volume), volume.withMissing(false));
-      } else if (!exists
-          && !inventory.truncated()
-          && before.description().hasLocalVolume(volume.name())) {
-        onDeleted(volume);
+    for (Volume volume : volumes) {
+      Volume updated = withNewerStamp(withoutDeletedRelease(volume, after), after);
+      if (after.id().equals(volume.node())) {
+        updated = withInstance(updated, before, after);
+      }
+      // A stack that was removed along with its volumes can be deployed again with new ones.
+      if (after.id().equals(volume.node())
+          && updated.missing()
+          && !volume.blocksTasks()
+          && !isMounted(volume.name())) {
+        drop(volume);
+      } else if (!updated.equals(volume)) {
+        store(Optional.of(volume), updated);
       }
     }
   }
 
-  private void onDeleted(Volume volume) {
-    if (!volume.blocksTasks() && !isMounted(volume.name())) {
-      drop(volume);
-    } else {
-      store(Optional.of(volume), volume.withProvisional(false).withMissing(true));
+  /** A release refers to one copy, and not to a later volume on the same node. */
+  private static Volume withoutDeletedRelease(Volume volume, Node node) {
+    return node.description().lacksLocalVolume(volume.name())
+        ? volume.withReleasedNodes(
+            volume.releasedNodes().stream().filter(id -> !id.equals(node.id())).toList())
+        : volume;
+  }
+
+  /**
+   * Records a stamp from a generation that a restore of the cluster state has lost. If the bound
+   * node has the data of the latest one, for example after a volume restore there, the binding
+   * continues with that generation.
+   */
+  private Volume withNewerStamp(Volume volume, Node node) {
+    @Nullable VolumeStamp found = node.description().volumeStamp(volume.name());
+    if (volume.node() == null
+        || found == null
+        || !found.supersedes(volume.stamp())
+        // No generation is later than the current revision, so the report is false.
+        || found.generation() > draft.revision().value()
+        || (volume.newer() != null && volume.newer().supersedes(found))) {
+      return volume;
     }
+    // The lost history may have replaced the data, so the lineage does not continue.
+    return found.bound() && node.id().equals(volume.node())
+        ? volume.withGeneration(found.generation()).withLineage(found.generation()).withNewer(null)
+        : volume.withNewer(found);
+  }
+
+  /** Records whether the bound node has the bound instance. */
+  private static Volume withInstance(Volume volume, Node before, Node after) {
+    String name = volume.name();
+    @Nullable VolumeStamp found = after.description().volumeStamp(name);
+    if (found != null && found.isSameInstance(volume.stamp())) {
+      return volume.withStamped(true).withMissing(false);
+    } else if (found != null && found.supersedes(volume.stamp())) {
+      return volume;
+    }
+    boolean deleted =
+        after.description().lacksLocalVolume(name)
+            ? volume.stamped() || before.description().hasLocalVolume(name)
+            : volume.stamped() && after.description().hasLocalVolume(name);
+    return deleted ? volume.withProvisional(false).withMissing(true) : volume;
   }
 
   /** Returns whether a service mounts a volume, even if it is scaled to zero. */
@@ -157,13 +209,13 @@ record VolumeRules(StateDraft draft) {
         .all(Kind.SERVICE)
         .map(Service.class::cast)
         .filter(service -> !service.isRemoving())
-        .flatMap(service -> {
-          ServiceSpec spec = draft.specOf(service.revision());
-          return Stream.concat(
-              VolumeUse.of(service.id(), spec, spec.mode(), 1).stream(),
-              draft.tasksOfService(service.id()).filter(Task::shouldRun).flatMap(this::uses));
-        })
-        .anyMatch(use -> use.name().equals(name));
+        .anyMatch(service ->
+            VolumeUse.isMountedBy(service.id(), draft.specOf(service.revision()), name)
+                || draft
+                    .tasksOfService(service.id())
+                    .filter(Task::shouldRun)
+                    .flatMap(this::uses)
+                    .anyMatch(use -> use.name().equals(name)));
   }
 
   private static boolean hadContainer(Task task) {

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * A task's use of a named volume whose data is stored on its node. This type defines which volumes
@@ -27,6 +28,7 @@ import java.util.Optional;
  */
 public record VolumeUse(String name, boolean writable, Scope scope) {
   private static final Id ANY_SERVICE = new Id(0, 0);
+  private static final int MAX_SLOT_DIGITS = 9;
 
   /** Describes which tasks of a service share a volume. */
   public enum Scope {
@@ -137,6 +139,30 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
   /** Returns whether the tasks of a spec mount a named local volume. */
   public static boolean usesVolumes(ServiceSpec spec) {
     return !of(ANY_SERVICE, spec, spec.mode(), 1).isEmpty();
+  }
+
+  /** Returns whether a spec mounts a volume in any slot, regardless of the number of replicas. */
+  public static boolean isMountedBy(Id service, ServiceSpec spec, String name) {
+    return spec.task().container().mounts().stream()
+        .anyMatch(mount ->
+            candidateSlots(mount, name)
+                .anyMatch(
+                    slot -> nameOf(mount, service, spec, slot).filter(name::equals).isPresent()));
+  }
+
+  /** Returns the slots for which a mount might expand to a name, which are the numbers in it. */
+  private static IntStream candidateSlots(Mount mount, String name) {
+    if (!Placeholder.usesField(mount.source(), PlaceholderContext.SLOT_FIELD)) {
+      return IntStream.of(1);
+    }
+    IntStream.Builder slots = IntStream.builder();
+    for (int start = 0; start < name.length(); start++) {
+      int limit = Math.min(name.length(), start + MAX_SLOT_DIGITS);
+      for (int end = start; end < limit && Character.isDigit(name.charAt(end)); end++) {
+        slots.add(Integer.parseInt(name, start, end + 1, 10));
+      }
+    }
+    return slots.build();
   }
 
   private static VolumeUse stricter(VolumeUse first, VolumeUse second) {

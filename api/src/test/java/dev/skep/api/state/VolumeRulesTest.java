@@ -8,6 +8,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.codec.StoreCodec;
@@ -154,7 +155,7 @@ class VolumeRulesTest {
     assertThat(data().missing()).as("not listed yet").isFalse();
 
     list(withData);
-    list(new VolumeInventory(List.of("other"), List.of(), true));
+    list(new VolumeInventory(List.of("other"), List.of(), Map.of(), true));
     assertThat(data().missing()).as("truncated").isFalse();
 
     list(withData);
@@ -172,6 +173,120 @@ class VolumeRulesTest {
     list(VolumeInventory.EMPTY);
 
     assertThat(state.volumes()).isEmpty();
+  }
+
+  private void list(String node, VolumeStamp... stamp) {
+    VolumeInventory inventory =
+        VolumeInventory.of(List.of("data"), List.of())
+            .withStamps(stamp.length == 0 ? Map.of() : Map.of("data", stamp[0]));
+    apply(
+        new Mutation.DescribeNode(
+            id(node), Samples.node(node).description().withVolumes(inventory)));
+  }
+
+  private void bindAndStamp() {
+    assign("db", "a");
+    report("db", TaskState.RUNNING);
+    list("a", data().stamp());
+  }
+
+  /** Returns a stamp that a node has received after the cluster state was saved. */
+  private VolumeStamp lostStamp(int later, String hostname, boolean bound) {
+    return new VolumeStamp(data().id(), data().generation() + later, hostname, bound);
+  }
+
+  @Test
+  void volumeWithoutTheStampIsMissingUntilTheBoundInstanceReturns() {
+    bindAndStamp();
+    assertThat(data().stamped()).isTrue();
+
+    list("a");
+    assertThat(data().missing()).isTrue();
+
+    list("a", data().stamp());
+    assertThat(data().missing()).isFalse();
+  }
+
+  @Test
+  void unstampedVolumeStaysMissingWhenItsNameReturns() {
+    assign("db", "a");
+    list("a");
+    list(VolumeInventory.EMPTY);
+
+    list("a");
+
+    assertThat(data().missing()).isTrue();
+  }
+
+  @Test
+  void newBindingContinuesTheLineageUnlessTheVolumeWasReleased() {
+    bindAndStamp();
+    Volume first = data();
+
+    apply(new Mutation.Put(data().boundTo(Samples.node("b"))));
+    assertThat(data().generation()).isGreaterThan(first.generation());
+    assertThat(data().stamped()).isFalse();
+    assertThat(data().lineage()).isEqualTo(first.lineage()).isPositive();
+
+    apply(new Mutation.Put(data().released(List.of(id("b")))));
+    assertThat(data().lineage()).isZero();
+    assign("backup", "c");
+    assertThat(data().lineage()).isGreaterThan(first.lineage());
+  }
+
+  @Test
+  void stampOfALostGenerationOutdatesTheBinding() {
+    bindAndStamp();
+
+    list("a", lostStamp(1, "b", false));
+    assertThat(data().newer()).isEqualTo(lostStamp(1, "b", false));
+    assertThat(data().missing()).isFalse();
+
+    list("c", lostStamp(2, "c", true));
+    list("b", lostStamp(1, "b", true));
+    assertThat(data().newer()).as("the latest one").isEqualTo(lostStamp(2, "c", true));
+  }
+
+  @Test
+  void bindingContinuesWithALostGenerationOnTheSameNode() {
+    bindAndStamp();
+    list("b", lostStamp(1, "b", true));
+    VolumeStamp latest = lostStamp(2, "a", true);
+
+    list("a", latest);
+
+    assertThat(data().stamp()).isEqualTo(latest);
+    assertThat(data().isMissingOrOutdated()).isFalse();
+  }
+
+  @Test
+  void stampsOfOtherVolumesAndImpossibleGenerationsAreIgnored() {
+    bindAndStamp();
+
+    list("b", new VolumeStamp(id("other"), data().generation() + 1, "b", true));
+    list("c", lostStamp(1_000, "c", true));
+
+    assertThat(data().newer()).isNull();
+  }
+
+  @Test
+  void takeoverChecksTheInstance() {
+    bindAndStamp();
+    list("b");
+    list("c", data().stamp());
+
+    assertThat(data().takenOverBy(state.node(id("b")).orElseThrow()).missing()).isTrue();
+    assertThat(data().takenOverBy(state.node(id("c")).orElseThrow()).missing()).isFalse();
+  }
+
+  @Test
+  void releaseEndsWhenItsCopyIsDeleted() {
+    bindAndStamp();
+    apply(new Mutation.Put(data().released(List.of(id("a")))));
+
+    list(VolumeInventory.EMPTY);
+
+    assertThat(data().releasedNodes()).isEmpty();
   }
 
   @Test

@@ -85,4 +85,13 @@ class VolumeUseTest {
     assertThat(uses(1, mount(DATA.withVolumeLabels(Map.of(Volume.PIN_LABEL, "false")))))
         .containsExactly(new VolumeUse("data", true, Scope.UNPINNED));
   }
+
+  @Test
+  void specMountsTheVolumeOfEverySlotEvenWithoutReplicas() {
+    ServiceSpec spec = SpecModifier.volume("db2{{.Task.Slot}}-data").apply(Samples.spec("db", 0));
+
+    assertThat(List.of("db21-data", "db2130-data", "db2-data", "db31-data", "db21"))
+        .filteredOn(name -> VolumeUse.isMountedBy(Samples.id("db"), spec, name))
+        .containsExactly("db21-data", "db2130-data");
+  }
 }

@@ -94,6 +94,7 @@ final class MutationSize {
             + description.conflictingPorts().size();
     VolumeInventory volumes =
         Objects.requireNonNullElse(description.volumes(), VolumeInventory.EMPTY);
-    return DESCRIPTION + LABEL * (entries + volumes.local().size() + volumes.nonLocal().size());
+    int names = volumes.local().size() + volumes.nonLocal().size();
+    return DESCRIPTION + LABEL * (entries + names + 2 * volumes.stamps().size());
   }
 }

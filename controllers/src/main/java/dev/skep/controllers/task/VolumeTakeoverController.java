@@ -64,7 +64,7 @@ public final class VolumeTakeoverController
 
   @Override
   public Plan plan(View view, Instant now) {
-    Volume bound = view.volume().boundTo(view.successor());
+    Volume bound = view.volume().takenOverBy(view.successor());
     String message =
         "bound to node %s, which joined the cluster again as %s and still has the volume"
             .formatted(bound.hostname(), view.successor().id());

@@ -3,6 +3,7 @@ package dev.skep.controllers.task;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -16,6 +17,7 @@ import dev.skep.controllers.runtime.StandardControllers;
 import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +72,11 @@ public record VolumeCluster(ClusterFixture fixture) {
   /** Sets the local volumes that a node reports. */
   public void hasVolumes(String node, String... names) {
     reports(node, VolumeInventory.of(List.of(names), List.of()));
+  }
+
+  /** Makes a node report one local volume, which has a stamp. */
+  public void hasStamp(String node, String name, VolumeStamp stamp) {
+    reports(node, VolumeInventory.of(List.of(name), List.of()).withStamps(Map.of(name, stamp)));
   }
 
   void reports(String node, @Nullable VolumeInventory inventory) {

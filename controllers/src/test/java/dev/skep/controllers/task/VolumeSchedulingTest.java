@@ -86,7 +86,7 @@ class VolumeSchedulingTest {
     cluster.settle();
     assertThat(cluster.waitReason("db")).contains("volume data, which was deleted on node b");
 
-    cluster.hasVolumes("b", "data");
+    cluster.hasStamp("b", "data", cluster.volume("data").stamp());
     cluster.settle();
     assertThat(cluster.running("db")).containsExactly("1@b");
   }
