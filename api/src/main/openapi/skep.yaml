@@ -725,6 +725,7 @@ paths:
       summary: Scale a service
       parameters:
         - $ref: "#/components/parameters/ServiceRef"
+        - $ref: "#/components/parameters/Force"
       requestBody:
         required: true
         content:
@@ -1320,6 +1321,7 @@ paths:
         bound copy also removes the binding.
       parameters:
         - $ref: "#/components/parameters/VolumeName"
+        - $ref: "#/components/parameters/Force"
         - name: node
           in: query
           description: The node whose copy to delete. If several nodes have a copy, `node` or `all` is required.
@@ -1346,6 +1348,7 @@ paths:
         the node already has it, the volume is bound to that node without a copy.
       parameters:
         - $ref: "#/components/parameters/VolumeName"
+        - $ref: "#/components/parameters/Force"
       requestBody:
         required: true
         content:
@@ -1383,6 +1386,7 @@ paths:
         background. To follow it, inspect the backup and find its `id` in `restores`. Only for administrators.
       parameters:
         - $ref: "#/components/parameters/VolumeName"
+        - $ref: "#/components/parameters/Force"
       requestBody:
         required: true
         content:
@@ -1420,6 +1424,7 @@ paths:
         is deleted.
       parameters:
         - $ref: "#/components/parameters/VolumeName"
+        - $ref: "#/components/parameters/Force"
       responses:
         "200":
           description: The volume was released.
@@ -2545,7 +2550,8 @@ components:
       in: query
       description: >-
         Commit a change that would otherwise fail with `force-required`, because it leaves a running service without an
-        eligible node, rolls back to a pushed image that no node has, or prunes every stack of an apply set.
+        eligible node, rolls back to a pushed image that no node has, prunes every stack of an apply set, discards or
+        abandons the data of a volume, or risks two writers.
       schema: { type: boolean, default: false }
     VolumeName:
       name: name
@@ -4854,7 +4860,7 @@ components:
     NodeViewDetail:
       description: A node with the additional details returned by inspect.
       type: object
-      required: [node, trustRoot, issuer]
+      required: [node, trustRoot, issuer, removalBlockers]
       properties:
         node:
           $ref: "#/components/schemas/NodeView"
@@ -4865,6 +4871,10 @@ components:
         issuer:
           type: string
           description: The PEM-encoded certificate of the root that signed the node's certificate, or empty if the cluster no longer has it.
+        removalBlockers:
+          type: array
+          items: { type: string }
+          description: The reasons why removing the node would abandon data, and therefore requires `force`.
     NodeViewPatch:
       description: A partial update of a node.
       type: object
@@ -5280,6 +5290,9 @@ components:
         node:
           description: The node that receives the data. The default is the volume's node if it is available.
           type: string
+        force:
+          description: Whether to restore although that can lose data. The `force` parameter has the same effect.
+          type: boolean
     VolumeRestoreRequestStarted:
       type: object
       description: A restore that has started.

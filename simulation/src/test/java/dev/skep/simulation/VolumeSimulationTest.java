@@ -114,7 +114,7 @@ class VolumeSimulationTest implements FeatureSimulation {
     private void remove(String name, SimHost host) {
       Node node;
       try {
-        node = VolumeAdmission.selectForRemoval(state(), name, host.name(), false).getFirst();
+        node = VolumeAdmission.selectForRemoval(state(), name, host.name(), false, true).getFirst();
       } catch (RejectedException _) {
         return;
       }

@@ -133,6 +133,19 @@ public sealed interface Rejection {
     }
   }
 
+  /** Rejects a request that is not forced if one of its warnings requires force. */
+  static void requireForce(boolean force, List<AdmissionWarning> warnings) {
+    List<String> harms =
+        warnings.stream()
+            .filter(AdmissionWarning::requiresForce)
+            .map(AdmissionWarning::message)
+            .toList();
+    if (!force && !harms.isEmpty()) {
+      throw new RejectedException(
+          new ForceRequired(String.join("\n", AdmissionWarning.truncate(harms))));
+    }
+  }
+
   /** Returns an exception that wraps a {@link NotFound} rejection. */
   static RejectedException notFound(String message) {
     return new RejectedException(new NotFound(message));

@@ -6,6 +6,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldDiff;
+import dev.skep.admission.volume.DataLossWarnings;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Metadata;
@@ -250,8 +251,8 @@ public final class NodeAdmission {
     if (node.status().state() != Node.State.DOWN && !force) {
       throw Rejection.failedPrecondition(
           "node " + node.id() + " is not down and can't be removed",
-          "Run 'skep swarm leave' on %s and wait until the node is down, or use --force."
-              .formatted(node.meta().name()));
+          "Run 'skep node rm --drain %s' to move its tasks first. To remove it while they run, use --force."
+              .formatted(unambiguousName(state, node)));
     }
     TransactionBuilder tx = new TransactionBuilder(request, "node rm");
     state
@@ -261,7 +262,7 @@ public final class NodeAdmission {
         .map(task -> task.id())
         .sorted()
         .forEach(task -> tx.mutate(new Mutation.Delete(Kind.TASK, task)));
-    PinnedTaskWarnings.checkRemoval(state, tx, node);
+    DataLossWarnings.ofNodeRemoval(state, node).forEach(tx::warn);
     tx.delete(node);
     return tx.event(node, "NodeRemoved", "removed" + (force ? " with --force" : "")).build();
   }

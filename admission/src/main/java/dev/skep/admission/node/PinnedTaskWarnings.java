@@ -10,7 +10,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import java.util.stream.Stream;
 
-/** Warns about the tasks and volumes that cannot leave a node that is drained or removed. */
+/** Warns about the tasks that cannot leave a node that is drained. */
 public final class PinnedTaskWarnings {
   private PinnedTaskWarnings() {}
 
@@ -36,19 +36,6 @@ public final class PinnedTaskWarnings {
     return ("task %s stops and is not rescheduled, because volume %s is on node %s; activate the"
             + " node again or run 'skep volume move %s NODE'")
         .formatted(task.shortName(service), volume.name(), volume.hostname(), volume.name());
-  }
-
-  /** Adds a warning for each volume that is bound to a node that is being removed. */
-  static void checkRemoval(ClusterState state, TransactionBuilder tx, Node node) {
-    warn(
-        tx,
-        state
-            .volumes()
-            .filter(volume -> node.id().equals(volume.node()))
-            .map(volume ->
-                ("volume %s stays bound to node %s, and its tasks wait until the host joins again or"
-                        + " you run 'skep volume release %s'")
-                    .formatted(volume.name(), volume.hostname(), volume.name())));
   }
 
   private static void warn(TransactionBuilder tx, Stream<String> messages) {

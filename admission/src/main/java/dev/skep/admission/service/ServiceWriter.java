@@ -55,7 +55,7 @@ public final class ServiceWriter {
     ServiceRevision next = tx.createRevision(service, spec);
     List<String> known = VolumeWarnings.of(service.id(), current);
     warn(tx, VolumeWarnings.of(service.id(), spec).stream().filter(text -> !known.contains(text)));
-    warn(tx, VolumeWarnings.ofReplacedVolumes(state, service.id(), current, spec));
+    VolumeWarnings.ofAbandonedVolumes(state, service.id(), current, spec).forEach(tx::warn);
     Service revised =
         replacesTasks || resumesRollout(service, current, spec)
             ? service.startRollout(next)

@@ -13,6 +13,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import java.util.List;
 import java.util.Locale;
@@ -61,6 +62,7 @@ public final class MoveAdmission {
     Node source = source(state, volume, others);
     requireStoppable(state, source, name);
     requireVacant(state, target, name, replace);
+    DataLossWarnings.ofReplacement(volume, target).ifPresent(tx::warn);
     Volume.Move move = new Volume.Move(target.id(), request.transaction(), replace);
     VolumeLookup.store(
         state,
@@ -97,15 +99,15 @@ public final class MoveAdmission {
             ? onlyHolder(volume, holders)
             : state
                 .node(bound)
-                .orElseThrow(() -> VolumeLookup.unreachable(name, volume.hostname()));
+                .orElseThrow(() -> VolumeLookup.unreachable(state, name, volume.hostname()));
     if (VolumeLookup.isDown(source)) {
-      throw VolumeLookup.unreachable(name, source.meta().name());
+      throw VolumeLookup.unreachable(state, name, source.meta().name());
     }
     if (source.description().lacksLocalVolume(name)) {
       throw Rejection.failedPrecondition(
           "volume %s is bound to node %s, but does not exist there"
               .formatted(name, source.meta().name()),
-          "Run 'skep volume release %s' to remove the binding.".formatted(name));
+          "To start its tasks, %s.".formatted(VolumeRecovery.options(state, name)));
     }
     return source;
   }
@@ -148,7 +150,7 @@ public final class MoveAdmission {
       throw Rejection.failedPrecondition(
           "node %s already has a volume named %s, for example from before an earlier move"
               .formatted(target.meta().name(), name),
-          "Add --replace to delete that volume and copy the current data.");
+          "Choose another node, or add --replace to delete that volume and copy the current data.");
     }
   }
 

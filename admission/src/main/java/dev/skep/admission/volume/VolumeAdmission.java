@@ -25,7 +25,8 @@ public final class VolumeAdmission {
 
   /**
    * Gives up a volume whose node is down, has left the cluster, or no longer has the volume. Its
-   * tasks can then start on another node. No data is deleted.
+   * tasks can then start on another node. No data is deleted, but the request requires force if it
+   * abandons any.
    */
   public static AdmittedRequest release(ClusterState state, Request request, String name) {
     TransactionBuilder tx = new TransactionBuilder(request, "volume release");
@@ -35,7 +36,9 @@ public final class VolumeAdmission {
     if (bound != null) {
       Optional<Node> live = state.node(bound).filter(node -> !VolumeLookup.isDown(node));
       live.ifPresent(node -> requireLost(state, node, name));
-      tx.update(volume, volume.released(live.isPresent() ? List.of() : List.of(bound)));
+      Volume released = volume.released(live.isPresent() ? List.of() : List.of(bound));
+      DataLossWarnings.ofRelease(state, volume, released.releasedNodes()).ifPresent(tx::warn);
+      tx.update(volume, released);
       return tx.event(volume, "VolumeReleased", "released on node " + volume.hostname()).build();
     }
     List<Node> holders = VolumeLookup.holders(state, name);
@@ -48,6 +51,7 @@ public final class VolumeAdmission {
     }
     Volume released = volume.released(lost.stream().map(Node::id).toList());
     if (!released.equals(volume)) {
+      DataLossWarnings.ofRelease(state, volume, released.releasedNodes()).ifPresent(tx::warn);
       VolumeLookup.store(state, tx, released);
       tx.event(volume, "VolumeReleased", "released on node " + VolumeLookup.hostnames(lost));
     }
@@ -55,9 +59,11 @@ public final class VolumeAdmission {
   }
 
   private static void requireLost(ClusterState state, Node node, String name) {
+    VolumeLookup.requireConnected(node, name);
     String host = node.meta().name();
     String hint =
-        "Only a volume on a lost node can be released. Use 'skep volume move' or 'skep volume rm'.";
+        "Only a volume on a lost node can be released. To use another node, run 'skep volume move %s NODE'."
+            .formatted(name);
     List<Task> users = VolumeUse.usersOn(state, node.id(), name);
     if (!users.isEmpty()) {
       throw Rejection.failedPrecondition(
@@ -77,9 +83,10 @@ public final class VolumeAdmission {
    *
    * @param node the node that has the copy, or an empty string if only one node has the volume
    * @param all whether to select all nodes that have the volume
+   * @param force whether to select a copy whose data a service may still need
    */
   public static List<Node> selectForRemoval(
-      ClusterState state, String name, String node, boolean all) {
+      ClusterState state, String name, String node, boolean all, boolean force) {
     Optional<Volume> stored = state.volumeByName(name);
     stored.ifPresent(volume -> VolumeLookup.requireIdle(state, volume));
     Optional<Id> bound = stored.map(Volume::node);
@@ -92,7 +99,7 @@ public final class VolumeAdmission {
     }
     for (Node selected : nodes) {
       if (VolumeLookup.isDown(selected)) {
-        throw VolumeLookup.unreachable(name, selected.meta().name());
+        throw VolumeLookup.unreachable(state, name, selected.meta().name());
       }
       VolumeLookup.requireUnused(state, selected, name);
       if (bound.equals(Optional.of(selected.id()))) {
@@ -103,6 +110,11 @@ public final class VolumeAdmission {
       // The tasks of an unbound volume can be waiting for the user to choose a copy.
       requireNoFollower(state, name);
     }
+    Rejection.requireForce(
+        force,
+        nodes.stream()
+            .flatMap(it -> DataLossWarnings.ofDeletion(state, name, it).stream())
+            .toList());
     return nodes;
   }
 
@@ -110,7 +122,7 @@ public final class VolumeAdmission {
     Optional<Volume> bound = state.volumeByName(name).filter(volume -> volume.node() != null);
     Optional<Id> boundNode = bound.map(Volume::node);
     if (bound.isPresent() && boundNode.flatMap(state::node).isEmpty()) {
-      throw VolumeLookup.unreachable(name, bound.get().hostname());
+      throw VolumeLookup.unreachable(state, name, bound.get().hostname());
     }
     List<Node> nodes =
         state

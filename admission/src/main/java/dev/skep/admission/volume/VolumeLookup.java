@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
 import java.util.Comparator;
@@ -39,6 +40,22 @@ public final class VolumeLookup {
         .tasks()
         .filter(task -> task.shouldRun() && !task.state().isTerminal())
         .filter(task -> VolumeUse.follows(state, task, name));
+  }
+
+  /**
+   * Returns the names of the services that mount a volume and pin volumes, sorted. This includes
+   * services that are scaled to 0, and slots that a scale-down has removed.
+   */
+  static List<String> pinnedServices(ClusterState state, String name) {
+    return state
+        .activeServices()
+        .flatMap(service ->
+            state.spec(service.id()).stream()
+                .filter(spec ->
+                    VolumeUse.isMountedBy(service.id(), spec, name) && VolumeUse.pinsVolumes(spec)))
+        .map(ServiceSpec::name)
+        .sorted()
+        .toList();
   }
 
   /** Returns the name of a task's service, or its ID if the service no longer exists. */
@@ -75,6 +92,19 @@ public final class VolumeLookup {
     }
   }
 
+  /** Rejects a request for a volume whose node is neither ready nor marked down yet. */
+  static void requireConnected(Node node, String name) {
+    if (node.status().state() != Node.State.READY && !node.isDown()) {
+      throw Rejection.failedPrecondition(
+          "volume %s is on node %s, which is %s; its data is intact, and its tasks may still be running"
+              .formatted(
+                  name,
+                  node.meta().name(),
+                  node.isShuttingDown() ? "shutting down" : "only disconnected"),
+          "Wait for the node. If it is lost, repeat the command when 'skep node ls' shows it as Down.");
+    }
+  }
+
   static void requireUnused(ClusterState state, Node node, String name) {
     List<Task> users = VolumeUse.usersOn(state, node.id(), name);
     if (!users.isEmpty()) {
@@ -108,9 +138,10 @@ public final class VolumeLookup {
   }
 
   /** Returns the rejection for a volume whose node is down or has left the cluster. */
-  static RejectedException unreachable(String name, String hostname) {
+  static RejectedException unreachable(ClusterState state, String name, String hostname) {
     return Rejection.failedPrecondition(
         "volume %s is on node %s, which is down or has left the cluster".formatted(name, hostname),
-        "Bring the node back, or give up its data with 'skep volume release %s'.".formatted(name));
+        "Wait for the node, or bring it back. If it is lost, %s."
+            .formatted(VolumeRecovery.options(state, name)));
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.admission.volume;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
@@ -13,6 +14,7 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
+import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.RestorePhases;
 import dev.skep.api.validation.engine.VolumeOptions;
@@ -54,6 +56,9 @@ public final class VolumeRestoreAdmission {
         .filter(it -> it.move() != null)
         .ifPresent(it -> VolumeLookup.requireIdle(state, it));
     if (node.status().state() != Node.State.READY) {
+      if (BackupTargets.locate(state, name).contains(node)) {
+        VolumeLookup.requireConnected(node, name);
+      }
       throw Rejection.failedPrecondition(
           "cannot restore a volume on node %s, which is not ready".formatted(node.meta().name()),
           "Run 'skep node ls', and choose another node with --node.");
@@ -93,7 +98,10 @@ public final class VolumeRestoreAdmission {
         .findAny();
   }
 
-  /** Starts a restore whose ID is that of the transaction. No field of the selection is empty. */
+  /**
+   * Starts a restore whose ID is that of the transaction. No field of the selection is empty. The
+   * request requires force if the volume is bound to another node that is not ready.
+   */
   public static AdmittedRequest start(
       ClusterState state, Request request, String name, VolumeRestoreRequest selection) {
     ScheduledBackup backup = BackupAdmission.find(state, selection.backup());
@@ -109,17 +117,21 @@ public final class VolumeRestoreAdmission {
                   Rejection.failedPrecondition(
                       restores.size() + " restores are in progress; wait until one has ended")));
     }
+    Optional<AdmissionWarning> loss =
+        DataLossWarnings.ofRestore(state, name, node, selection.snapshot());
     restores.add(
         new VolumeRestore(
-            request.transaction(),
-            name,
-            selection.source(),
-            selection.snapshot(),
-            node.id(),
-            Phase.DOWNLOADING,
-            request.receivedAt(),
-            ""));
+                request.transaction(),
+                name,
+                selection.source(),
+                selection.snapshot(),
+                node.id(),
+                Phase.DOWNLOADING,
+                request.receivedAt(),
+                "")
+            .withAbandonsNode(loss.isPresent()));
     TransactionBuilder tx = BackupAdmission.builder(request);
+    loss.ifPresent(tx::warn);
     // Another backup must not start restoring the same volume concurrently.
     state.backups().forEach(tx::requireUnchanged);
     tx.update(backup, backup.withRestores(restores));
@@ -169,10 +181,15 @@ public final class VolumeRestoreAdmission {
     if (replaced) {
       message += "; the node's previous data is in volume " + restore.stagingVolume();
     }
+    Volume restored = volume.boundTo(node);
     if (volume.node() != null && !node.id().equals(volume.node())) {
-      message += "; the copy on node " + volume.hostname() + " is no longer used";
+      message +=
+          "; the copy on node "
+              + volume.hostname()
+              + " is no longer used, and may have later writes";
+      restored = restored.ignoring(List.of(volume.node()));
     }
-    VolumeLookup.store(state, tx, volume.boundTo(node));
+    VolumeLookup.store(state, tx, restored);
     return finish(state, tx, restore, restore.withPhase(Phase.SUCCEEDED).withMessage(message));
   }
 

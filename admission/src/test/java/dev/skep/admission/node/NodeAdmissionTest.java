@@ -234,7 +234,7 @@ class NodeAdmissionTest {
           .isEqualTo(
               new Rejection.FailedPrecondition(
                   "node " + Samples.id("w1") + " is not down and can't be removed",
-                  "Run 'skep swarm leave' on w1 and wait until the node is down, or use --force."));
+                  "Run 'skep node rm --drain w1' to move its tasks first. To remove it while they run, use --force."));
       fixture.request(remove("w1", true));
       assertThat(fixture.state().node(Samples.id("w1"))).isEmpty();
     }

@@ -10,13 +10,16 @@ import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
+import dev.skep.api.model.Autoscale;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -95,6 +98,25 @@ class VolumeWarningsTest {
     assertThat(warnings(fixture.evaluate((state, r) -> NodeAdmission.remove(state, r, "a", true))))
         .singleElement()
         .asString()
-        .startsWith("volume data stays bound to node a");
+        .startsWith("volume data is bound to node a. To keep it, first run");
+  }
+
+  @Test
+  void autoscalingRequiresForceWhenItIsEnabledForAPinnedService() {
+    apply(1, volume("data"));
+    Metadata meta = Metadata.of(Samples.id("data"), "data", Map.of());
+    fixture.and(List.of(new Mutation.Put(Volume.bound(meta, Samples.node("a")))));
+    ServiceSpec spec = fixture.state().activeSpecs().findFirst().orElseThrow();
+    ServiceSpec autoscaled =
+        spec.withAutoscale(new Autoscale(1, 3, 70, 0, 0, Duration.ZERO, Duration.ZERO));
+
+    assertThat(
+            VolumeWarnings.ofAbandonedVolumes(fixture.state(), Samples.id("db"), spec, autoscaled))
+        .singleElement()
+        .matches(AdmissionWarning::requiresForce);
+    assertThat(
+            VolumeWarnings.ofAbandonedVolumes(
+                fixture.state(), Samples.id("db"), autoscaled, autoscaled))
+        .isEmpty();
   }
 }

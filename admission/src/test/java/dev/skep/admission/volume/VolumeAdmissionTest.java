@@ -88,7 +88,7 @@ class VolumeAdmissionTest {
   }
 
   private List<Node> select(String node, boolean all) {
-    return VolumeAdmission.selectForRemoval(cluster.state(), "data", node, all);
+    return VolumeAdmission.selectForRemoval(cluster.state(), "data", node, all, true);
   }
 
   @Test

@@ -181,12 +181,14 @@ public enum ReasonCode {
   // ---- ways to continue without the bound copy of a volume
 
   VOLUME_RESTORABLE(
-      "A backup has a complete snapshot of the unavailable volume. `time` is that of the latest one.",
-      "volume, time",
+      "A backup has a complete snapshot of the unavailable volume. `time` is that of the latest one, and `backup` is set if a restore must name it.",
+      "volume, backup, time",
       "run '{remedy1}' to continue with the snapshot of {time}",
-      destructive("skep volume restore {volume}", "continue without the writes after {time}")),
+      destructive(
+          "skep volume restore [--backup {backup} ]{volume}",
+          "continue without the writes after {time}")),
   VOLUME_SNAPSHOT_UNKNOWN(
-      "A backup covers the unavailable volume, but this cluster has recorded no snapshot of it.",
+      "A backup covers the unavailable volume, but this cluster has recorded no snapshot that is still available.",
       "volume, backup",
       "run '{remedy1}' to look for a snapshot to restore, and if there is none, '{remedy2}' to "
           + "continue without its data",

@@ -171,8 +171,13 @@ public record Volume(
 
   /** Returns an unbound copy that also ignores the data on the given nodes. */
   public Volume released(Collection<Id> nodes) {
+    return unbound(meta).withHold(hold).withReleasedNodes(releasedNodes).ignoring(nodes);
+  }
+
+  /** Returns a copy with the same binding that also ignores the data on the given nodes. */
+  public Volume ignoring(Collection<Id> nodes) {
     List<Id> all = Stream.concat(releasedNodes.stream(), nodes.stream()).distinct().toList();
     int excess = Math.max(0, all.size() - MAX_RELEASED_NODES);
-    return unbound(meta).withHold(hold).withReleasedNodes(all.subList(excess, all.size()));
+    return withReleasedNodes(all.subList(excess, all.size()));
   }
 }

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param startedAt the time of the request
  * @param message the description of a successful restore, or empty
  * @param failure why the restore failed, or null
+ * @param abandonsNode whether the user has confirmed that the restore leaves a node that is not
+ *     ready. Otherwise the restore fails if the volume's node goes down before its tasks stop.
  */
 @Withers
 public record VolumeRestore(
@@ -32,7 +34,8 @@ public record VolumeRestore(
     Phase phase,
     Instant startedAt,
     String message,
-    @Nullable Reason failure)
+    @Nullable Reason failure,
+    boolean abandonsNode)
     implements VolumeRestoreBuilder.With {
   public VolumeRestore {
     message = Strings.storedLine(Immutable.string(message), Event.MAX_MESSAGE_LENGTH);
@@ -48,7 +51,7 @@ public record VolumeRestore(
       Phase phase,
       Instant startedAt,
       String message) {
-    this(id, volume, source, snapshot, node, phase, startedAt, message, null);
+    this(id, volume, source, snapshot, node, phase, startedAt, message, null, false);
   }
 
   /** The phases of a restore, in order. */

@@ -37,11 +37,17 @@ public record LastBackup(ScheduledBackup backup, SavedSnapshot snapshot) {
 
   /** Returns the command that restores the snapshot, without quotes. */
   public String restoreCommand(ClusterState state) {
-    String volume = snapshot.target();
-    boolean isDefault =
-        state.backups().filter(it -> it.spec().covers(volume)).toList().equals(List.of(backup));
     return "skep volume restore "
-        + (isDefault ? "" : "--backup " + backup.meta().name() + " ")
-        + volume;
+        + (isDefault(state) ? "" : "--backup " + backup.meta().name() + " ")
+        + snapshot.target();
+  }
+
+  /** Returns whether a restore selects the backup without {@code --backup}. */
+  boolean isDefault(ClusterState state) {
+    return state
+        .backups()
+        .filter(it -> it.spec().covers(snapshot.target()))
+        .toList()
+        .equals(List.of(backup));
   }
 }

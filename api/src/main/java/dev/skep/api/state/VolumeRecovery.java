@@ -3,12 +3,10 @@ package dev.skep.api.state;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
-import dev.skep.api.model.ScheduledBackup;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,32 +23,17 @@ public final class VolumeRecovery {
   private VolumeRecovery() {}
 
   /**
-   * The latest complete snapshot of a volume that the cluster has recorded.
-   *
-   * @param backup the backup that saved it
-   * @param time the time at which it was saved, in whole seconds
-   */
-  public record Snapshot(ScheduledBackup backup, Instant time) {}
-
-  /** Returns the latest snapshot of a volume among all backups that cover it. */
-  public static Optional<Snapshot> latestSnapshot(ClusterState state, String volume) {
-    return state
-        .backups()
-        .filter(backup -> backup.spec().covers(volume))
-        .flatMap(backup ->
-            Optional.ofNullable(backup.lastSuccess())
-                .map(time -> new Snapshot(backup, time.truncatedTo(ChronoUnit.SECONDS)))
-                .stream())
-        .max(Comparator.comparing(Snapshot::time).thenComparing(it -> it.backup().meta().name()));
-  }
-
-  /**
    * Returns how to continue without the bound copy of a volume: with a restore if a snapshot is
    * known, and otherwise with a release. The message is a clause that starts with {@code run}.
    */
   public static Reason options(ClusterState state, String volume) {
-    return latestSnapshot(state, volume)
-        .map(snapshot -> ReasonCode.VOLUME_RESTORABLE.of(volume, snapshot.time()))
+    boolean hasDisk = BackupTargets.locate(state, volume).stream().anyMatch(node -> !node.isDown());
+    return (hasDisk ? LastBackup.of(state, volume) : LastBackup.offNode(state, volume))
+        .map(last ->
+            ReasonCode.VOLUME_RESTORABLE.of(
+                volume,
+                last.isDefault(state) ? "" : last.backup().meta().name(),
+                last.snapshot().takenAt().truncatedTo(ChronoUnit.SECONDS)))
         .or(() ->
             state
                 .backups()

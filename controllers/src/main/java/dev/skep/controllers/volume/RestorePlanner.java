@@ -82,6 +82,13 @@ public final class RestorePlanner {
           ? new RestoreStep.Retry()
           : abort(failure.reason());
     }
+    Optional<String> lost = RestorePhases.findLostNode(state, restore);
+    if (lost.isPresent()) {
+      return abort(
+          ReasonCode.VOLUME_OPERATION_NODE_UNAVAILABLE
+              .of(lost.get())
+              .causedBy(ReasonCode.NODE_DOWN.of("")));
+    }
     return switch (restore.phase()) {
       case DOWNLOADING ->
           switch (progress.stage()) {

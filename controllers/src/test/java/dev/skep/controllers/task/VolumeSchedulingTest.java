@@ -301,4 +301,19 @@ class VolumeSchedulingTest {
     cluster.settle();
     assertThat(cluster.running("web")).singleElement().isNotEqualTo("1@b");
   }
+
+  @Test
+  void secondVolumeOnALostNodeIsNotReportedAsOneToMove() {
+    cluster.hasVolumes("a", "data");
+    cluster.hasVolumes("b", "logs");
+    fixture
+        .node("b", Node.State.DOWN)
+        .service("db", 1, mount(DATA), mount(Mount.of(Mount.Type.VOLUME, "logs", "/logs", false)));
+
+    cluster.settle();
+
+    assertThat(cluster.waitReason("db"))
+        .startsWith("waiting for volume logs on node b, which is down")
+        .doesNotContain("volume move");
+  }
 }

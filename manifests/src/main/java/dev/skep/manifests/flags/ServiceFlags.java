@@ -84,7 +84,7 @@ public final class ServiceFlags {
         Arity.SWITCH,
         Scope.UPDATE,
         "",
-        "Replace the tasks even if nothing changed, or if no node is eligible for them");
+        "Replace the tasks even if nothing changed, no node is eligible, or they lose a volume");
   }
 
   private void container() {

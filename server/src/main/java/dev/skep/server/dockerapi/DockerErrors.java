@@ -17,8 +17,10 @@ final class DockerErrors {
     return switch (cause.reason()) {
       case AMBIGUOUS, BAD_ADDRESS, TOKEN_REJECTED -> DockerException.invalid(message);
       case INVALID, INVALID_MANIFEST -> DockerException.invalid(rpc("InvalidArgument", message));
-      case FAILED_PRECONDITION, FORCE_REQUIRED ->
-          DockerException.invalid(rpc("FailedPrecondition", message));
+      case FAILED_PRECONDITION -> DockerException.invalid(rpc("FailedPrecondition", message));
+      // Swarm has no such error, so the message includes the hint that names --force.
+      case FORCE_REQUIRED ->
+          DockerException.invalid(rpc("FailedPrecondition", String.valueOf(cause.getMessage())));
       case WRONG_UNLOCK_KEY -> new DockerException(401, message);
       case NOT_LOCKED -> new DockerException(409, message);
       case RATE_LIMITED -> new DockerException(429, message);

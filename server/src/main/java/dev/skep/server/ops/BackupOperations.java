@@ -75,7 +75,7 @@ public final class BackupOperations {
    */
   public CompletionStage<VolumeRestoreRequest.Started> restore(
       String volume, VolumeRestoreRequest options, BooleanSupplier abandoned) {
-    ChangeRequest change = authorizer.change();
+    ChangeRequest change = authorizer.change().withForce(options.force());
     String source = options.source().isEmpty() ? volume : options.source();
     VolumeOperations.checkName(volume);
     VolumeOperations.checkName(source);
@@ -96,7 +96,7 @@ public final class BackupOperations {
               backup.id().toString(), snapshot.id(), source, node.id().toString());
       SubmitResult result =
           change
-              .submit((latest, request) ->
+              .submitConfirmed((latest, request) ->
                   VolumeRestoreAdmission.start(latest, request, volume, selection))
               .toCompletableFuture()
               .join();

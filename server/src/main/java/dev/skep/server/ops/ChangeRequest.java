@@ -139,6 +139,16 @@ record ChangeRequest(
     return cluster.submit(actor(), authorized(admission)).thenApply(this::noted);
   }
 
+  /**
+   * Like {@link #submit}, but rejects a warning that requires force unless the request is forced.
+   */
+  CompletionStage<SubmitResult> submitConfirmed(AdmissionFunction admission) {
+    AdmissionFunction checked = authorized(admission);
+    return cluster
+        .submit(actor(), force ? checked : ImpactReview.rejectingHarm(checked))
+        .thenApply(this::noted);
+  }
+
   private SubmitResult noted(SubmitResult result) {
     notes.addChanges(result.admitted().changes());
     return result;

@@ -2,7 +2,6 @@ package dev.skep.server.ops;
 
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.ServiceRevision;
@@ -31,9 +30,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Predicts the impact of an admitted request on tasks, and reports or rejects harmful requests. */
 final class ImpactReview {
-  /** Maximum number of warnings to report, so that the list fits on one screen. */
-  private static final int MAX_WARNINGS = 20;
-
   /** Maximum number of task changes to list. The rest are only counted. */
   private static final int MAX_TASK_CHANGES = 100;
 
@@ -119,10 +115,7 @@ final class ImpactReview {
   static AdmissionFunction rejectingHarm(AdmissionFunction admission) {
     return (state, request) -> {
       AdmittedRequest admitted = admission.evaluate(state, request);
-      List<String> harms = harms(admitted);
-      if (!harms.isEmpty()) {
-        throw new RejectedException(new Rejection.ForceRequired(String.join("\n", harms)));
-      }
+      Rejection.requireForce(false, admitted.warnings());
       return admitted;
     };
   }
@@ -148,13 +141,7 @@ final class ImpactReview {
   }
 
   private static List<String> truncate(Stream<AdmissionWarning> warnings) {
-    List<String> all = warnings.map(AdmissionWarning::message).toList();
-    int omitted = all.size() - MAX_WARNINGS;
-    return omitted <= 0
-        ? all
-        : Stream.concat(
-                all.stream().limit(MAX_WARNINGS), Stream.of("warnings not shown: " + omitted))
-            .toList();
+    return AdmissionWarning.truncate(warnings.map(AdmissionWarning::message).toList());
   }
 
   /** Predicts which tasks a request starts, stops or moves. */

@@ -140,11 +140,16 @@ public final class ServiceOperations {
     }
   }
 
-  /** Sets the number of replicas of a replicated service. */
-  public CompletionStage<ServiceView.ScaleResponse> scale(String ref, long replicas) {
-    ChangeRequest change = authorizer.changeStacks();
+  /**
+   * Sets the number of replicas of a replicated service.
+   *
+   * @param force whether to accept that the service is no longer pinned to its volumes
+   */
+  public CompletionStage<ServiceView.ScaleResponse> scale(
+      String ref, long replicas, boolean force) {
+    ChangeRequest change = authorizer.changeStacks().withForce(force);
     return change
-        .submit(
+        .submitConfirmed(
             change.forManaged(
                 Kind.SERVICE,
                 ref,

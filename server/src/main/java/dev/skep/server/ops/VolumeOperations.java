@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
+import dev.skep.admission.volume.DataLossWarnings;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.admission.volume.VolumeAdmission;
 import dev.skep.admission.volume.VolumeLookup;
@@ -83,8 +84,9 @@ public final class VolumeOperations {
   }
 
   /** Starts a move, which the leader performs in the background. */
-  public CompletionStage<VolumeView.Outcome> move(String name, String node, boolean replace) {
-    ChangeRequest change = authorizer.change();
+  public CompletionStage<VolumeView.Outcome> move(
+      String name, String node, boolean replace, boolean force) {
+    ChangeRequest change = authorizer.change().withForce(force);
     AdmissionFunction start =
         (state, request) -> {
           AdmittedRequest admitted = MoveAdmission.start(state, request, name, node, replace);
@@ -126,13 +128,15 @@ public final class VolumeOperations {
             Thread::startVirtualThread);
   }
 
-  /** Gives up a volume on a lost node. */
-  public CompletionStage<VolumeView.Outcome> release(String name) {
-    ChangeRequest change = authorizer.change();
+  /** Gives up a volume on a lost node. Without {@code force}, that must not abandon any data. */
+  public CompletionStage<VolumeView.Outcome> release(String name, boolean force) {
+    ChangeRequest change = authorizer.change().withForce(force);
     return blocking(() -> {
       ClusterState state =
           commit(change, (latest, request) -> VolumeAdmission.release(latest, request, name));
-      return outcome(state, name, List.of(VolumeImpact.ofRelease(state, name)));
+      List<Id> released = state.volumeByName(name).map(Volume::releasedNodes).orElse(List.of());
+      return outcome(
+          state, name, List.of(DataLossWarnings.describeNextTask(state, name, released)));
     });
   }
 
@@ -141,13 +145,15 @@ public final class VolumeOperations {
    *
    * @param node the node whose copy to delete, or an empty string if only one node has the volume
    * @param all whether to delete the copies on all nodes
+   * @param force whether to delete a copy whose data a service may still need
    */
-  public CompletionStage<VolumeView.Outcome> remove(String name, String node, boolean all) {
+  public CompletionStage<VolumeView.Outcome> remove(
+      String name, String node, boolean all, boolean force) {
     ChangeRequest change = authorizer.change();
     checkName(name);
     Store store = change.cluster().store();
     return blocking(() -> {
-      List<Node> nodes = VolumeAdmission.selectForRemoval(latest(store), name, node, all);
+      List<Node> nodes = VolumeAdmission.selectForRemoval(latest(store), name, node, all, force);
       for (Node holder : nodes) {
         deleteData(store.state(), name, holder);
         commit(
@@ -200,7 +206,7 @@ public final class VolumeOperations {
   }
 
   private static ClusterState commit(ChangeRequest change, AdmissionFunction admission) {
-    return change.submit(admission).toCompletableFuture().join().committed().state();
+    return change.submitConfirmed(admission).toCompletableFuture().join().committed().state();
   }
 
   static ClusterState latest(Store store) {

@@ -55,7 +55,8 @@ final class BackupRoutes {
     VolumeRestoreRequest body = context.body(VolumeRestoreRequest.class);
     String node = context.ops().swarm().resolveSelf(body.node());
     VolumeRestoreRequest request =
-        new VolumeRestoreRequest(body.backup(), body.snapshot(), body.source(), node);
+        new VolumeRestoreRequest(
+            body.backup(), body.snapshot(), body.source(), node, body.force() || context.force());
     return withoutIdleTimeout(
         context,
         context

@@ -101,7 +101,7 @@ final class ServiceRoutes {
 
   private static CompletionStage<?> scale(RequestContext context) {
     long replicas = context.body(ServiceView.ScaleRequest.class).replicas();
-    return context.ops().services().scale(context.ref(), replicas);
+    return context.ops().services().scale(context.ref(), replicas, context.force());
   }
 
   private static Service service(ClusterState state, RequestContext context) {

@@ -31,7 +31,9 @@ final class VolumeRoutes {
         new Command(
             DELETE, "/volumes/{name}/move", context -> volumes(context).cancelMove(context.name())),
         new Command(
-            POST, "/volumes/{name}/release", context -> volumes(context).release(context.name())));
+            POST,
+            "/volumes/{name}/release",
+            context -> volumes(context).release(context.name(), context.force())));
   }
 
   private static VolumeOperations volumes(RequestContext context) {
@@ -43,7 +45,7 @@ final class VolumeRoutes {
     if (!node.isEmpty() && context.isSet("all")) {
       throw ApiException.invalid("specify either one node or all nodes, not both");
     }
-    return volumes(context).remove(context.name(), node, context.isSet("all"));
+    return volumes(context).remove(context.name(), node, context.isSet("all"), context.force());
   }
 
   private static CompletionStage<?> move(RequestContext context) {
@@ -52,6 +54,10 @@ final class VolumeRoutes {
       throw ApiException.invalid("the node to move the volume to is missing");
     }
     return volumes(context)
-        .move(context.name(), context.ops().swarm().resolveSelf(body.node()), body.replace());
+        .move(
+            context.name(),
+            context.ops().swarm().resolveSelf(body.node()),
+            body.replace(),
+            context.force());
   }
 }

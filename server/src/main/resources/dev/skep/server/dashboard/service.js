@@ -69,7 +69,7 @@ function ScaleForm({ service, close }) {
   return html`<form>
     <label>Replicas <input type="number" min="0" value=${replicas} autofocus onInput=${(event) => setReplicas(event.target.value)} /></label>
     <${ActionButtons} label="Scale" cli=${command('service', 'scale', `${service.name}=${replicas}`)} ready=${/^\d+$/.test(replicas)} close=${close}
-      action=${() => post(path`/services/${service.id}/scale`, { replicas: Number(replicas) })} />
+      action=${(query) => post(path`/services/${service.id}/scale` + query, { replicas: Number(replicas) })} />
   </form>`;
 }
 

@@ -283,7 +283,9 @@ class BackupScenariosIT {
     database.killHard();
     cluster.await("the node to be down", () -> RealCluster.countNodes(storage, "Down") == 1);
 
-    cli("volume restore --backup nightly notes_data").orThrow();
+    assertThat(cli("volume restore --backup nightly notes_data").stderr())
+        .contains("Two writers", "--force");
+    cli("volume restore --force --backup nightly notes_data").orThrow();
 
     assertThat(sql("select sum(n) from t")).isEqualTo("500500");
   }

@@ -221,7 +221,7 @@ class ClusterLifecycleIT {
         skep apply -f db.yml --stack db --wait
         """);
     assertThat(fails("skep node rm --drain --uninstall node-4"))
-        .contains("nothing was changed", "volume db_data is bound to this node");
+        .contains("nothing was changed", "volume db_data is bound to node");
     succeeds(
         "skep service update --constraint-rm node.hostname==node-4 db_db; skep volume move db_data node-2");
     hosts.root(1, "apt-mark hold skep");

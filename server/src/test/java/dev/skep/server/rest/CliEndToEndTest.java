@@ -401,7 +401,8 @@ class CliEndToEndTest {
     assertThat(skep("node", "update", "node-2", "--availability", "foo")).isEqualTo(1);
     assertThat(err()).contains("invalid Availability: \"foo\"");
     assertThat(skep("node", "rm", "node-2")).isEqualTo(1);
-    assertThat(err()).contains("is not down and can't be removed", "on node-2", "--force");
+    assertThat(err())
+        .contains("is not down and can't be removed", "node rm --drain node-2", "--force");
     assertThat(skep("node", "rm", "--force", "node-2")).isZero();
     skep("node", "ls", "-q");
     assertThat(out()).isEqualTo(InMemoryManager.SELF + "\n");

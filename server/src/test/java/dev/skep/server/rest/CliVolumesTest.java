@@ -352,7 +352,7 @@ class CliVolumesTest {
     failOtherNode();
     assertThat(rows()).contains("data node-2 bound (node down) - db");
 
-    assertThat(cli.skep("volume", "release", "data").err())
+    assertThat(cli.skep("volume", "release", "--force", "data").err())
         .contains("starts with the copy on node node-1, which may be outdated");
 
     awaitRunningOn(SELF);

@@ -70,6 +70,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -358,6 +359,14 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     observe(node, Objects.requireNonNull(observations.get(node)).withLeaseExpiry(clock.instant()));
   }
 
+  /**
+   * Changes what the leader observes about a node's session. A live node then updates its tasks.
+   */
+  void changeSession(Id node, UnaryOperator<Observations.NodeObservation> change) {
+    observe(node, change.apply(Objects.requireNonNull(observations.get(node))));
+    thread.execute(() -> simulateAgents(store.state().tasksOnNode(node)));
+  }
+
   /** Returns the volumes of a node, which reports them like an agent. */
   FakeVolumeStore volumes(Id node) {
     return volumes.computeIfAbsent(
@@ -409,9 +418,14 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   private void committed(CommitResult committed) {
     driver.onCommit(committed);
-    List<Mutation> reports =
+    simulateAgents(
         committed.changes().stream()
-            .flatMap(change -> change.resource() instanceof Task task ? Stream.of(task) : null)
+            .flatMap(change -> change.resource() instanceof Task task ? Stream.of(task) : null));
+  }
+
+  private void simulateAgents(Stream<Task> tasks) {
+    List<Mutation> reports =
+        tasks
             .filter(task -> task.node() != null && !task.state().isTerminal() && isAlive(task))
             .flatMap(task -> simulateAgent(task).stream())
             .toList();

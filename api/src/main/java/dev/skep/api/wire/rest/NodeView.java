@@ -93,8 +93,15 @@ public record NodeView(
    *     no longer has it
    * @param issuer the PEM-encoded certificate of the root that signed the node's certificate, or
    *     empty if the cluster no longer has it
+   * @param removalBlockers the reasons why removing the node would abandon data, and therefore
+   *     requires force
    */
-  public record Detail(NodeView node, String trustRoot, String issuer) {}
+  public record Detail(
+      NodeView node, String trustRoot, String issuer, List<String> removalBlockers) {
+    public Detail {
+      removalBlockers = Immutable.list(removalBlockers);
+    }
+  }
 
   /**
    * A partial update of a node.

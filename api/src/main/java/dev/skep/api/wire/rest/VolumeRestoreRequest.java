@@ -10,13 +10,20 @@ import java.util.List;
  * @param snapshot a snapshot ID; by default, the backup's latest complete snapshot of the source
  * @param source the name of the volume in the snapshot; by default, that of the restored volume
  * @param node the node that receives the data; by default, the volume's node if it is available
+ * @param force whether to restore although that can lose data
  */
-public record VolumeRestoreRequest(String backup, String snapshot, String source, String node) {
+public record VolumeRestoreRequest(
+    String backup, String snapshot, String source, String node, boolean force) {
   public VolumeRestoreRequest {
     backup = Immutable.string(backup);
     snapshot = Immutable.string(snapshot);
     source = Immutable.string(source);
     node = Immutable.string(node);
+  }
+
+  /** Creates a request that is not forced. */
+  public VolumeRestoreRequest(String backup, String snapshot, String source, String node) {
+    this(backup, snapshot, source, node, false);
   }
 
   /**

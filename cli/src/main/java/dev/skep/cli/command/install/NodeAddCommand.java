@@ -76,6 +76,13 @@ public final class NodeAddCommand extends ClientCommand {
       provisioner.verify(
           inventory::nodes, () -> daemon().get("/network-check", NetworkCheckView.class));
       hosts.all().forEach(host -> host.report("ready"));
+      long managers = inventory.nodes().stream().filter(UpgradeRules::isManager).count();
+      if (managers % 2 == 0) {
+        invocation()
+            .printNotice(
+                "warning: %d managers tolerate no more failures than %d; run 'skep node promote NODE', or add a host with --role manager"
+                    .formatted(managers, managers - 1));
+      }
       return ok();
     }
   }

@@ -4,7 +4,6 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.NodeView;
-import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.CliException;
@@ -33,8 +32,7 @@ import picocli.CommandLine.Parameters;
 public final class NodeRemoveCommand extends ClientCommand {
   @Option(
       names = {"-f", "--force"},
-      description =
-          "Remove the node even if it is not down, or with --drain, if tasks or volumes depend on it")
+      description = "Remove the node even if it is not down, or if tasks or volumes depend on it")
   private boolean force;
 
   @Option(
@@ -143,13 +141,10 @@ public final class NodeRemoveCommand extends ClientCommand {
           }
         });
     if (!force) {
-      daemon().list("/volumes", VolumeView.class).stream()
-          .filter(volume -> volume.nodeId().equals(node.id()))
-          .forEach(volume ->
-              problems.add(
-                  node.hostname(),
-                  "volume %1$s is bound to this node; run 'skep volume move %1$s NODE', or add --force"
-                      .formatted(volume.name())));
+      detail(node.id())
+          .removalBlockers()
+          .forEach(blocker ->
+              problems.add(node.hostname(), blocker + " To remove the node anyway, use --force."));
     }
     problems.requireChecksPassed();
   }
@@ -163,14 +158,18 @@ public final class NodeRemoveCommand extends ClientCommand {
     if (!force && !check.warnings().isEmpty()) {
       throw new CliException(
           ExitCode.NOT_CONVERGED,
-          ("node %1$s was not removed, because some of its tasks cannot run elsewhere; add --force, or"
-                  + " run 'skep node update --availability active %1$s'")
+          ("node %1$s was not removed, because some of its tasks cannot run elsewhere; run"
+                  + " 'skep node update --availability active %1$s', or add --force to remove it anyway")
               .formatted(node.hostname()));
     }
   }
 
   private NodeView get(String reference) {
-    return daemon().get(path(reference) + "?fresh=true", NodeView.Detail.class).node();
+    return detail(reference).node();
+  }
+
+  private NodeView.Detail detail(String reference) {
+    return daemon().get(path(reference) + "?fresh=true", NodeView.Detail.class);
   }
 
   private Tree patch(NodeView node, String role, String query) {

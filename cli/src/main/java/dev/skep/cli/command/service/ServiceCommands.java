@@ -101,6 +101,7 @@ public final class ServiceCommands extends CommandGroup {
 
   @Command(name = "scale", description = "Scale one or more services")
   static final class Scale extends ClientCommand {
+    @Mixin private ForceOption force = new ForceOption();
     @Mixin private ConvergeOptions convergeOptions = new ConvergeOptions();
 
     @Parameters(
@@ -127,7 +128,7 @@ public final class ServiceCommands extends CommandGroup {
       try {
         ServiceView.ScaleResponse scaled =
             daemon.post(
-                DaemonClient.servicePath(service) + "/scale",
+                force.addTo(DaemonClient.servicePath(service) + "/scale"),
                 new ServiceView.ScaleRequest(replicas(specifier.substring(equals + 1))),
                 ServiceView.ScaleResponse.class);
         println(service + " scaled to " + scaled.replicas());

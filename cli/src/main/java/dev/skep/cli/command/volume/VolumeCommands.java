@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
@@ -101,6 +102,11 @@ public final class VolumeCommands extends CommandGroup {
       description =
           "Give up a volume on a lost node, so that its tasks can start without that data")
   static final class Release extends ClientCommand {
+    @Option(
+        names = "--force",
+        description = "Release the volume even if that abandons data or risks two writers")
+    private boolean force;
+
     @Parameters(paramLabel = "VOLUME", arity = "1..*", description = "Volume name")
     private List<String> names = new ArrayList<>();
 
@@ -109,7 +115,8 @@ public final class VolumeCommands extends CommandGroup {
       return forEachArgument(
           names,
           name -> {
-            Tree response = daemon().post(Listing.VOLUMES.path(name) + "/release");
+            Tree response =
+                daemon().post(ForceOption.addTo(Listing.VOLUMES.path(name) + "/release", force));
             println(name);
             RecordMapper.read(response, VolumeView.Outcome.class)
                 .warnings()
@@ -132,13 +139,18 @@ public final class VolumeCommands extends CommandGroup {
     @Option(names = "--all-nodes", description = "Delete the copies on all nodes")
     private boolean all;
 
+    @Option(
+        names = "--force",
+        description = "Delete a copy even if a service may still need its data")
+    private boolean force;
+
     @Parameters(paramLabel = "VOLUME", arity = "1..*", description = "Volume name")
     private List<String> names = new ArrayList<>();
 
     @Override
     public Integer call() {
       String query = "?node=" + DaemonClient.encode(node) + "&all=" + all;
-      return removeAll(names, name -> Listing.VOLUMES.path(name) + query);
+      return removeAll(names, name -> ForceOption.addTo(Listing.VOLUMES.path(name) + query, force));
     }
   }
 }

@@ -3,6 +3,7 @@ package dev.skep.cli.command.volume;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.Listing;
@@ -22,6 +23,11 @@ final class VolumeMoveCommand extends ClientCommand {
       names = "--replace",
       description = "Delete a volume with the same name on the target node, such as an old copy")
   private boolean replace;
+
+  @Option(
+      names = "--force",
+      description = "With --replace, delete that volume even if it may have later writes")
+  private boolean force;
 
   @Option(
       names = {"-d", "--detach"},
@@ -57,7 +63,11 @@ final class VolumeMoveCommand extends ClientCommand {
       return ok();
     }
     VolumeView.Outcome outcome =
-        daemon().post(path, new VolumeView.MoveRequest(node, replace), VolumeView.Outcome.class);
+        daemon()
+            .post(
+                ForceOption.addTo(path, force),
+                new VolumeView.MoveRequest(node, replace),
+                VolumeView.Outcome.class);
     outcome.warnings().forEach(warning -> invocation().printNotice("warning: " + warning));
     VolumeView volume = outcome.volume();
     VolumeView.Move move = volume.move();

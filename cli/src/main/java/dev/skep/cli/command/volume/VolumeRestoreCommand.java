@@ -45,6 +45,12 @@ final class VolumeRestoreCommand extends ClientCommand {
   private String node = "";
 
   @Option(
+      names = "--force",
+      description =
+          "Restore even if that abandons data on an unavailable node or risks two writers")
+  private boolean force;
+
+  @Option(
       names = {"-d", "--detach"},
       description = "Exit as soon as the restore has started")
   private boolean detach;
@@ -72,7 +78,7 @@ final class VolumeRestoreCommand extends ClientCommand {
       return ok();
     }
     invocation().printNotice("Looking up the snapshot");
-    VolumeRestoreRequest request = new VolumeRestoreRequest(backup, snapshot, source, node);
+    VolumeRestoreRequest request = new VolumeRestoreRequest(backup, snapshot, source, node, force);
     VolumeRestoreRequest.Started started =
         daemon()
             .withLongTimeout()

@@ -1,5 +1,7 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.volume.DataLossWarnings;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
@@ -37,16 +39,23 @@ public final class NodeViews {
     ClusterState state = health.state();
     NodeView view = of(health, node, self, alarms);
     Optional<Cluster.Trust> trust = state.cluster().map(Cluster::trust);
+    List<String> blockers =
+        AdmissionWarning.truncate(
+            DataLossWarnings.ofNodeRemoval(health.state(), node).stream()
+                .filter(AdmissionWarning::requiresForce)
+                .map(AdmissionWarning::message)
+                .toList());
     Node.Tls tls = node.description().tls();
     if (tls == null || trust.isEmpty()) {
       String root = trust.map(Cluster.Trust::caCertificate).orElse("");
-      return new NodeView.Detail(view, root, root);
+      return new NodeView.Detail(view, root, root, blockers);
     }
     ClusterRoots roots = new ClusterRoots(trust.get());
     return new NodeView.Detail(
         view,
         roots.certificateOf(tls.trustRoot()).orElse(""),
-        roots.certificateOf(tls.issuer()).orElse(""));
+        roots.certificateOf(tls.issuer()).orElse(""),
+        blockers);
   }
 
   /**

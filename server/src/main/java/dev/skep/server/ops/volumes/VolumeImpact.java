@@ -2,10 +2,9 @@ package dev.skep.server.ops.volumes;
 
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.volume.VolumeLookup;
-import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
-import dev.skep.api.model.Volume;
+import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.controllers.placement.PlacementCheck;
@@ -45,32 +44,17 @@ public final class VolumeImpact {
             VolumeUse.bindings(state, task).stream()
                 .filter(other -> !other.name().equals(name) && !target.id().equals(other.node()))
                 .map(other ->
-                    "service %s also uses volume %s on node %s, and waits until you move it to %s"
+                    "service %s also uses volume %s on node %s, and waits until you %s it to %s"
                         .formatted(
                             VolumeLookup.serviceOf(state, task),
                             other.name(),
                             other.hostname(),
+                            BackupTargets.locate(state, other.name()).stream()
+                                    .allMatch(Node::isDown)
+                                ? "restore"
+                                : "move",
                             target.meta().name())))
         .distinct()
         .toList();
-  }
-
-  /** Describes which data the next task gets after a release, given the resulting state. */
-  public static String ofRelease(ClusterState state, String name) {
-    List<Id> released = state.volumeByName(name).map(Volume::releasedNodes).orElse(List.of());
-    List<String> others =
-        VolumeLookup.holders(state, name).stream()
-            .filter(node -> !released.contains(node.id()))
-            .map(node -> node.meta().name())
-            .toList();
-    return switch (others.size()) {
-      case 0 -> "the next task that uses volume " + name + " starts with an empty volume";
-      case 1 ->
-          "the next task that uses volume %s starts with the copy on node %s, which may be outdated"
-              .formatted(name, others.getFirst());
-      default ->
-          "nodes %s have copies of volume %s; choose one with 'skep volume move %s NODE'"
-              .formatted(String.join(", ", others), name, name);
-    };
   }
 }

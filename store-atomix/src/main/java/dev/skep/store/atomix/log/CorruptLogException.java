@@ -49,7 +49,8 @@ public final class CorruptLogException extends RuntimeException {
             + (hasRemainingData
                 ? "repair the disk, or run 'skep swarm init --force-new-cluster' to continue"
                     + " without the lost data"
-                : "restore the data directory from a backup, or run 'skep swarm leave --force' and"
-                    + " then 'skep swarm init' to create an empty cluster"));
+                : "restore the data directory from a backup. Otherwise, run 'skep swarm leave --force',"
+                    + " which stops this node's tasks and keeps its volumes, and then 'skep backup"
+                    + " restore FILE', or without a backup 'skep swarm init' to create an empty cluster"));
   }
 }

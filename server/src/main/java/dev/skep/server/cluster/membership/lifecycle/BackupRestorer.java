@@ -115,8 +115,9 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
           "cannot restore the backup: a manager of this cluster is still running at "
               + String.join(", ", running)
               + ". If the cluster has lost its quorum, run 'skep swarm init --force-new-cluster' on"
-              + " that manager, which keeps its newer state. Otherwise, stop skepd there or add"
-              + " --force");
+              + " that manager, which keeps its newer state. Otherwise, stop skepd there. With"
+              + " --force, the changes since the backup are lost, and two clusters may run the same"
+              + " services");
     }
   }
 

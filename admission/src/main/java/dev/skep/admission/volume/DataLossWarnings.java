@@ -1,0 +1,264 @@
+package dev.skep.admission.volume;
+
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.LastBackup;
+import dev.skep.api.state.VolumeRecovery;
+import dev.skep.api.state.VolumeUse;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes the requests that discard the data of a volume or risk two writers, and therefore
+ * require force. Each message states the situation, then the safe way, and then what is lost.
+ */
+public final class DataLossWarnings {
+  private DataLossWarnings() {}
+
+  /**
+   * Returns the warning for a release.
+   *
+   * @param volume the volume before the release
+   * @param released the nodes whose copies are ignored after the release
+   */
+  static Optional<AdmissionWarning> ofRelease(
+      ClusterState state, Volume volume, List<Id> released) {
+    String name = volume.name();
+    String loss =
+        "After a release, its data is lost to its services: %s."
+            .formatted(describeNextTask(state, name, released));
+    Optional<Node> node = Optional.ofNullable(volume.node()).flatMap(state::node);
+    if (volume.node() == null) {
+      return harm(
+          "volume %s is on a node that is down. If the node can return, wait for it. %s"
+              .formatted(name, ifLost(state, name)),
+          loss);
+    } else if (volume.newer() != null) {
+      return harm(outdated(volume, volume.newer()), loss);
+    } else if (node.filter(it -> !it.isDown()).isEmpty()) {
+      return harm(unavailable(state, volume), ifLost(state, name), loss, writers(state, volume));
+    }
+    boolean nothingToLose =
+        VolumeRecovery.options(state, name).is(ReasonCode.VOLUME_WITHOUT_BACKUP)
+            && VolumeLookup.holders(state, name).isEmpty();
+    return nothingToLose
+        ? Optional.empty()
+        : harm(
+            "volume %s was deleted on node %s.".formatted(name, volume.hostname()),
+            recovery(state, name, "To get its data back"),
+            loss);
+  }
+
+  /**
+   * Describes which data the next task of an unbound volume gets.
+   *
+   * @param released the nodes whose copies are ignored
+   */
+  public static String describeNextTask(ClusterState state, String name, List<Id> released) {
+    List<Node> others =
+        VolumeLookup.holders(state, name).stream()
+            .filter(node -> !released.contains(node.id()))
+            .toList();
+    return switch (others.size()) {
+      case 0 -> "the next task that uses volume " + name + " starts with an empty volume";
+      case 1 ->
+          "the next task that uses volume %s starts with the copy on node %s, which may be outdated"
+              .formatted(name, VolumeLookup.hostnames(others));
+      default ->
+          "nodes %s have copies of volume %s; choose one with 'skep volume move %s NODE'"
+              .formatted(VolumeLookup.hostnames(others), name, name);
+    };
+  }
+
+  /**
+   * Returns the warning for a restore that ignores a newer copy, or leaves a node on which skep
+   * cannot stop the tasks.
+   */
+  static Optional<AdmissionWarning> ofRestore(
+      ClusterState state, String name, Node target, String snapshot) {
+    String time =
+        LastBackup.of(state, name)
+            .map(LastBackup::snapshot)
+            .filter(last -> last.id().equals(snapshot))
+            .map(last -> " of " + last.takenAt().truncatedTo(ChronoUnit.SECONDS))
+            .orElse("");
+    String loss =
+        "After a restore on node %s, the writes since snapshot %s%s are lost to its services."
+            .formatted(target.meta().name(), snapshot, time);
+    @Nullable Volume volume = state.volumeByName(name).orElse(null);
+    if (volume == null || volume.node() == null) {
+      return Optional.empty();
+    } else if (volume.newer() != null) {
+      return harm(outdated(volume, volume.newer()), loss);
+    }
+    return target.id().equals(volume.node()) || isOnReadyNode(state, volume)
+        ? Optional.empty()
+        : harm(unavailable(state, volume), loss, writers(state, volume));
+  }
+
+  /**
+   * Returns the warning for deleting a node's copy of a volume that a service mounts. There is none
+   * if the bound copy supersedes it, as it does after a move.
+   */
+  static Optional<AdmissionWarning> ofDeletion(ClusterState state, String name, Node node) {
+    List<String> services = VolumeLookup.pinnedServices(state, name);
+    Optional<Volume> volume = state.volumeByName(name);
+    boolean superseded =
+        volume
+            .filter(it ->
+                isOnReadyNode(state, it)
+                    && !it.isMissingOrOutdated()
+                    && !node.id().equals(it.node()))
+            .filter(it -> !it.releasedNodes().contains(node.id()))
+            .isPresent();
+    if (services.isEmpty() || superseded) {
+      return Optional.empty();
+    }
+    String host = node.meta().name();
+    if (volume.filter(it -> it.releasedNodes().contains(node.id())).isPresent()) {
+      return ofReleasedCopy(name, host);
+    }
+    return harm(
+        "service %s mounts volume %s, and node %s may have its only current copy."
+            .formatted(services.getFirst(), name, host),
+        "Keep the volume until you remove the service.",
+        lossWithoutCopy(state, name));
+  }
+
+  /** Returns the warning for a move that replaces a copy that is not known to be older. */
+  static Optional<AdmissionWarning> ofReplacement(Volume volume, Node target) {
+    String host = target.meta().name();
+    if (!target.description().hasLocalVolume(volume.name())) {
+      return Optional.empty();
+    } else if (volume.releasedNodes().contains(target.id())) {
+      return ofReleasedCopy(volume.name(), host);
+    }
+    return volume.node() != null
+        ? Optional.empty()
+        : harm(
+            "volume %s is not bound, so the copy on node %s may be the current one."
+                .formatted(volume.name(), host),
+            "To use that copy, run 'skep volume move %s %s'.".formatted(volume.name(), host),
+            "With --replace, its data is lost.");
+  }
+
+  private static Optional<AdmissionWarning> ofReleasedCopy(String name, String host) {
+    return harm(
+        "the released copy of volume %s on node %s may have writes that no other copy has."
+            .formatted(name, host),
+        "Recover them on that node first, because they are lost when the copy is deleted.");
+  }
+
+  /**
+   * Returns a warning for each volume that is bound to a node that is being removed. It requires
+   * force unless the node is down and no service mounts the volume.
+   */
+  public static List<AdmissionWarning> ofNodeRemoval(ClusterState state, Node node) {
+    return state
+        .volumes()
+        .filter(volume -> node.id().equals(volume.node()))
+        .sorted(Comparator.comparing(Volume::name))
+        .flatMap(volume -> ofNodeRemoval(state, node, volume).stream())
+        .toList();
+  }
+
+  private static Optional<AdmissionWarning> ofNodeRemoval(
+      ClusterState state, Node node, Volume volume) {
+    String name = volume.name();
+    String loss =
+        "After the removal, its tasks wait, and its data is lost unless the host joins again.";
+    if (!node.isDown()) {
+      return harm(
+          "volume %s is bound to node %s.".formatted(name, volume.hostname()),
+          "To keep it, first run 'skep volume move %s NODE'.".formatted(name),
+          loss);
+    } else if (!VolumeLookup.pinnedServices(state, name).isEmpty()) {
+      return harm(unavailable(state, volume), ifLost(state, name), loss);
+    }
+    return Optional.of(
+        new AdmissionWarning(
+            "volume %s stays bound to node %s, so a service that mounts it later waits for that host"
+                .formatted(name, volume.hostname()),
+            false));
+  }
+
+  private static boolean isOnReadyNode(ClusterState state, Volume volume) {
+    return Optional.ofNullable(volume.node())
+        .flatMap(state::node)
+        .filter(node -> node.status().state() == Node.State.READY)
+        .isPresent();
+  }
+
+  /** Describes a bound volume whose node is not ready, and the way that loses nothing. */
+  private static String unavailable(ClusterState state, Volume volume) {
+    String situation =
+        Optional.ofNullable(volume.node())
+            .flatMap(state::node)
+            .map(node ->
+                node.isShuttingDown()
+                    ? "is rebooting or was shut down. Wait for the node"
+                    : "is %s. If the node can return, wait for it"
+                        .formatted(node.isDown() ? "down" : "not connected"))
+            .orElse("has left the cluster. If the host can return, join it again");
+    return "volume %s is on node %s, which %s, and the volume's tasks continue with all of its data."
+        .formatted(volume.name(), volume.hostname(), situation);
+  }
+
+  private static String outdated(Volume volume, VolumeStamp newer) {
+    return "node %2$s has a newer copy of volume %1$s. To continue with it, run 'skep volume move %1$s %2$s'."
+        .formatted(volume.name(), newer.hostname());
+  }
+
+  private static String ifLost(ClusterState state, String name) {
+    return recovery(state, name, "If it cannot");
+  }
+
+  private static String recovery(ClusterState state, String name, String condition) {
+    Reason options = VolumeRecovery.options(state, name);
+    return options.is(ReasonCode.VOLUME_WITHOUT_BACKUP)
+        ? "No backup covers the volume."
+        : condition + ", " + options.message() + ".";
+  }
+
+  private static String lossWithoutCopy(ClusterState state, String name) {
+    return LastBackup.of(state, name)
+        .map(last ->
+            "If it is deleted, the writes since the snapshot of %s are lost."
+                .formatted(last.snapshot().takenAt().truncatedTo(ChronoUnit.SECONDS)))
+        .orElse("If it is deleted, all of its data is lost, because no snapshot of it is known.");
+  }
+
+  /**
+   * Describes the risk of two writers. It is ruled out if the node has reported that the volume's
+   * tasks have stopped, or if they are singletons, whose replacements wait for their leases.
+   */
+  private static String writers(ClusterState state, Volume volume) {
+    boolean ruledOut =
+        Optional.ofNullable(volume.node())
+            .flatMap(state::node)
+            .filter(node ->
+                VolumeUse.usersOn(state, node.id(), volume.name()).stream()
+                    .flatMap(task -> state.serviceRevision(task.revision()).stream())
+                    .allMatch(revision -> revision.spec().task().isolation().lease() != null))
+            .isPresent();
+    return ruledOut
+        ? ""
+        : ("Two writers cannot be ruled out: if node %s is only disconnected, its task keeps"
+                + " accepting writes until it reconnects, and those are lost too. Power off that"
+                + " host first.")
+            .formatted(volume.hostname());
+  }
+
+  private static Optional<AdmissionWarning> harm(String... sentences) {
+    return Optional.of(new AdmissionWarning(String.join(" ", sentences).strip(), true));
+  }
+}

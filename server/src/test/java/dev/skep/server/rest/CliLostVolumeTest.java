@@ -1,0 +1,353 @@
+package dev.skep.server.rest;
+
+import static dev.skep.server.rest.InMemoryManager.OTHER;
+import static dev.skep.server.rest.InMemoryManager.SELF;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.Observations.EngineOutage;
+import dev.skep.server.leader.backup.BackupTask;
+import dev.skep.server.leader.backup.FakeRestic;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.leader.volume.VolumeMoveTask;
+import dev.skep.server.rest.CliFixture.CliResult;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Follows the advice of {@code skep status} when the data of a database is unavailable, and checks
+ * that the commands that lose data require force. The volume is initially on node-2.
+ */
+class CliLostVolumeTest {
+  private static final byte[] SAVED = FakeVolumeStore.archive("saved rows", _ -> {});
+  private static final byte[] NEWER = FakeVolumeStore.archive("newer rows", _ -> {});
+  private static final Pattern COMMAND = Pattern.compile("'skep ([^']+)'");
+  private static final String STACK =
+      """
+      name: shop
+      volumes: {data: {name: data}}
+      services: {db: {image: "db:1", volumes: ["data:/data"]}}
+      """;
+  private static final String BACKUP =
+      """
+      apiVersion: skep.dev/v1
+      kind: Backup
+      metadata: {name: NAME}
+      spec:
+        schedule: 30 2 29 2 *
+        repository: {url: "s3:host/NAME", secrets: {password: password}}
+        volumes: [data]
+      """;
+
+  private final FakeRestic restic = new FakeRestic();
+  private CliFixture cli;
+  private InMemoryManager manager;
+  private LeaderTaskRunner leader;
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws IOException {
+    cli = new CliFixture(directory);
+    manager = cli.manager();
+    restic.install(manager.volumes(SELF));
+    restic.install(manager.volumes(OTHER));
+    BackupTask.Manager self =
+        new BackupTask.Manager(
+            SELF, InstantSource.system(), _ -> manager.backup().toCompletableFuture().join());
+    leader =
+        new LeaderTaskRunner(
+            manager.cluster(),
+            List.of(new BackupTask(manager::volumes, self), new VolumeMoveTask(manager::volumes)),
+            new PrometheusRegistry());
+    manager.volumes(OTHER).put("data", SAVED);
+    Polling.until(() -> other().description().hasLocalVolume("data"));
+    cli.write("password", "hunter2");
+    cli.runOk("secret", "create", "password", "password");
+    cli.write("stack.yml", STACK);
+    cli.runOk("apply", "-f", "stack.yml");
+    awaitRunningOn(OTHER);
+  }
+
+  @AfterEach
+  void stop() {
+    leader.close();
+    cli.close();
+  }
+
+  private ClusterState state() {
+    return manager.store().state();
+  }
+
+  private Node other() {
+    return state().node(OTHER).orElseThrow();
+  }
+
+  private void createBackup(String name) throws IOException {
+    cli.write("backup.yml", BACKUP.replace("NAME", name));
+    cli.runOk("apply", "-f", "backup.yml");
+  }
+
+  /** Saves a snapshot, and then changes the volume. */
+  private void saveSnapshot() throws IOException {
+    createBackup("nightly");
+    cli.runOk("backup", "run", "--wait", "nightly");
+    manager.volumes(OTHER).put("data", NEWER);
+  }
+
+  private List<Id> nodesWithATask() {
+    return state()
+        .tasks()
+        .filter(task -> task.state() == TaskState.RUNNING && task.shouldRun())
+        .map(Task::node)
+        .toList();
+  }
+
+  private void awaitRunningOn(Id node) {
+    Polling.until(() -> nodesWithATask().equals(List.of(node)));
+  }
+
+  /** Advances the clock in small steps, because the driver treats a large one as a stall. */
+  private void failOtherNode() {
+    manager.failNode(OTHER);
+    Polling.until(() -> {
+      manager.skipTime(Duration.ofMillis(200));
+      return other().isDown();
+    });
+  }
+
+  /** Waits until the service's problem in the status contains a string, and returns its message. */
+  private String awaitProblem(String text) {
+    Polling.until(() -> problem().contains(text));
+    return problem();
+  }
+
+  private String problem() {
+    return cli.skep("status")
+        .out()
+        .lines()
+        .dropWhile(line -> !line.startsWith("service shop_db"))
+        .skip(1)
+        .findFirst()
+        .orElse("");
+  }
+
+  private static String firstCommand(String message) {
+    return COMMAND.matcher(message).results().findFirst().orElseThrow().group(1);
+  }
+
+  /** Runs a command that must be rejected without a change, and returns the error. */
+  private String rejected(String command) {
+    List<?> before =
+        List.of(
+            state().volumes().toList(), state().activeSpecs().toList(), state().backups().toList());
+    CliResult result = cli.skep(command.split(" "));
+    assertThat(result.code()).as(result.out() + result.err()).isEqualTo(1);
+    assertThat(
+            List.of(
+                state().volumes().toList(),
+                state().activeSpecs().toList(),
+                state().backups().toList()))
+        .isEqualTo(before);
+    return result.err();
+  }
+
+  private String needsForce(String command) {
+    String error = rejected(command);
+    assertThat(error).contains("lost", "--force");
+    return error;
+  }
+
+  private String run(String command) {
+    return cli.runOk(command.split(" "));
+  }
+
+  @Test
+  void statusLeadsFromALostNodeToTheRestoredDatabase() throws IOException {
+    saveSnapshot();
+    failOtherNode();
+
+    String problem = awaitProblem("which is down");
+    assertThat(problem)
+        .containsPattern("wait for the node.*snapshot of 20")
+        .doesNotContain("release");
+    assertThat(firstCommand(problem)).isEqualTo("volume restore data");
+    assertThat(needsForce("volume restore data"))
+        .containsPattern("wait for it.*writes since snapshot \\w+ of 20.*Two writers");
+    assertThat(needsForce("volume release data"))
+        .containsSubsequence(
+            "wait for it", "'skep volume restore data'", "an empty volume", "Two writers");
+    assertThat(needsForce("node rm node-2")).contains("'skep volume restore data'");
+    assertThat(rejected("node rm --drain node-2"))
+        .contains("'skep volume restore data'", "--force")
+        .doesNotContain("volume move");
+    assertThat(firstCommand(rejected("volume move data node-1"))).isEqualTo("volume restore data");
+    assertThat(firstCommand(rejected("volume rm data"))).isEqualTo("volume restore data");
+
+    assertThat(run("volume restore data --force")).contains("may have later writes");
+
+    awaitRunningOn(SELF);
+    assertThat(manager.volumes(SELF).get("data")).isEqualTo(SAVED);
+    run("node rm node-2");
+  }
+
+  @Test
+  void nodeThatReturnsAfterARestoreStopsItsTaskAndKeepsItsCopy() throws IOException {
+    saveSnapshot();
+    failOtherNode();
+    run("volume restore --force data");
+
+    manager.changeSession(
+        OTHER, session -> session.withLeaseExpiry(session.leaseExpiry().plus(Duration.ofDays(1))));
+
+    Polling.until(
+        () -> cli.skep("status").out().contains("node node-2 has a released copy of volume data"));
+    Polling.until(() -> state().tasksOnNode(OTHER).noneMatch(Task::occupiesNode));
+    assertThat(nodesWithATask()).containsExactly(SELF);
+    assertThat(needsForce("volume rm --node node-2 data"))
+        .contains("writes that no other copy has");
+    assertThat(needsForce("volume move --replace data node-2"))
+        .contains("writes that no other copy has");
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(NEWER);
+
+    run("volume rm --force --node node-2 data");
+    assertThat(cli.skep("status").out()).doesNotContain("released copy");
+  }
+
+  @Test
+  void restoreFailsIfTheVolumesNodeIsLostAfterItWasAdmitted() throws IOException {
+    saveSnapshot();
+    CountDownLatch resume = new CountDownLatch(1);
+    restic.afterNext(
+        "restore",
+        result -> {
+          resume.await();
+          return result;
+        });
+    run("volume restore --detach --node node-1 data");
+
+    failOtherNode();
+    resume.countDown();
+
+    Polling.until(
+        () -> run("describe backup nightly").contains("is unchanged: node node-2 is down"));
+    assertThat(state().volumeByName("data").orElseThrow().node()).isEqualTo(OTHER);
+  }
+
+  @Test
+  void disconnectedNodeKeepsItsVolume() throws IOException {
+    saveSnapshot();
+    // The grace period of this outage does not end during the test.
+    EngineOutage outage = new EngineOutage(state().time().plus(Duration.ofHours(1)), "timeout");
+    manager.changeSession(OTHER, session -> session.withEngineOutage(outage));
+    Polling.until(() -> other().status().state() == Node.State.DISCONNECTED);
+
+    for (String command : List.of("release", "release --force", "restore", "restore --force")) {
+      assertThat(rejected("volume " + command + " data"))
+          .contains("only disconnected", "Wait for the node");
+    }
+    assertThat(needsForce("volume restore --node node-1 data")).contains("Two writers");
+  }
+
+  @Test
+  void adviceDuringARebootIsToWaitUntilItTakesTooLong() throws IOException {
+    saveSnapshot();
+    manager.changeSession(OTHER, session -> session.withDeparture(Node.Departure.Kind.SHUTDOWN));
+    Polling.until(() -> {
+      // An agent repeats its announcement with each heartbeat.
+      manager.changeSession(
+          OTHER, session -> session.withLeaseExpiry(session.leaseExpiry().plusMillis(1)));
+      return other().isDown();
+    });
+
+    assertThat(awaitProblem("rebooting")).contains("wait for the node").doesNotContain("'skep");
+    assertThat(needsForce("volume restore data"))
+        .contains("Wait for the node")
+        .doesNotContain("Two writers");
+
+    manager.skipTime(Duration.ofMinutes(16));
+    assertThat(firstCommand(awaitProblem("if it is lost"))).isEqualTo("volume restore data");
+  }
+
+  @Test
+  void adviceFollowsTheBackupsWhileTheNodeIsDown() throws IOException {
+    failOtherNode();
+    assertThat(firstCommand(awaitProblem("no backup covers"))).isEqualTo("volume release data");
+    assertThat(needsForce("volume release data")).contains("No backup covers the volume");
+
+    createBackup("nightly");
+
+    assertThat(firstCommand(awaitProblem("look for a snapshot")))
+        .isEqualTo("backup snapshots nightly");
+  }
+
+  @Test
+  void firstRemedyRestoresADeletedVolumeWithoutForce() throws IOException {
+    saveSnapshot();
+    createBackup("weekly");
+    run("service scale -d shop_db=0");
+    Polling.until(() -> state().tasks().noneMatch(Task::occupiesNode));
+    assertThat(needsForce("volume rm data")).contains("service shop_db", "the snapshot of 20");
+    manager.volumes(OTHER).remove("data");
+    Polling.until(() -> state().volumeByName("data").orElseThrow().missing());
+    run("service scale -d shop_db=1");
+
+    String remedy = firstCommand(awaitProblem("was deleted"));
+    assertThat(remedy).isEqualTo("volume restore --backup nightly data");
+    assertThat(firstCommand(needsForce("volume release data"))).isEqualTo(remedy);
+    run(remedy);
+
+    awaitRunningOn(OTHER);
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(SAVED);
+  }
+
+  @Test
+  void firstRemedyMovesTheVolumeOffADrainedNode() {
+    assertThat(firstCommand(rejected("node update --availability drain node-2")))
+        .isEqualTo("volume move data node-1");
+    run("node update --force --availability drain node-2");
+
+    String problem = awaitProblem("which is drained");
+    assertThat(problem).contains("'skep node update --availability active node-2'");
+    run(firstCommand(problem));
+
+    awaitRunningOn(SELF);
+    assertThat(manager.volumes(SELF).get("data")).isEqualTo(SAVED);
+  }
+
+  @Test
+  void lostNodeWithTheVolumeOfARemovedStackIsRemovedWithoutForce() {
+    run("stack rm shop");
+    Polling.until(() -> state().tasks().findAny().isEmpty());
+    assertThat(rejected("node rm --drain node-2")).contains("'skep volume move data NODE'");
+    failOtherNode();
+
+    assertThat(run("node rm --drain node-2")).contains("node-2: removed");
+  }
+
+  @Test
+  void serviceChangesThatAbandonItsVolumeRequireForce() throws IOException {
+    assertThat(needsForce("service scale -d shop_db=2")).contains("keep one replica");
+    assertThat(needsForce("service update -d --mount-rm /data shop_db"))
+        .contains("no volume at /data");
+    for (String changed : List.of("{name: dta}", "{name: data, x-skep: {pin: false}}")) {
+      cli.write("stack.yml", STACK.replace("{name: data}", changed));
+      assertThat(needsForce("apply -f stack.yml")).contains("volume data on node node-2");
+    }
+
+    run("service scale -d --force shop_db=2");
+  }
+}
