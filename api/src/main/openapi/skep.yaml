@@ -340,6 +340,19 @@ paths:
             application/json:
               schema: { type: object }
         default: { $ref: "#/components/responses/Error" }
+  /swarm/start-pinned:
+    post:
+      tags: [swarm]
+      operationId: startPinnedTasks
+      summary: Start this node's pinned tasks without a leader
+      description: Starts the tasks in `waitingPinnedTasks` of `/info`. If one of their volumes is in use on another node, both copies accept writes.
+      responses:
+        "200":
+          description: The names of the tasks that are starting.
+          content:
+            application/json:
+              schema: { type: array, items: { type: string } }
+        default: { $ref: "#/components/responses/Error" }
   /backup:
     post:
       tags: [swarm]
@@ -2754,6 +2767,7 @@ components:
         - host
         - engineError
         - alarms
+        - waitingPinnedTasks
       properties:
         version:
           type: string
@@ -2816,6 +2830,10 @@ components:
             $ref: "#/components/schemas/DaemonInfoAlarm"
           description: >-
             The alarms raised by this manager and by the managers that it is in contact with; empty on workers.
+        waitingPinnedTasks:
+          type: array
+          items: { type: string }
+          description: The tasks that this node has not restarted after a reboot, because they use pinned volumes and no leader is reachable.
     DaemonInfoAlarm:
       description: A condition that prevents a manager from working and requires operator action.
       type: object
@@ -5768,7 +5786,7 @@ components:
     ClusterView:
       description: The cluster's settings.
       type: object
-      required: [id, name, spec, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptionPort, encryptNetworks, autoRebalance, autolock, certificateExpiry, rootRotationInProgress, version, createdAt, updatedAt]
+      required: [id, name, spec, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPools, subnetSize, dataPathPort, encryptionPort, encryptNetworks, autoRebalance, drainTimeout, autolock, certificateExpiry, rootRotationInProgress, version, createdAt, updatedAt]
       properties:
         id:
           type: string
@@ -5818,6 +5836,9 @@ components:
         autoRebalance:
           type: boolean
           description: Whether services are rebalanced after a node has joined or returned.
+        drainTimeout:
+          type: string
+          description: How long a running job can finish before it is evicted, for example `4m`.
         autolock:
           type: boolean
           description: Whether a manager needs the unlock key after a restart.

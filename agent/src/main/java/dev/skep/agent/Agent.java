@@ -22,6 +22,7 @@ import dev.skep.api.wire.agent.SessionMessage.PullReport;
 import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
+import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.net.DataPlane;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -71,11 +72,10 @@ public final class Agent implements AutoCloseable {
   private final ImageFetcher fetcher;
   private final TaskReconcilers reconcilers;
   private List<ContainerRuntime.Watch> watches = List.of();
-  private volatile boolean shuttingDown;
 
   /** The state that the previous agent process saved in the assignment cache. */
   private volatile CachedState cachedState =
-      new CachedState("", false, List.of(), Map.of(), NetworkReconciler.EMPTY, Map.of());
+      new CachedState("", List.of(), Map.of(), NetworkReconciler.EMPTY, Map.of());
 
   /**
    * Tunable settings of an agent.
@@ -159,6 +159,8 @@ public final class Agent implements AutoCloseable {
     this.leases = leases;
     this.scheduler = new AgentScheduler(context);
     this.delayedSave = cache.delayedSave(scheduler, this::currentState);
+    // A completion that a power loss erases from the cache would count as an interruption.
+    CoalescingTask immediateSave = scheduler.coalescing(() -> cache.save(this::currentState));
     this.networks =
         new NetworkReconciler(
             runtime, dataPlane, scheduler, this::onNetworksChanged, outbox::wakeSender);
@@ -188,7 +190,13 @@ public final class Agent implements AutoCloseable {
     this.updateImages = new UpdateImagePuller(taskExecutor, scheduler, outbox::wakeSender);
     this.reconcilers =
         new TaskReconcilers(
-            taskExecutor, payloads, leases, outbox, scheduler, this::scheduleCacheSave);
+            taskExecutor,
+            payloads,
+            leases,
+            outbox,
+            scheduler,
+            this::scheduleCacheSave,
+            immediateSave::request);
   }
 
   /** Loads the cached assignments and starts watching the runtime. */
@@ -197,7 +205,7 @@ public final class Agent implements AutoCloseable {
     if (cached.isPresent()) {
       cachedState = cached.get();
       // Queued DNS queries are answered immediately, and depend on the tasks' DNS settings.
-      reconcilers.loadCached(cachedState, cachedState.shuttingDown() && hasRebooted());
+      reconcilers.loadCached(cachedState, hasRebooted());
       networks.preload(cachedState.networks());
       scheduler.schedule(settings.restoreDelay(), this::continueOffline);
     }
@@ -229,6 +237,11 @@ public final class Agent implements AutoCloseable {
     }
 
     @Override
+    public void onSignaled(Id task) {
+      reconcilers.onContainerSignaled(task);
+    }
+
+    @Override
     public void onEventsLost() {
       reconcilers.reinspectAll();
     }
@@ -239,15 +252,18 @@ public final class Agent implements AutoCloseable {
    * assignments stay in effect until a manager responds.
    */
   private void continueOffline() {
-    boolean rebooted = hasRebooted();
-    if (!reconcilers.continueOffline(rebooted)) {
+    if (!reconcilers.continueOffline()) {
       return;
     }
     LOG.warn(
         "no manager responded within {} s; continuing with {} cached task assignments{}",
         settings.restoreDelay().toSeconds(),
         cachedState.tasks().size(),
-        rebooted ? " and restarting the tasks that the reboot interrupted" : "");
+        hasRebooted() ? " and restarting the unpinned tasks that the reboot interrupted" : "");
+    List<String> pinned = waitingPinnedTasks();
+    if (!pinned.isEmpty()) {
+      LOG.warn("{}", DaemonInfo.describeWaitingTasks(pinned));
+    }
     networks.restore(cachedState.networks());
     updateProxyTasks();
     reconcilers.wakeAll();
@@ -258,12 +274,20 @@ public final class Agent implements AutoCloseable {
   }
 
   /**
-   * Records in the cache that the host is shutting down. After the next boot, the tasks that were
-   * still running are reported as shut down, regardless of their exit codes.
+   * Returns the names of the tasks that a reboot interrupted and that wait for a manager. They use
+   * pinned volumes, which may have been restored or released while this node was away.
    */
-  public void onHostShutdown() {
-    shuttingDown = true;
-    scheduleCacheSave();
+  public List<String> waitingPinnedTasks() {
+    return reconcilers.waitingPinnedTasks();
+  }
+
+  /** Starts the {@link #waitingPinnedTasks} without a manager, and returns their names. */
+  public List<String> startPinnedTasks() {
+    List<String> started = reconcilers.startPinnedTasks();
+    if (!started.isEmpty()) {
+      LOG.warn("starting pinned tasks without a manager, as requested: {}", started);
+    }
+    return started;
   }
 
   /** Synchronized so that an older list of tasks never replaces a newer one. */
@@ -287,7 +311,6 @@ public final class Agent implements AutoCloseable {
     NodeNetworks desired = networks.desiredState();
     return new CachedState(
         runtime.epoch(),
-        shuttingDown,
         reconcilers.assigned(),
         reconcilers.statuses(),
         desired.revision() == 0 ? cachedState.networks() : desired,

@@ -47,7 +47,7 @@ public final class AssignmentCache {
    * Format version, stored in the first byte of the file. A different value means that an
    * incompatible build wrote the file.
    */
-  private static final int FORMAT_VERSION = 2;
+  private static final int FORMAT_VERSION = 3;
 
   /**
    * Maximum size of one section in bytes. This far exceeds any real node's assignments, so a larger
@@ -64,7 +64,6 @@ public final class AssignmentCache {
    * The agent state stored in the cache file.
    *
    * @param epoch the runtime's boot epoch when the state was saved, used to detect a reboot
-   * @param shuttingDown whether the host was shutting down when the state was saved
    * @param tasks the assigned tasks
    * @param statuses the last reported status of each task
    * @param networks the node's networks as last received from a manager
@@ -72,7 +71,6 @@ public final class AssignmentCache {
    */
   record CachedState(
       String epoch,
-      boolean shuttingDown,
       List<AssignedTask> tasks,
       Map<Id, Task.Status> statuses,
       NodeNetworks networks,
@@ -109,7 +107,7 @@ public final class AssignmentCache {
         throw new IOException("unknown format version " + format);
       }
       String epoch = input.readUTF();
-      boolean shuttingDown = input.readBoolean();
+
       if (SessionCodec.decode(section(input)) instanceof Assignments assignments
           && SessionCodec.decode(section(input)) instanceof Reports reports) {
         Map<Id, Task.Status> statuses =
@@ -117,8 +115,7 @@ public final class AssignmentCache {
                 .collect(Collectors.toMap(TaskReport::task, TaskReport::status));
         NodeNetworks networks = networks(input);
         return Optional.of(
-            new CachedState(
-                epoch, shuttingDown, assignments.put(), statuses, networks, images(input)));
+            new CachedState(epoch, assignments.put(), statuses, networks, images(input)));
       }
       throw new IOException("unexpected message type in cache file");
     } catch (IOException | IllegalArgumentException e) {
@@ -194,7 +191,7 @@ public final class AssignmentCache {
     DataOutputStream out = new DataOutputStream(bytes);
     out.writeByte(FORMAT_VERSION);
     out.writeUTF(state.epoch());
-    out.writeBoolean(state.shuttingDown());
+
     // Registry credentials are not cached. An agent that starts without a manager uses the images
     // that are already on the node.
     List<AssignedTask> tasks = state.tasks().stream().map(task -> task.withLogin("")).toList();

@@ -201,8 +201,7 @@ final class TaskReconciler {
         return;
       }
       if (!record.isObservationValid()) {
-        record.beginInspection();
-        record.observed(startupProbe.apply(taskExecutor.observe(record.handle())));
+        inspect();
       }
       TaskAction action = TaskStateMachine.next(buildContext(), scheduler.now());
       if (action instanceof TaskAction.Idle idle) {
@@ -233,6 +232,18 @@ final class TaskReconciler {
         "task did not reach a stable state after " + MAX_STEPS + " steps: " + buildContext());
   }
 
+  private void inspect() throws RuntimeFailure {
+    record.beginInspection();
+    ObservedContainer found = taskExecutor.observe(record.handle());
+    if (found instanceof ObservedContainer.Exited
+        && record.needsExitCause()
+        && taskExecutor.runtime().stoppedWithEngine(record.handle())) {
+      record.markStoppedWithEngine();
+    }
+    record.observed(startupProbe.apply(found));
+    record.afterInspection(scheduler.now());
+  }
+
   private TaskContext buildContext() {
     AssignedTask task = record.assigned();
     record.updateLeaseStatus(updateLease(task));
@@ -254,7 +265,11 @@ final class TaskReconciler {
   private void execute(TaskAction action) throws RuntimeFailure {
     record.beginAction(action);
     switch (action) {
-      case TaskAction.Report report -> updateStatus(report.status());
+      case TaskAction.Report report -> {
+        // A report can trigger a write of the cache, which must contain the new status.
+        record.lastStatus(report.status());
+        updateStatus(report.status());
+      }
       case TaskAction.Create ignored -> {
         if (!create()) {
           return;

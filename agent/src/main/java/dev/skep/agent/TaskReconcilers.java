@@ -40,6 +40,7 @@ final class TaskReconcilers {
   private final AgentScheduler scheduler;
   private final HealthCheckRunner healthChecks;
   private final Runnable onChanged;
+  private final Runnable onCompleted;
   private final Map<Id, TaskReconciler> reconcilers = new ConcurrentHashMap<>();
   private final CoalescingTask scanAction;
   private volatile AssignmentSource assignmentSource = AssignmentSource.UNKNOWN;
@@ -48,9 +49,6 @@ final class TaskReconcilers {
   private volatile boolean scanned;
 
   private long lastNumber;
-
-  /** Whether the cached tasks were stopped by an orderly shutdown of the host. */
-  private boolean stoppedByShutdown;
 
   /** The source of the current assignments. */
   private enum AssignmentSource {
@@ -65,6 +63,7 @@ final class TaskReconcilers {
    * Creates an empty set of reconcilers.
    *
    * @param onChanged called when an assignment or a task status changes
+   * @param onCompleted called when a task has completed
    */
   TaskReconcilers(
       TaskExecutor taskExecutor,
@@ -72,7 +71,8 @@ final class TaskReconcilers {
       LeaseManager leases,
       StatusOutbox outbox,
       AgentScheduler scheduler,
-      Runnable onChanged) {
+      Runnable onChanged,
+      Runnable onCompleted) {
     this.taskExecutor = taskExecutor;
     this.payloads = payloads;
     this.leases = leases;
@@ -80,6 +80,7 @@ final class TaskReconcilers {
     this.scheduler = scheduler;
     this.healthChecks = new HealthCheckRunner(taskExecutor.runtime()::runHealthCheck, scheduler);
     this.onChanged = onChanged;
+    this.onCompleted = onCompleted;
     this.scanAction = scheduler.coalescing(this::scanContainers);
   }
 
@@ -96,8 +97,8 @@ final class TaskReconcilers {
       if (!message.complete() && !inSequence) {
         return false;
       }
-      if (assignmentSource == AssignmentSource.UNKNOWN && stoppedByShutdown) {
-        reconcilers.values().forEach(reconciler -> reconciler.record().markStoppedByShutdown());
+      if (assignmentSource == AssignmentSource.CACHE) {
+        reconcilers.values().forEach(reconciler -> reconciler.record().abandonResume());
       }
       lastNumber = message.number();
       payloads.add(message.payloads());
@@ -186,6 +187,9 @@ final class TaskReconcilers {
   }
 
   private void report(Id task, Task.Status status) {
+    if (status.state() == TaskState.COMPLETE) {
+      onCompleted.run();
+    }
     outbox.put(task, status);
     onChanged.run();
   }
@@ -200,15 +204,17 @@ final class TaskReconcilers {
   /**
    * Loads the cached assignments without acting on them.
    *
-   * @param afterShutdown whether the host has shut down in an orderly way since they were saved
+   * @param rebooted whether the host has rebooted since they were saved
    */
-  synchronized void loadCached(CachedState cached, boolean afterShutdown) {
-    stoppedByShutdown = afterShutdown;
+  synchronized void loadCached(CachedState cached, boolean rebooted) {
     for (AssignedTask task : cached.tasks()) {
       TaskReconciler reconciler = reconciler(ContainerHandle.of(task));
       reconciler.assign(task);
       Optional.ofNullable(cached.statuses().get(task.id()))
           .ifPresent(reconciler.record()::lastStatus);
+      if (rebooted) {
+        reconciler.record().markRebooted();
+      }
       if (!reconciler.record().needsContainer()) {
         reconciler.record().markStopRequested(scheduler.now());
       }
@@ -220,25 +226,58 @@ final class TaskReconcilers {
   }
 
   /**
-   * Activates the cached assignments, unless a manager has already sent assignments. Containers are
-   * started only after a reboot. Otherwise, the tasks that were running are still running.
+   * Activates the cached assignments, unless a manager has already sent assignments. Only the
+   * interrupted tasks that are not pinned start again.
    *
-   * @param rebooted whether the host has rebooted since the cache was saved
    * @return true if the cached assignments were activated
    */
-  synchronized boolean continueOffline(boolean rebooted) {
+  synchronized boolean continueOffline() {
     if (hasDesiredState()) {
       return false;
     }
     assignmentSource = AssignmentSource.CACHE;
     for (TaskReconciler reconciler : reconcilers.values()) {
-      if (rebooted) {
-        reconciler.record().interrupt();
+      TaskRecord record = reconciler.record();
+      if (record.canResume() && !record.isPinned()) {
+        record.resume();
       } else {
-        reconciler.record().markUnconfirmed();
+        record.markUnconfirmed();
       }
     }
     return true;
+  }
+
+  /**
+   * Returns the sorted names of the interrupted tasks that wait for a manager because they are
+   * pinned.
+   */
+  synchronized List<String> waitingPinnedTasks() {
+    return waitingPinned().stream()
+        .map(reconciler -> reconciler.record().handle().name())
+        .sorted()
+        .toList();
+  }
+
+  private List<TaskReconciler> waitingPinned() {
+    return assignmentSource != AssignmentSource.CACHE
+        ? List.of()
+        : reconcilers.values().stream()
+            .filter(reconciler -> reconciler.record().isPinned() && reconciler.record().canResume())
+            .toList();
+  }
+
+  /** Starts the {@link #waitingPinnedTasks}, and returns their names. */
+  List<String> startPinnedTasks() {
+    List<String> names;
+    synchronized (this) {
+      names = waitingPinnedTasks();
+      for (TaskReconciler reconciler : waitingPinned()) {
+        reconciler.record().resume();
+        outbox.drop(reconciler.id());
+      }
+    }
+    wakeAll();
+    return names;
   }
 
   /** Returns whether the desired state is known, from either a manager or the cache. */
@@ -264,6 +303,11 @@ final class TaskReconcilers {
   /** Handles the start of a task's container. */
   void onContainerStarted(Id task) {
     notifyReconciler(task, TaskReconciler::onContainerStarted);
+  }
+
+  /** Handles a signal that was sent to a task's container. */
+  void onContainerSignaled(Id task) {
+    notifyReconciler(task, reconciler -> reconciler.record().onSignalEvent(scheduler.now()));
   }
 
   /** Wakes a task's reconciler because an input other than its container has changed. */

@@ -9,9 +9,12 @@ import dev.skep.agent.task.TaskContext;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskGoal;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +23,11 @@ import org.jspecify.annotations.Nullable;
  * decisions.
  */
 final class TaskRecord {
+  private static final String REBOOT = "a reboot of its host";
+
+  /** Time after the stop grace period during which an exit is still attributed to a signal. */
+  private static final Duration SIGNAL_MARGIN = Duration.ofSeconds(5);
+
   private @Nullable AssignedTask assigned;
   private ContainerHandle handle;
   private Task.Status lastStatus = Task.Status.of(TaskState.ASSIGNED, "");
@@ -45,7 +53,21 @@ final class TaskRecord {
 
   private @Nullable Failure failure;
   private @Nullable Instant signaledAt;
-  private boolean interrupted;
+  private boolean resuming;
+
+  /**
+   * Whether the task has been started again without a manager, which may still list it as running.
+   */
+  private boolean resumed;
+
+  /** Whether the host has rebooted since the container was last known to be running. */
+  private boolean rebooted;
+
+  /** What stopped the container from outside, or an empty string. */
+  private String interruption = "";
+
+  private @Nullable Instant externalSignalAt;
+  private @Nullable Instant pausedSince;
   private boolean released;
   private boolean unconfirmed;
   private boolean noEarlierStart;
@@ -121,31 +143,89 @@ final class TaskRecord {
     lastStatus = status;
   }
 
-  /**
-   * Marks the task as interrupted by a host shutdown, so that it starts again unless it had already
-   * terminated.
-   */
-  synchronized void interrupt() {
-    if (!lastStatus.state().isTerminal()) {
-      interrupted = true;
-      observationValid = false;
-      failure = null;
-      lastStatus = Task.Status.of(TaskState.ASSIGNED, "");
-    }
+  /** Records that the host has rebooted, so that a container that has exited was interrupted. */
+  synchronized void markRebooted() {
+    rebooted = true;
   }
 
   /**
-   * Ends a task whose desired state was running when its host shut down. The container's exit code
-   * is only its response to the stop signal, so it indicates neither a failure nor a completion.
+   * Returns whether the node can start the task again without a manager: it should be running, was
+   * stopped by its host or engine, and does not perform one-time work.
    */
-  synchronized void markStoppedByShutdown() {
-    if (shouldRun()) {
-      Task.@Nullable ContainerStatus container = lastStatus.container();
-      lastStatus =
-          Task.Status.of(TaskState.SHUTDOWN, "host shut down")
-              .withContainer(
-                  container == null ? null : new Task.ContainerStatus(container.id(), 0, 0, null))
-              .withCause(Task.StatusCause.HOST_SHUTDOWN);
+  synchronized boolean canResume() {
+    boolean stopped =
+        lastStatus.state().isTerminal()
+            ? lastStatus.cause() == Task.StatusCause.INTERRUPTED
+            : rebooted;
+    return stopped
+        && assigned != null
+        && assigned.desired() == TaskState.RUNNING
+        && !assigned.oneTime();
+  }
+
+  /** Returns whether the task uses a pinned volume. */
+  synchronized boolean isPinned() {
+    return assigned != null && assigned.pinned();
+  }
+
+  /** Makes the task start again in a new container, unless its container is running. */
+  synchronized void resume() {
+    resuming = true;
+    resumed = true;
+    rebooted = false;
+    unconfirmed = false;
+    interruption = "";
+    observationValid = false;
+    failure = null;
+    lastStatus = Task.Status.of(TaskState.ASSIGNED, "");
+  }
+
+  /**
+   * Ends a resumed task that is not running yet, when a manager has responded. The managers ignore
+   * a state that precedes the stored one, so they would count the task as running while it waits.
+   */
+  synchronized void abandonResume() {
+    if (resumed && TaskState.RUNNING.isAfter(lastStatus.state())) {
+      failure = new Failure("", "interrupted by " + REBOOT, Task.StatusCause.INTERRUPTED);
+    }
+    resumed = false;
+  }
+
+  /**
+   * Returns whether the cause of the container's exit determines the task's outcome, and is
+   * unknown.
+   */
+  synchronized boolean needsExitCause() {
+    return shouldRun() && signaledAt == null && !resuming && !rebooted && interruption.isEmpty();
+  }
+
+  /** Records that the container stopped with its engine. */
+  synchronized void markStoppedWithEngine() {
+    interruption = "a restart of the Docker Engine";
+  }
+
+  /** Records a signal that a client of the engine sent to the container. */
+  synchronized void onSignalEvent(Instant at) {
+    externalSignalAt = at;
+  }
+
+  /**
+   * Records the times and causes that follow from the latest inspection. A container that exits
+   * with code 0 after {@code docker stop} has not completed. This only matters if it would stay
+   * stopped.
+   */
+  synchronized void afterInspection(Instant now) {
+    boolean paused = observed instanceof ObservedContainer.Running running && running.paused();
+    pausedSince = paused ? Objects.requireNonNullElse(pausedSince, now) : null;
+    if (assigned != null
+        && externalSignalAt != null
+        && needsExitCause()
+        && observed instanceof ObservedContainer.Exited exited
+        && exited.exitCode() == 0
+        && now.isBefore(externalSignalAt.plus(handle.stopGracePeriod()).plus(SIGNAL_MARGIN))
+        && (assigned.oneTime()
+            || assigned.spec().restart().condition() != RestartPolicy.Condition.ANY)) {
+      interruption = "a stop request to the Docker Engine";
     }
   }
 
@@ -217,8 +297,10 @@ final class TaskRecord {
 
   /** Records that an action is about to be executed. */
   synchronized void beginAction(TaskAction action) {
+    noEarlierStart |= rebooted && observed instanceof ObservedContainer.Created;
     if (action instanceof TaskAction.Start) {
       expectsStartEvent = true;
+      rebooted = false;
       startCalls++;
     }
   }
@@ -236,6 +318,7 @@ final class TaskRecord {
     noEarlierStart = true;
     startCalls = 0;
     seenStarted = false;
+    rebooted = false;
     observed(found);
   }
 
@@ -248,6 +331,11 @@ final class TaskRecord {
     observed = found;
     seenStarted |=
         found instanceof ObservedContainer.Running || found instanceof ObservedContainer.Exited;
+    if (found instanceof ObservedContainer.Running) {
+      // The boot epoch also changes if the runtime directory is deleted.
+      rebooted = false;
+      resuming = false;
+    }
     if (!sameRun) {
       signaledAt = null;
     }
@@ -273,15 +361,15 @@ final class TaskRecord {
     switch (action) {
       case TaskAction.Create ignored -> {
         // The create call has already recorded the new container state.
-        interrupted = false;
+        resuming = false;
         released = false;
       }
       // The runtime sends an event when the process exits.
       case TaskAction.Signal ignored -> signaledAt = at;
       case TaskAction.RemoveFiles ignored -> released = true;
-      case TaskAction.Report report -> lastStatus = report.status();
+
       case TaskAction.Start _, TaskAction.Kill _, TaskAction.Remove _ -> observationValid = false;
-      case TaskAction.StopTracking _, TaskAction.Idle _ -> {}
+      case TaskAction.Report _, TaskAction.StopTracking _, TaskAction.Idle _ -> {}
     }
   }
 
@@ -300,10 +388,11 @@ final class TaskRecord {
                 ? 0
                 : assigned.spec().resources().limits().memoryBytes()),
         failure,
-        waitingFor,
+        // Creating the container would also create a volume that is missing.
+        unconfirmed && isPinned() ? "a manager to confirm the assignment" : waitingFor,
         signaledAt,
         handle.stopGracePeriod(),
-        interrupted,
+        resuming,
         observed instanceof ObservedContainer.Created created
             && !created.container().equals(createdContainerId),
         noEarlierStart && startCalls == 0 && !seenStarted,
@@ -311,6 +400,9 @@ final class TaskRecord {
         released,
         unconfirmed ? "waiting for a manager to confirm the assignment" : leaseStatus.holdReason(),
         observed instanceof ObservedContainer.Present ? leaseStatus.fenceReason() : "",
-        leaseStatus.killImmediately());
+        leaseStatus.killImmediately(),
+        rebooted ? REBOOT : interruption,
+        assigned != null && assigned.oneTime(),
+        pausedSince);
   }
 }

@@ -339,7 +339,7 @@ class AgentTest {
     after.agent.assign(fullAssignment(ONE, TWO));
 
     assertThat(after.state(ONE)).isEqualTo("running");
-    assertThat(after.state(TWO)).isEqualTo("rejected: task: the container was removed externally");
+    assertThat(after.status(TWO).cause()).isEqualTo(Task.StatusCause.INTERRUPTED);
   }
 
   @Test
@@ -407,12 +407,7 @@ class AgentTest {
     // The agent crashed after it cached the assignment, and before it cached any later change.
     cache.save(() ->
         new AssignmentCache.CachedState(
-            node.runtime.epoch(),
-            false,
-            List.of(ONE),
-            Map.of(),
-            NetworkReconciler.EMPTY,
-            Map.of()));
+            node.runtime.epoch(), List.of(ONE), Map.of(), NetworkReconciler.EMPTY, Map.of()));
     node.replaceAgent(cache);
 
     node.advance(RESTORE_DELAY);
@@ -480,7 +475,7 @@ class AgentTest {
     SimulatedNode after = new SimulatedNode(task -> Behavior.DEFAULT, cache);
     after.agent.assign(fullAssignment(ONE, TWO));
 
-    assertThat(after.state(ONE)).isEqualTo("failed: task: the container was removed externally");
+    assertThat(after.status(ONE).message()).isEqualTo("interrupted by a reboot of its host");
     assertThat(after.state(TWO)).isEqualTo("complete");
   }
 
@@ -490,7 +485,7 @@ class AgentTest {
     SimulatedNode before = new SimulatedNode(task -> Behavior.DEFAULT, cache);
     before.agent.assign(fullAssignment(ONE, TWO));
     before.runtime.exit(TWO.id(), 0);
-    before.agent.onHostShutdown();
+
     before.agent.close();
 
     SimulatedNode after = new SimulatedNode(task -> Behavior.DEFAULT, cache);
@@ -500,7 +495,7 @@ class AgentTest {
     assertThat(after.agent.statuses())
         .extractingByKey(ONE.id())
         .extracting(Task.Status::cause)
-        .isEqualTo(Task.StatusCause.HOST_SHUTDOWN);
+        .isEqualTo(Task.StatusCause.INTERRUPTED);
     assertThat(after.state(TWO)).isEqualTo("complete");
   }
 
@@ -509,7 +504,7 @@ class AgentTest {
     AssignmentCache cache = cache();
     SimulatedNode before = new SimulatedNode(task -> Behavior.DEFAULT, cache);
     before.agent.assign(fullAssignment(ONE));
-    before.agent.onHostShutdown();
+
     before.agent.close();
 
     SimulatedNode after = new SimulatedNode(task -> Behavior.DEFAULT, cache);
@@ -536,7 +531,7 @@ class AgentTest {
 
   @Test
   void ignoresCorruptCache() throws Exception {
-    Files.write(directory.resolve("assignments"), new byte[] {2, 0, 2, 'a', 'b', 0, 0});
+    Files.write(directory.resolve("assignments"), new byte[] {3, 0, 2, 'a', 'b', 0, 0});
     SimulatedNode node = new SimulatedNode(task -> Behavior.DEFAULT, cache());
 
     node.advance(RESTORE_DELAY);

@@ -52,6 +52,9 @@ final class FaultyRuntime implements ContainerRuntime {
   private final Map<Id, Integer> restarts = new ConcurrentHashMap<>();
   private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
   private volatile Map<Id, String> delayed = Map.of();
+  private final Set<Id> paused = ConcurrentHashMap.newKeySet();
+  private final Set<Id> stoppedWithEngine = ConcurrentHashMap.newKeySet();
+  private int boots;
   private volatile boolean unavailable;
   private volatile boolean droppingEvents;
 
@@ -102,6 +105,39 @@ final class FaultyRuntime implements ContainerRuntime {
       exitCodes.put(task, exitCode);
       delegate.kill(handle(task));
     }
+  }
+
+  /** Simulates a reboot while no agent runs. The running containers exit with the given code. */
+  void reboot(int exitCode) {
+    boots++;
+    tasks.keySet().forEach(task -> exit(task, exitCode));
+  }
+
+  /** Simulates a restart of the engine, which stops a container with the given exit code. */
+  void restartEngine(Id task, int exitCode) {
+    stoppedWithEngine.add(task);
+    exit(task, exitCode);
+  }
+
+  /** Simulates {@code docker stop} on a container that exits with code 0. */
+  void stopExternally(Id task) {
+    watchers.forEach(watcher -> watcher.onSignaled(task));
+    exit(task, 0);
+  }
+
+  /** Pauses or unpauses a running container. */
+  void setPaused(Id task, boolean enabled) {
+    if (enabled) {
+      paused.add(task);
+    } else {
+      paused.remove(task);
+    }
+    notifyChanged(task);
+  }
+
+  @Override
+  public boolean stoppedWithEngine(ContainerHandle handle) {
+    return stoppedWithEngine.contains(handle.task());
   }
 
   /** Sets the health check result of a running container. */
@@ -172,7 +208,7 @@ final class FaultyRuntime implements ContainerRuntime {
 
   @Override
   public String epoch() {
-    return delegate.epoch();
+    return delegate.epoch() + boots;
   }
 
   @Override
@@ -200,7 +236,10 @@ final class FaultyRuntime implements ContainerRuntime {
               running.container(),
               running.pid() + restarts.getOrDefault(task, 0),
               health,
-              running.ports());
+              running.ports(),
+              null,
+              0,
+              paused.contains(task));
       case Exited exited ->
           new Exited(
               exited.container(),
@@ -258,6 +297,7 @@ final class FaultyRuntime implements ContainerRuntime {
     }
     tasks.put(task.id(), task);
     exitCodes.remove(task.id());
+    stoppedWithEngine.remove(task.id());
     healthResults.put(task.id(), behavior.healthCheck() ? Health.STARTING : Health.NONE);
     return delegate.create(task, payloads);
   }

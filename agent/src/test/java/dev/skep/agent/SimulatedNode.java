@@ -50,6 +50,13 @@ final class SimulatedNode {
     agent = newAgent(cache);
   }
 
+  /** Stops the agent, then the containers with the given exit code, and boots the host again. */
+  void reboot(AssignmentCache cache, int exitCode) {
+    agent.close();
+    runtime.reboot(exitCode);
+    replaceAgent(cache);
+  }
+
   private Agent newAgent(AssignmentCache cache) {
     Agent created =
         new Agent(

@@ -218,7 +218,8 @@ class StartupProbeTest {
   @Test
   void slowStartIsExplainedByEngineResultIfAgentDoesNotProbe() {
     start(INTERVAL);
-    container = new Running("c1", 1, Health.STARTING, List.of(), container.pendingCheck(), 7);
+    container =
+        new Running("c1", 1, Health.STARTING, List.of(), container.pendingCheck(), 7, false);
 
     advanceTo(10_000);
 
@@ -239,7 +240,7 @@ class StartupProbeTest {
             START_PERIOD,
             engineStartInterval,
             Instant.EPOCH);
-    return new Running("c1", 1, Health.STARTING, List.of(), check, 0);
+    return new Running("c1", 1, Health.STARTING, List.of(), check, 0, false);
   }
 
   private void start(@Nullable Duration startInterval) {

@@ -15,7 +15,7 @@ import java.util.function.BiConsumer;
  * task, and a later error fails it. The engine's state takes precedence over the reported state.
  */
 final class AgentTask {
-  private final SimHost host;
+
   private final SimEngine engine;
   private final SimWatchdog watchdog;
   private final SimProcess process;
@@ -31,7 +31,7 @@ final class AgentTask {
   AgentTask(
       AssignedTask assigned, SimHost host, SimProcess process, BiConsumer<Id, Status> report) {
     this.assigned = assigned;
-    this.host = host;
+
     this.engine = host.engine();
     this.watchdog = host.watchdog();
     this.assignedAt = engine.container(assigned.id()).isPresent() ? 0 : watchdog.clock();
@@ -106,7 +106,7 @@ final class AgentTask {
       case CREATED -> onCreated();
       case STARTING -> {}
       case RUNNING -> onRunning();
-      case EXITED -> onExited(container.get().exitCode());
+      case EXITED -> onExited(container.get());
     }
   }
 
@@ -161,14 +161,16 @@ final class AgentTask {
     }
   }
 
-  private void onExited(int exitCode) {
+  private void onExited(Container container) {
+    int exitCode = container.exitCode();
     if (unassigned) {
       engine.remove(assigned.id());
     } else if (!shouldRun()) {
       transitionTo(TaskState.SHUTDOWN, "shutdown", "");
-    } else if (host.wasStoppedByShutdown(assigned.id())) {
+    } else if (container.wasInterrupted()) {
       transitionTo(
-          Status.of(TaskState.SHUTDOWN, "host shut down").withCause(StatusCause.HOST_SHUTDOWN));
+          Status.of(assigned.oneTime() ? TaskState.FAILED : TaskState.SHUTDOWN, "interrupted")
+              .withCause(StatusCause.INTERRUPTED));
     } else if (exitCode == 0) {
       transitionTo(TaskState.COMPLETE, "finished", "");
     } else {

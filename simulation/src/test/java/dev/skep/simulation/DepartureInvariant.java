@@ -2,15 +2,12 @@ package dev.skep.simulation;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Departure;
-import dev.skep.api.model.Task;
-import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.TaskState;
 import java.time.Duration;
-import java.util.Optional;
 
 /**
  * Checks announced shutdowns of hosts and restarts of skepd:
@@ -18,7 +15,7 @@ import java.util.Optional;
  * <ul>
  *   <li>A node that is shutting down and sends heartbeats is down only after its tasks have
  *       stopped.
- *   <li>All its tasks are stopped in bounded time, and replaced unless they must never restart.
+ *   <li>All its tasks are stopped in bounded time.
  *   <li>Its return does not count as flapping.
  *   <li>A reachable node that restarts skepd is not marked down for five minutes.
  * </ul>
@@ -79,40 +76,8 @@ final class DepartureInvariant implements Invariant {
                     && after.status().downTimes().size() < before.status().downTimes().size(),
                 "a shutdown is not flapping",
                 after.id());
-        case Change.Updated(Task before, Task after)
-            when before.shouldRun() && after.desired() == TaskState.SHUTDOWN ->
-            commit
-                .planned()
-                .ifPresent(plan -> checkReplaced(after, plan.baseState(), commit.after()));
         default -> {}
       }
-    }
-  }
-
-  private static void checkReplaced(Task task, ClusterState planned, ClusterState after) {
-    boolean stoppedByShutdown =
-        planned
-            .task(task.id())
-            .filter(seen ->
-                seen.state().isTerminal()
-                    ? seen.status().cause() == Task.StatusCause.HOST_SHUTDOWN
-                    : Optional.ofNullable(seen.node())
-                        .flatMap(planned::node)
-                        .filter(Node::isShuttingDown)
-                        .isPresent())
-            .isPresent();
-    boolean restarts =
-        planned
-            .revisionsOf(task.service())
-            .allMatch(
-                revision -> revision.spec().restart().condition() != RestartPolicy.Condition.NONE);
-    if (stoppedByShutdown && restarts && task.slotNode() == null) {
-      require(
-          after
-              .tasksInSlot(task.service(), task.slotKey())
-              .anyMatch(next -> next.shouldRun() || next.isCompletion()),
-          "a task that a shutdown stops is replaced",
-          TraceFormatter.describe(task));
     }
   }
 

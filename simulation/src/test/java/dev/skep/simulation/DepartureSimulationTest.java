@@ -49,7 +49,7 @@ class DepartureSimulationTest implements FeatureSimulation {
   private static void exit(SimWorld world, SimHost host, Kind kind) {
     world.managerAt(host.name()).ifPresent(SimManager::kill);
     if (kind == Kind.SHUTDOWN) {
-      host.powerOff();
+      host.crash(false);
     } else {
       host.stopAgent();
     }

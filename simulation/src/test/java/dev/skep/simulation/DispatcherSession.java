@@ -9,6 +9,8 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
+import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage;
@@ -166,7 +168,9 @@ final class DispatcherSession {
                   .filter(port -> port.mode() == PublishMode.HOST)
                   .toList(),
               List.of(),
-              "");
+              "",
+              OneTimeWork.isPerformedBy(state, task.service()),
+              VolumeUse.isPinned(state, task));
         });
   }
 

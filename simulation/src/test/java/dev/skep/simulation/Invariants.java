@@ -34,6 +34,7 @@ final class Invariants {
             new MonotonicStateInvariant(),
             new SlotInvariant(),
             new JobInvariant(),
+            new InterruptionInvariant(),
             new AllocationInvariant(),
             new SingletonInvariant(eventQueue),
             new RollingUpdateInvariant(),

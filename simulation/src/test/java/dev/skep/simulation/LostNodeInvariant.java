@@ -28,6 +28,9 @@ final class LostNodeInvariant implements Invariant {
   /** How long a simulated node must be down before its tasks are orphaned. */
   static final Duration ORPHANED_AFTER = Duration.ofSeconds(30);
 
+  /** The drain timeout of the simulated cluster, which about half of the jobs exceed. */
+  static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(4);
+
   private final EventQueue eventQueue;
   private final Map<Id, Long> lostSince = new TreeMap<>();
   private final Map<Id, Long> downSince = new TreeMap<>();

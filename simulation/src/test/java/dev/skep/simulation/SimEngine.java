@@ -58,6 +58,7 @@ final class SimEngine {
     private int exitCode;
     private boolean stopping;
     private boolean job;
+    private boolean interrupted;
 
     private Container(AssignedTask task) {
       this.task = task;
@@ -73,6 +74,11 @@ final class SimEngine {
 
     int exitCode() {
       return exitCode;
+    }
+
+    /** Returns whether the container stopped with its host or engine. */
+    boolean wasInterrupted() {
+      return interrupted;
     }
   }
 
@@ -107,7 +113,10 @@ final class SimEngine {
       List.copyOf(containers.values()).stream()
           .filter(
               container -> container.phase == Phase.RUNNING || container.phase == Phase.STARTING)
-          .forEach(container -> exit(container, 143));
+          .forEach(container -> {
+            container.interrupted = true;
+            exit(container, 0);
+          });
     }
   }
 
@@ -267,6 +276,7 @@ final class SimEngine {
   void start(Id task, boolean job) {
     Container container = requireContainer(task);
     container.job = job;
+    container.interrupted = false;
     container.phase = Phase.STARTING;
     String image = container.task.spec().container().image();
     boolean fails =
@@ -384,6 +394,7 @@ final class SimEngine {
       if (container.phase == Phase.RUNNING || container.phase == Phase.STARTING) {
         container.phase = Phase.EXITED;
         container.exitCode = KILLED_EXIT_CODE;
+        container.interrupted = true;
       }
     }
   }

@@ -4,8 +4,6 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
-import java.util.HashSet;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +22,6 @@ final class SimHost {
   private long clockOffset;
   private @Nullable SimProcess agent;
   private @Nullable SimAgent agentState;
-
-  /** The tasks whose containers were running when the host last shut down. */
-  private final Set<Id> stoppedByShutdown = new HashSet<>();
 
   SimHost(SimWorld world, String name, Node.Description description, Id node) {
     this.world = world;
@@ -142,18 +137,6 @@ final class SimHost {
     }
   }
 
-  /** Powers the host off after its agent has recorded the shutdown. */
-  void powerOff() {
-    engine.containers().stream()
-        .filter(container -> container.phase() == SimEngine.Phase.RUNNING)
-        .forEach(container -> stoppedByShutdown.add(container.task().id()));
-    crash(false);
-  }
-
-  boolean wasStoppedByShutdown(Id task) {
-    return stoppedByShutdown.contains(task);
-  }
-
   /** Simulates a power failure. */
   void crash(boolean losesContainers) {
     stopAgent();
@@ -171,9 +154,10 @@ final class SimHost {
   void boot(boolean restoreTasks) {
     up = true;
     if (restoreTasks && engine.isAvailable()) {
-      stoppedByShutdown.clear();
+
       cache.values().stream()
           .filter(task -> task.desired() == TaskState.RUNNING && watchdog.mayStart(task))
+          .filter(task -> !task.oneTime() && !task.pinned())
           .forEach(task -> engine.restartAfterCrash(task.id()));
     }
     startAgent();

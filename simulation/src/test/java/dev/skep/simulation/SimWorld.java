@@ -448,6 +448,7 @@ final class SimWorld {
     return Cluster.Spec.defaults()
         .withAddressPools(List.of("10.0.0.0/25"))
         .withSubnetSize(random.withProbability(0.5) ? 28 : 27)
-        .withOrphanedAfter(LostNodeInvariant.ORPHANED_AFTER);
+        .withOrphanedAfter(LostNodeInvariant.ORPHANED_AFTER)
+        .withDrainTimeout(LostNodeInvariant.DRAIN_TIMEOUT);
   }
 }

@@ -50,6 +50,10 @@ final class ClusterSettings {
                 requireNonNullElse(desired.encryptNetworks(), current.encryptNetworks()))
             .withAutoRebalance(
                 requireNonNullElse(desired.autoRebalance(), current.autoRebalance()));
+    if (desired.drainTimeout() != null
+        && !desired.drainTimeout().equals(current.effectiveDrainTimeout())) {
+      spec = spec.withDrainTimeout(desired.drainTimeout());
+    }
     EncryptionRules.checkSettings(state, spec);
     change(cluster, desired.labels(), specifiedFields(desired), spec);
   }
@@ -73,6 +77,7 @@ final class ClusterSettings {
     put(fields, "certificateExpiry", desired.certificateExpiry());
     put(fields, "encryptNetworks", desired.encryptNetworks());
     put(fields, "autoRebalance", desired.autoRebalance());
+    put(fields, "drainTimeout", desired.drainTimeout());
     return fields;
   }
 
@@ -141,6 +146,8 @@ final class ClusterSettings {
             "encryptNetworks",
             "" + spec.encryptNetworks(),
             "autoRebalance",
-            "" + spec.autoRebalance()));
+            "" + spec.autoRebalance(),
+            "drainTimeout",
+            ComposeValues.duration(spec.effectiveDrainTimeout())));
   }
 }

@@ -8,13 +8,17 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.wire.compose.ComposeValues;
+import dev.skep.controllers.slots.PlacedTask;
 import java.util.stream.Stream;
 
 /** Warns about the tasks that cannot leave a node that is drained. */
 public final class PinnedTaskWarnings {
   private PinnedTaskWarnings() {}
 
-  /** Adds a warning for each pinned task that stops because a node update drains its node. */
+  /**
+   * Adds a warning for each pinned task and each unfinished job on a node that an update drains.
+   */
   public static void checkUpdate(
       ClusterState state, TransactionBuilder tx, Node before, Node after) {
     if (after.availability() == Node.Availability.DRAIN
@@ -28,7 +32,20 @@ public final class PinnedTaskWarnings {
                   VolumeUse.bindings(state, task).stream()
                       .limit(1)
                       .map(volume -> drainWarning(state, task, volume))));
+      warn(
+          tx,
+          state
+              .tasksOnNode(before.id())
+              .filter(task -> PlacedTask.of(task, state).finishesFirst())
+              .map(task -> unfinishedWarning(state, task)));
     }
+  }
+
+  private static String unfinishedWarning(ClusterState state, Task task) {
+    return "task %s has not finished; it keeps running for up to %s (the cluster's drainTimeout), and is then stopped"
+        .formatted(
+            task.shortName(state.spec(task.service()).orElseThrow().name()),
+            ComposeValues.duration(state.settings().effectiveDrainTimeout()));
   }
 
   private static String drainWarning(ClusterState state, Task task, Volume volume) {

@@ -66,7 +66,16 @@ class ApplySetAdmissionTest {
    */
   private @Nullable DesiredCluster cluster =
       new DesiredCluster(
-          Map.of("site", "north"), Duration.ofSeconds(2), 3, null, null, null, null, null, null);
+          Map.of("site", "north"),
+          Duration.ofSeconds(2),
+          3,
+          null,
+          null,
+          null,
+          null,
+          null,
+          null,
+          null);
 
   private final List<DesiredNode> nodes =
       new ArrayList<>(
@@ -419,7 +428,7 @@ class ApplySetAdmissionTest {
   void rejectsAddressPoolChange() {
     cluster =
         new DesiredCluster(
-            Map.of(), null, null, null, List.of("192.168.0.0/16"), null, null, null, null);
+            Map.of(), null, null, null, List.of("192.168.0.0/16"), null, null, null, null, null);
     assertThat(rejection(PROD, false).message())
         .startsWith("addressPools cannot be changed after the cluster is initialized");
   }

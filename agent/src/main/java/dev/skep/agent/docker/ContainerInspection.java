@@ -50,19 +50,27 @@ final class ContainerInspection {
               exitCause(state),
               runDuration(state),
               Boolean.TRUE.equals(state.getOOMKilled()));
-      default ->
-          new ObservedContainer.Running(
-              id,
-              (int) orZero(state.getPidLong()),
-              health(state.getHealth()),
-              ports(inspection.getNetworkSettings()),
-              health(state.getHealth()) == Health.STARTING
-                  ? HealthChecks.of(inspection).orElse(null)
-                  : null,
-              health(state.getHealth()) == Health.STARTING
-                  ? HealthChecks.lastExitCode(state.getHealth())
-                  : 0);
+      default -> running(inspection);
     };
+  }
+
+  private static ObservedContainer running(InspectContainerResponse inspection) {
+    ContainerState state = inspection.getState();
+    boolean paused = "paused".equals(state.getStatus());
+    Health health = health(state.getHealth());
+    if (health == Health.UNHEALTHY && !HealthChecks.hasExhaustedRetries(inspection)) {
+      // A pause sets this status until the next successful check, although no check has failed.
+      health = Health.STARTING;
+    }
+    boolean pending = health == Health.STARTING && !paused;
+    return new ObservedContainer.Running(
+        inspection.getId(),
+        (int) orZero(state.getPidLong()),
+        health,
+        ports(inspection.getNetworkSettings()),
+        pending ? HealthChecks.of(inspection).orElse(null) : null,
+        pending ? HealthChecks.lastExitCode(state.getHealth()) : 0,
+        paused);
   }
 
   /** Returns the container's stop signal. */

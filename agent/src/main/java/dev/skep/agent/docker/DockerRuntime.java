@@ -41,6 +41,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +76,9 @@ public final class DockerRuntime implements ContainerRuntime {
    * Cached {@code /version} response of the current engine, or null if it has not been queried yet.
    */
   private volatile @Nullable Version version;
+
+  /** Whether the current engine has live restore, or null if it has not been queried yet. */
+  private volatile @Nullable Boolean liveRestore;
 
   /** The image directory from the most recent {@code /info} response. */
   private volatile @Nullable Path images;
@@ -201,6 +205,20 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   @Override
+  public boolean stoppedWithEngine(ContainerHandle handle) throws RuntimeFailure {
+    // While Engine 20.10 stops its containers, it still serves the connections that are open.
+    DockerEngine reconnected =
+        new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
+    try {
+      reconnected.ping();
+    } finally {
+      reconnected.close();
+    }
+    Optional<InspectContainerResponse> found = inspect(handle);
+    return found.isPresent() && EngineRestart.hasStopped(engine, found.get());
+  }
+
+  @Override
   public NetworkResult ensureNetworks(List<Overlay> desired) throws RuntimeFailure {
     previousIdentities.ensureRemoved();
     return networks.reconcile(desired);
@@ -267,6 +285,11 @@ public final class DockerRuntime implements ContainerRuntime {
           && EngineInfo.supportsInterfaceSysctls(version())) {
         InterfaceSysctls.moveToEndpoints(command);
       }
+      if (hasLiveRestore()) {
+        Map<String, String> labels = new HashMap<>(orEmpty(command.getLabels()));
+        labels.put(Labels.LIVE_RESTORE, "true");
+        command.withLabels(labels);
+      }
       return new ObservedContainer.Created(engine.createContainer(command), "");
     } catch (RuntimeFailure.Rejected e) {
       if (EngineApiException.statusOf(e) == HTTP_CONFLICT) {
@@ -285,6 +308,15 @@ public final class DockerRuntime implements ContainerRuntime {
     if (cached == null) {
       cached = engine.query(DockerClient::versionCmd);
       version = cached;
+    }
+    return cached;
+  }
+
+  private boolean hasLiveRestore() throws RuntimeFailure {
+    @Nullable Boolean cached = liveRestore;
+    if (cached == null) {
+      cached = EngineRestart.hasLiveRestore(engine);
+      liveRestore = cached;
     }
     return cached;
   }
@@ -441,7 +473,14 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public Watch watch(Watcher watcher) {
-    return EngineEvents.forTasks(engine, settings.node(), () -> version = null, watcher);
+    return EngineEvents.forTasks(
+        engine,
+        settings.node(),
+        () -> {
+          version = null;
+          liveRestore = null;
+        },
+        watcher);
   }
 
   @Override

@@ -13,6 +13,7 @@ import dev.skep.api.Id;
 import dev.skep.api.util.Backoff;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -33,12 +34,18 @@ final class EngineEvents implements Watch {
   private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
 
   private static final String START = "start";
+  private static final String KILL = "kill";
 
   /**
    * The container events that can change a task's state. Without this filter, health check events
    * would flood the stream.
    */
-  private static final String[] ACTIONS = {START, "die", "destroy", "rename", "health_status"};
+  private static final String[] ACTIONS = {
+    START, KILL, "die", "destroy", "rename", "health_status", "pause", "unpause"
+  };
+
+  /** SIGHUP, SIGUSR1 and SIGUSR2, which usually make a process reload instead of stop. */
+  private static final Set<String> RELOAD_SIGNALS = Set.of("1", "10", "12");
 
   private final DockerEngine engine;
   private final UnaryOperator<EventsCmd> filters;
@@ -89,10 +96,14 @@ final class EngineEvents implements Watch {
           onConnected.run();
           watcher.onEventsLost();
         },
-        (action, attributes) ->
-            notifyWatcher(
-                action.equals(START) ? watcher::onStarted : watcher::onChanged,
-                attributes.get(Labels.TASK_ID)));
+        (action, attributes) -> {
+          @Nullable String task = attributes.get(Labels.TASK_ID);
+          if (!action.equals(KILL)) {
+            notifyWatcher(action.equals(START) ? watcher::onStarted : watcher::onChanged, task);
+          } else if (!RELOAD_SIGNALS.contains(attributes.getOrDefault("signal", ""))) {
+            notifyWatcher(watcher::onSignaled, task);
+          }
+        });
   }
 
   /** Subscribes to the creation and removal of volumes. */

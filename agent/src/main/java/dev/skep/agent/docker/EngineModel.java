@@ -70,6 +70,9 @@ final class EngineModel {
 
     @JsonProperty("Containerd")
     @Nullable Containerd containerd;
+
+    @JsonProperty("LiveRestoreEnabled")
+    @Nullable Boolean liveRestore;
   }
 
   /** A generic resource, whose value is either an amount or the name of a single unit. */

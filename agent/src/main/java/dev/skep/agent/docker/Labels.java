@@ -28,6 +28,9 @@ final class Labels {
    */
   private static final String STOP_GRACE = "dev.skep.stop-grace-period";
 
+  /** The label of a container that was created while the engine had live restore enabled. */
+  static final String LIVE_RESTORE = "dev.skep.live-restore";
+
   static final String TASK_NAME = SWARM + "task.name";
 
   private Labels() {}

@@ -40,6 +40,16 @@ public interface ContainerRuntime extends AutoCloseable {
    */
   String epoch();
 
+  /**
+   * Returns whether a container that has exited may have been stopped by its engine, because the
+   * engine has restarted since and does not keep containers running.
+   *
+   * @throws RuntimeFailure if the engine is unavailable, which includes that it is shutting down
+   */
+  default boolean stoppedWithEngine(ContainerHandle handle) throws RuntimeFailure {
+    return false;
+  }
+
   /** Lists all of this node's containers, including those of unknown tasks. */
   List<ContainerSummary> list() throws RuntimeFailure;
 
@@ -179,6 +189,9 @@ public interface ContainerRuntime extends AutoCloseable {
   interface Watcher {
     /** Called when a task's container may have changed. */
     void onChanged(Id task);
+
+    /** Called when a client has sent a signal to a task's container that usually stops it. */
+    default void onSignaled(Id task) {}
 
     /**
      * Called when a task's container has been started, whether by the agent or by another client.

@@ -60,6 +60,8 @@ public sealed interface ObservedContainer {
    * @param pendingCheck its health check, or null if it has none or the engine has a result
    * @param pendingExitCode the exit code of the engine's last run of the pending check, -1 if that
    *     run did not finish, or 0 if there has been none
+   * @param paused whether its processes are frozen, as by {@code docker pause} or {@code docker
+   *     commit}
    */
   record Running(
       String container,
@@ -67,7 +69,8 @@ public sealed interface ObservedContainer {
       Health health,
       List<Task.HostPort> ports,
       @Nullable PendingHealthCheck pendingCheck,
-      int pendingExitCode)
+      int pendingExitCode,
+      boolean paused)
       implements Present {
     public Running {
       ports = List.copyOf(ports);
@@ -75,12 +78,12 @@ public sealed interface ObservedContainer {
 
     /** Creates a container that has no pending health check. */
     public Running(String container, int pid, Health health, List<Task.HostPort> ports) {
-      this(container, pid, health, ports, null, 0);
+      this(container, pid, health, ports, null, 0, false);
     }
 
     /** Returns a copy with the given health. */
     public Running withHealth(Health result) {
-      return new Running(container, pid, result, ports, pendingCheck, pendingExitCode);
+      return new Running(container, pid, result, ports, pendingCheck, pendingExitCode, paused);
     }
   }
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param signaledAt when the stop signal was sent, or null if it has not been sent; the process may
  *     have exited since
  * @param stopGracePeriod the time between the stop signal and the kill
- * @param interrupted whether a host shutdown interrupted the task and it should run again; see
+ * @param resuming whether the task was interrupted and should run again without a manager; see
  *     {@link TaskStateMachine}
  * @param adopted whether the container has never started and may be incomplete, because it was
  *     created by an earlier agent process or by a call whose response was lost
@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  * @param fenceReason the user-facing reason why the task must stop even though it should be
  *     running, or an empty string if it may continue
  * @param killImmediately whether a fenced task must be killed without a grace period
+ * @param interruption what stopped the container from outside, such as {@code a reboot of its
+ *     host}, or an empty string if nothing did
+ * @param oneTime whether the task performs one-time work, for which an interruption is a failure
+ * @param pausedSince when the container was first seen paused, or null if it is not paused
  */
 public record TaskContext(
     TaskGoal goal,
@@ -40,14 +44,17 @@ public record TaskContext(
     String waitingFor,
     @Nullable Instant signaledAt,
     Duration stopGracePeriod,
-    boolean interrupted,
+    boolean resuming,
     boolean adopted,
     boolean neverStarted,
     String healthCheckMessage,
     boolean filesRemoved,
     String holdReason,
     String fenceReason,
-    boolean killImmediately) {
+    boolean killImmediately,
+    String interruption,
+    boolean oneTime,
+    @Nullable Instant pausedSince) {
 
   /**
    * An error that prevents a task from continuing.

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>There are three exceptions:
  *
  * <ul>
- *   <li>An {@code interrupted} task starts again. Its host went down and no manager is reachable,
- *       so nothing else would restart it.
+ *   <li>A {@code resuming} task starts again. Its host went down and no manager is reachable, so
+ *       nothing else would restart it.
  *   <li>A container that has never started is used only if this agent process created it or its
  *       task was reported as ready. Otherwise it is recreated, because creation can take several
  *       engine calls and a partially created container could run without one of its networks.
@@ -53,6 +53,9 @@ public final class TaskStateMachine {
    * briefly for their networks or their lease.
    */
   private static final Duration START_DELAY_THRESHOLD = Duration.ofSeconds(2);
+
+  /** Time after which a pause is reported. {@code docker commit} usually pauses for less. */
+  private static final Duration PAUSE_THRESHOLD = Duration.ofSeconds(5);
 
   private static final String CONTAINER_REMOVED = "task: the container was removed externally";
 
@@ -89,12 +92,23 @@ public final class TaskStateMachine {
     boolean started =
         running.health() != Health.STARTING || context.lastStatus().state() == TaskState.RUNNING;
     if (started) {
-      return report(context, time, TaskState.RUNNING, "started", "");
+      return reportRunning(context, time);
     }
     String message = context.healthCheckMessage();
     return message.isEmpty()
         ? report(context, time, TaskState.STARTING, "starting", "")
         : report(context, time, TaskState.STARTING, message, "", StatusCause.HEALTH_CHECK_PENDING);
+  }
+
+  private static TaskAction reportRunning(TaskContext context, Instant time) {
+    @Nullable Instant pausedSince = context.pausedSince();
+    if (pausedSince == null) {
+      return report(context, time, TaskState.RUNNING, "started", "");
+    }
+    Instant reportAt = pausedSince.plus(PAUSE_THRESHOLD);
+    return time.isBefore(reportAt) && context.lastStatus().cause() != StatusCause.PAUSED
+        ? new TaskAction.Idle(reportAt)
+        : report(context, time, TaskState.RUNNING, "paused", "", StatusCause.PAUSED);
   }
 
   /** Sends the stop signal first, and kills the container once the grace period has elapsed. */
@@ -153,15 +167,37 @@ public final class TaskStateMachine {
     if (context.failure() != null) {
       return fail(context, time, context.failure());
     }
+    if (!context.interruption().isEmpty() && !context.resuming() && hasRun(context)) {
+      return reportInterruption(context, time);
+    }
     return switch (context.observed()) {
       case Absent ignored -> whenAbsent(context, time);
-      case Created created when context.interrupted() || mayBeIncomplete(context, created) ->
+      // A reboot has deleted the files of a prepared container.
+      case Created created
+          when context.resuming()
+              || !context.interruption().isEmpty()
+              || mayBeIncomplete(context, created) ->
           new TaskAction.Remove();
       case Created created -> whenCreated(context, time, created);
-      case Exited ignored when context.interrupted() -> new TaskAction.Remove();
+      case Exited ignored when context.resuming() -> new TaskAction.Remove();
       case Exited exited -> whenExited(context, time, exited);
       case Running running -> whileRunning(context, running, time);
     };
+  }
+
+  /** Returns whether the container has exited, or no longer exists and may have run. */
+  private static boolean hasRun(TaskContext context) {
+    return context.observed() instanceof Exited
+        || (context.observed() instanceof Absent && mayHaveStarted(context));
+  }
+
+  /** Ends a task whose container was stopped from outside. Only one-time work counts as failed. */
+  private static TaskAction reportInterruption(TaskContext context, Instant time) {
+    String message = "interrupted by " + context.interruption();
+    return context.oneTime()
+        ? report(
+            context, time, TaskState.FAILED, message, "task: " + message, StatusCause.INTERRUPTED)
+        : report(context, time, TaskState.SHUTDOWN, message, "", StatusCause.INTERRUPTED);
   }
 
   /**
@@ -291,6 +327,9 @@ public final class TaskStateMachine {
   }
 
   private static TaskAction fail(TaskContext context, Instant time, Failure failure) {
+    if (failure.cause() == StatusCause.INTERRUPTED) {
+      return report(context, time, TaskState.SHUTDOWN, failure.note(), "", failure.cause());
+    }
     TaskState state =
         TaskState.STARTING.isAfter(context.lastStatus().state())
             ? TaskState.REJECTED

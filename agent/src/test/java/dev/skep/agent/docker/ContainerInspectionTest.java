@@ -39,7 +39,7 @@ class ContainerInspectionTest {
   @Test
   void treatsPausedContainerAsRunning() {
     assertThat(observed("{'Status':'paused','Running':true,'Paused':true,'Pid':7}"))
-        .isEqualTo(new ObservedContainer.Running("c1", 7, Health.NONE, List.of()));
+        .isEqualTo(new ObservedContainer.Running("c1", 7, Health.NONE, List.of(), null, 0, true));
   }
 
   @Test
@@ -51,6 +51,29 @@ class ContainerInspectionTest {
         .isEqualTo(new ObservedContainer.Exited("c1", 0, Health.NONE, "", null));
     assertThat(observed(exited.formatted(3)))
         .isEqualTo(new ObservedContainer.Exited("c1", 0, Health.UNHEALTHY, "", null));
+  }
+
+  @Test
+  void pauseDoesNotMakeContainerUnhealthy() {
+    String state = "{'Status':'%s','Pid':7,'Health':{'Status':'unhealthy','FailingStreak':%d}}";
+    assertThat(observed(state.formatted("paused", 0)))
+        .isEqualTo(
+            new ObservedContainer.Running("c1", 7, Health.STARTING, List.of(), null, 0, true));
+    assertThat(observed(state.formatted("running", 0)))
+        .hasFieldOrPropertyWithValue("health", Health.STARTING);
+    assertThat(observed(state.formatted("running", 3)))
+        .hasFieldOrPropertyWithValue("health", Health.UNHEALTHY);
+  }
+
+  @Test
+  void exitPrecedesEngineStartUnlessClockWasSetBack() {
+    InspectContainerResponse exited =
+        EngineJson.read(
+            "{'State':{'FinishedAt':'1970-01-01T00:00:10Z'}}", InspectContainerResponse.class);
+    Instant now = Instant.ofEpochSecond(20);
+    assertThat(EngineRestart.exitedBefore(exited, Instant.ofEpochSecond(11), now)).isTrue();
+    assertThat(EngineRestart.exitedBefore(exited, Instant.ofEpochSecond(9), now)).isFalse();
+    assertThat(EngineRestart.exitedBefore(exited, Instant.ofEpochSecond(21), now)).isFalse();
   }
 
   @Test

@@ -629,7 +629,10 @@ class TaskStateMachineTest {
           filesRemoved,
           holdReason,
           "",
-          false);
+          false,
+          "",
+          false,
+          null);
     }
   }
 }

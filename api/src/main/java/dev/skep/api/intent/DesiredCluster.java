@@ -21,7 +21,8 @@ public record DesiredCluster(
     @Nullable Integer subnetSize,
     @Nullable Duration certificateExpiry,
     @Nullable Boolean encryptNetworks,
-    @Nullable Boolean autoRebalance)
+    @Nullable Boolean autoRebalance,
+    @Nullable Duration drainTimeout)
     implements DesiredObject {
   public DesiredCluster {
     labels = Map.copyOf(labels);

@@ -82,6 +82,8 @@ public record Cluster(
    *     compare them with the values that they sent.
    * @param encryptNetworks whether all networks are encrypted, regardless of their options
    * @param autoRebalance whether services are rebalanced after a node has joined or returned
+   * @param drainTimeout how long one-time work can finish before it is evicted (see {@link
+   *     #effectiveDrainTimeout}); null means {@link #DEFAULT_DRAIN_TIMEOUT}
    */
   @Withers
   public record Spec(
@@ -96,7 +98,8 @@ public record Cluster(
       int encryptionPort,
       Map<String, Long> swarmSettings,
       boolean encryptNetworks,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean autoRebalance)
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean autoRebalance,
+      @Nullable Duration drainTimeout)
       implements ClusterSpecBuilder.With {
     /**
      * Default data path port. It is the IANA port for VXLAN (RFC 7348) and also Swarm's default.
@@ -119,6 +122,12 @@ public record Cluster(
 
     /** Default time that a node must be down before its tasks are orphaned, as in Swarm. */
     public static final Duration DEFAULT_ORPHAN_TIMEOUT = Duration.ofHours(24);
+
+    /** Default drain timeout. It is shorter than the time that the CLI waits for a drain. */
+    public static final Duration DEFAULT_DRAIN_TIMEOUT = Duration.ofMinutes(4);
+
+    /** Maximum drain timeout, so that a job that hangs cannot keep a node forever. */
+    public static final Duration MAX_DRAIN_TIMEOUT = Duration.ofHours(24);
 
     /** An attachable network is 2^3 times as large as other networks. */
     private static final int ATTACHABLE_EXTRA_BITS = 3;
@@ -150,7 +159,13 @@ public record Cluster(
           0,
           Map.of(),
           false,
-          false);
+          false,
+          null);
+    }
+
+    /** Returns how long a task that performs one-time work can finish before it is evicted. */
+    public Duration effectiveDrainTimeout() {
+      return drainTimeout == null ? DEFAULT_DRAIN_TIMEOUT : drainTimeout;
     }
 
     /**

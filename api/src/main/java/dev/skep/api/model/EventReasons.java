@@ -43,6 +43,7 @@ public final class EventReasons {
           "RollbackPaused",
           "TaskExited",
           "TaskFailed",
+          "TaskInterrupted",
           "TasksOrphaned",
           "TimeCorrected",
           "UpdatePaused",

@@ -94,7 +94,7 @@ public record JobHistory(
    * @param state the state or outcome
    * @param startedAt the time at which the first task was created, or null while queued
    * @param finishedAt the time at which the run finished, or null
-   * @param message the cause of a failure, or empty
+   * @param message the cause of a failure or of the latest retry, or empty
    */
   public record Run(
       int number,
@@ -116,6 +116,11 @@ public record JobHistory(
     /** Returns a copy that is running. */
     public Run start(Instant now) {
       return new Run(number, dueSecond, State.RUNNING, now, null, "");
+    }
+
+    /** Returns a copy that has the given message. */
+    public Run withMessage(String text) {
+      return new Run(number, dueSecond, state, startedAt, finishedAt, text);
     }
 
     /** Returns a copy that has the given outcome. */

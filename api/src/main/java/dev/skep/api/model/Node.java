@@ -67,6 +67,13 @@ public record Node(
     return status.state() == State.DOWN;
   }
 
+  /**
+   * Returns whether the node has not connected since a restore, so that its tasks are unconfirmed.
+   */
+  public boolean isAwaited() {
+    return status.reconnectBy() != null;
+  }
+
   /** Returns the node's network problems, or none if it is down, because they are then stale. */
   public List<NodeNetworkStatus.Condition> networkConditions() {
     return isDown() ? List.of() : description.networkConditions();

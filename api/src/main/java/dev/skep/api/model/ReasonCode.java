@@ -421,6 +421,10 @@ public enum ReasonCode {
       "The task is being evicted because it stayed in one state for too long while " + "starting.",
       "state, duration, node",
       "start deadline exceeded: {state} for {duration} on node {node}"),
+  EVICTION_DEFERRED(
+      "The task performs one-time work and has to leave its node. It can finish until the drain timeout expires.",
+      "cause, until",
+      "{cause}; the task can finish until {until}, and is then stopped"),
   JOB_WAITING("The job cannot start until its cause has ended.", "", "job: {causes}"),
   JOB_FAILED(
       "Tasks of the job have failed, and the restart policy allows no further attempt.",

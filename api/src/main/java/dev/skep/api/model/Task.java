@@ -49,9 +49,9 @@ import org.jspecify.annotations.Nullable;
  * @param moveTarget the node that a rebalance chose for this task, or null if the task was not
  *     created by a rebalance. The task can be assigned only to that node while its predecessor is
  *     still meant to run.
- * @param displacement whether the predecessor was stopped by the shutdown of its host, or to move,
- *     back up or restore its volume. Such a task does not count as a restart attempt, and keeps its
- *     capacity during a hold.
+ * @param displacement whether the predecessor stopped with its host or engine, lost its node, or
+ *     was stopped to move, back up or restore its volume. Such a task does not count as a restart
+ *     attempt, and keeps its capacity during a hold.
  */
 @Withers
 public record Task(
@@ -72,7 +72,7 @@ public record Task(
     @Nullable Id moveTarget,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean displacement)
     implements Resource, TaskBuilder.With {
-  /** The reasons for which a controller moves a task off a node that is still available. */
+  /** The reasons for which a controller takes a task off its node. */
   public enum EvictionCause {
     /** The node no longer satisfies the task's constraints or reservations. */
     CONSTRAINTS_NOT_MET,
@@ -83,7 +83,11 @@ public record Task(
     /** A rebalance has started the task's replacement on another node. */
     REBALANCED,
     /** A rebalance created the task, and then kept its predecessor instead. */
-    MOVE_ABANDONED
+    MOVE_ABANDONED,
+    /** The task performs one-time work, had to leave its node, and did not finish in time. */
+    DRAIN_TIMEOUT_EXCEEDED,
+    /** The task of a global job may have begun its work when its node went down. */
+    NODE_LOST
   }
 
   public Task {
@@ -158,6 +162,11 @@ public record Task(
     return status.state();
   }
 
+  /** Returns whether the task is running and its container is not paused. */
+  public boolean isServing() {
+    return state() == TaskState.RUNNING && status.cause() != StatusCause.PAUSED;
+  }
+
   /** Returns the key of the task's slot within its service. */
   public SlotKey slotKey() {
     return new SlotKey(slot, slotNode);
@@ -224,8 +233,13 @@ public record Task(
     OUT_OF_MEMORY,
     /** The engine rejected the task's spec, so that an identical task would also fail. */
     MISCONFIGURED,
-    /** The host shut down before the managers had stopped the task. */
-    HOST_SHUTDOWN,
+    /**
+     * The container stopped with its host or engine. Its exit code is at most a response to the
+     * stop signal, so it does not indicate a completion.
+     */
+    INTERRUPTED,
+    /** The container has been paused for so long that it no longer counts as serving. */
+    PAUSED,
     /** The node has been waiting for something that the container needs in order to start. */
     START_DELAYED
   }

@@ -260,9 +260,9 @@ final class Commit {
             .findTask(report.task())
             .filter(t -> report.node() == null || report.node().equals(t.node()))
             .filter(t -> !t.state().isAfter(report.status().state()))
-            // A node that no longer has the container reports SHUTDOWN, but the job task still
+            // A node that no longer has the container reports SHUTDOWN, but the task still
             // counts as completed.
-            .filter(t -> !t.isCompletion());
+            .filter(t -> t.state() != TaskState.COMPLETE);
     found.ifPresent(task -> {
       Task.Status committed = report.status().withTimestampsFrom(task.status(), draft.time());
       if (!committed.equals(task.status())) {
@@ -270,6 +270,9 @@ final class Commit {
         draft.replace(task, reported);
         new VolumeRules(draft).afterReport(task, reported, report.node() != null);
         TaskEvents.afterReport(draft, task, reported);
+        if (reported.state() == TaskState.COMPLETE) {
+          draft.setWaitReason(Kind.TASK, task.id(), null);
+        }
       }
     });
     return null;

@@ -116,6 +116,11 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
             .toList();
   }
 
+  /** Returns whether a task is confined to a node by a volume, or will be once it is bound. */
+  public static boolean isPinned(ClusterState state, Task task) {
+    return of(state, task).stream().anyMatch(VolumeUse::pins) || !bindings(state, task).isEmpty();
+  }
+
   /** Returns a volume whose hold prevents a task from being assigned. */
   public static Optional<Volume> findHeld(ClusterState state, Task task) {
     return state.count(Kind.VOLUME) == 0

@@ -21,7 +21,7 @@ record DrainProgress(String task, State state, String detail) {
   enum State {
     /** The task is waiting for the moves of other replicas. */
     QUEUED,
-    /** The task is stopping, or its replacement is starting. */
+    /** The task is finishing or stopping, or its replacement is starting. */
     MOVING,
     /** The task keeps running because its replacement cannot be scheduled. */
     BLOCKED,
@@ -60,6 +60,14 @@ record DrainProgress(String task, State state, String detail) {
     Optional<TaskView> next = successors.stream().filter(DrainProgress::isDesired).findFirst();
     Optional<String> failure =
         successors.stream().map(TaskView::error).filter(error -> !error.isEmpty()).findFirst();
+    if (tasks.stream()
+        .anyMatch(task -> task.id().equals(original.id()) && task.state().equals("complete"))) {
+      return new DrainProgress(original.name(), State.DONE, "completed");
+    }
+    if (old.filter(task -> isDesired(task) && !task.waitingOn().isEmpty() && next.isEmpty())
+        .isPresent()) {
+      return new DrainProgress(original.name(), State.MOVING, old.get().waitingOn());
+    }
     if (old.filter(DrainProgress::isDesired).isPresent()) {
       return whileRunning(original.name(), next, failure);
     }

@@ -35,6 +35,9 @@ public final class InfoFormatter {
       out.addIf(!info.alarms().isEmpty(), " Manager Alarms:");
       info.alarms().forEach(alarm -> out.add("  " + alarm.hostname() + ": " + alarm.message()));
     }
+    out.addIf(
+        !info.waitingPinnedTasks().isEmpty(),
+        "WARNING: " + DaemonInfo.describeWaitingTasks(info.waitingPinnedTasks()));
     return out.text();
   }
 

@@ -19,7 +19,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ServiceRoute;
 import dev.skep.api.value.PasswordFile;
 import dev.skep.api.value.PayloadVersion;
-import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -160,7 +159,7 @@ public final class RouteHealth {
   private static Stream<Node> nodesWithRunningTask(ClusterState state, Service service) {
     return state
         .tasksOfService(service.id())
-        .filter(task -> task.shouldRun() && task.state() == TaskState.RUNNING)
+        .filter(task -> task.shouldRun() && task.isServing())
         .flatMap(task -> Optional.ofNullable(task.node()).stream())
         .distinct()
         .flatMap(node -> state.node(node).stream())

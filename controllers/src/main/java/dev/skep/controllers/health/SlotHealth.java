@@ -60,7 +60,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
       return terminated;
     }
     List<Task> history = tasks.reversed().stream().filter(attempts::includes).toList();
-    return (terminated || newest.slotNode() == null)
+    return (RestartRule.endsAttemptOnNode(newest) || newest.slotNode() == null)
         && !RestartRule.allows(spec.restart(), history);
   }
 
@@ -82,7 +82,9 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
         .orElseGet(() -> starting(task, failures, waitReason));
   }
 
-  /** Returns the condition of a task that waits for a node, a volume, or an address. */
+  /**
+   * Returns the condition of a task that waits for a node, a volume, or an address, or is paused.
+   */
   Optional<HealthView> blocked(Task task, List<Task> history, Optional<Reason> waitReason) {
     Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
     Instant since = node.map(found -> found.status().downSince()).orElse(task.meta().createdAt());
@@ -98,6 +100,15 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     } else if (node.filter(Node::isDown).isPresent()) {
       String message = "node " + node.get().meta().name() + " is down";
       return Optional.of(progressing("Rescheduling", message, since));
+    } else if (node.filter(Node::isAwaited).isPresent()) {
+      String message =
+          "node " + node.get().meta().name() + " has not connected since the cluster was restored";
+      return Optional.of(degraded("NodeUnavailable", message, node.get().meta().updatedAt()));
+    } else if (task.state() == TaskState.RUNNING && !task.isServing()) {
+      String message =
+          "the container is paused; run 'docker unpause %s' on node %s"
+              .formatted(task.name(spec.name()), node.map(found -> found.meta().name()).orElse(""));
+      return Optional.of(degraded("TaskPaused", message, since));
     } else if (waitReason.filter(reason -> reason.is(ReasonCode.NO_SUITABLE_NODE)).isPresent()
         && history.stream().noneMatch(this::isStopping)) {
       return Optional.of(degraded("Unschedulable", waitMessage, since));

@@ -29,8 +29,8 @@ record SlotProgress(ClusterState state, List<Task> tasks, Task latest) {
 
   private boolean isRunning(Task task) {
     return task.desired() == TaskState.RUNNING
-        && task.state() == TaskState.RUNNING
-        && nodeOf(task).filter(node -> !node.isDown()).isPresent();
+        && task.isServing()
+        && nodeOf(task).filter(node -> !node.isDown() && !node.isAwaited()).isPresent();
   }
 
   /** Returns whether the last attempt has failed and has no replacement. */

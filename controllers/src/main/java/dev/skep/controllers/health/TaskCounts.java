@@ -1,14 +1,12 @@
 package dev.skep.controllers.health;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
-import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.RolloutAttempts;
 import java.util.HashSet;
@@ -19,7 +17,8 @@ import java.util.stream.Stream;
 
 /**
  * The task counts shown by {@code service ls}. As in Docker Swarm, tasks on a node that is down do
- * not count as running.
+ * not count as running. Neither do paused tasks, and those on a node that is awaited after a
+ * restore.
  *
  * @param running the number of running tasks; for a job, only those of the current run
  * @param desired the number of tasks that should be running now
@@ -37,7 +36,7 @@ public record TaskCounts(long running, long desired, long completed) {
     long running =
         state
             .tasksOfService(service.id())
-            .filter(task -> task.state() == TaskState.RUNNING && !isOnDownNode(state, task))
+            .filter(task -> task.isServing() && !isOnDownNode(state, task))
             .filter(task ->
                 !spec.isJob() || spec.isTriggeredJob() || runRevisions.contains(task.revision()))
             .count();
@@ -82,7 +81,7 @@ public record TaskCounts(long running, long desired, long completed) {
   private static boolean isOnDownNode(ClusterState state, Task task) {
     return state
         .node(task.node() == null ? task.id() : task.node())
-        .filter(node -> node.status().state() != Node.State.DOWN)
+        .filter(node -> !node.isDown() && !node.isAwaited())
         .isEmpty();
   }
 }

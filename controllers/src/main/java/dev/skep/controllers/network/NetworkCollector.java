@@ -13,7 +13,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.validation.engine.Placeholder;
 import dev.skep.api.validation.engine.PlaceholderContext;
 import dev.skep.api.value.Kind;
-import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -204,9 +203,9 @@ final class NetworkCollector {
 
   /**
    * Returns whether a task is running. As in Swarm, a task with a health check is running only once
-   * it is healthy.
+   * it is healthy. A paused task receives no requests.
    */
   static boolean isRunning(Task task) {
-    return task.state() == TaskState.RUNNING;
+    return task.isServing();
   }
 }

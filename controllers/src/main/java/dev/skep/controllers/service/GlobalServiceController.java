@@ -11,6 +11,7 @@ import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
@@ -120,7 +121,10 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
       if (node == null) {
         orphaned.add(slot);
       } else if (!eligibility.canKeepTask(node)) {
-        ineligible.computeIfAbsent(shutdownMessage(node), reason -> new ArrayList<>()).add(slot);
+        // The restart controller stops one-time work, after it has had time to finish.
+        if (slot.newestDesired().filter(PlacedTask::finishesFirst).isEmpty()) {
+          ineligible.computeIfAbsent(shutdownMessage(node), reason -> new ArrayList<>()).add(slot);
+        }
       } else {
         kept.add(slot);
       }

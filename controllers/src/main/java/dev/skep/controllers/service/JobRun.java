@@ -62,7 +62,8 @@ record JobRun(ServiceSlots slots) {
                     placed.task().withDesired(TaskState.REMOVE),
                     placed.node(),
                     false,
-                    placed.volume())
+                    placed.volume(),
+                    false)
                 : placed)
         .toList();
   }

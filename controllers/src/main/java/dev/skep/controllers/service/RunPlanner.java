@@ -67,7 +67,9 @@ final class RunPlanner {
   private void finishIfOver(Run run) {
     Slot slot = slotOf(run);
     if (slot.tasks().stream().anyMatch(placed -> placed.task().state() == TaskState.COMPLETE)) {
-      history = history.replace(run.finish(State.SUCCEEDED, now, ""));
+      history =
+          history.replace(
+              run.finish(State.SUCCEEDED, now, describeRetry(slot).orElse(run.message())));
       changes.event("JobRunSucceeded", "run " + run.number() + " succeeded");
     } else if (slot.desiredTasks().isEmpty()) {
       // The restart controller abandons a task and creates its replacement in one transaction.
@@ -78,6 +80,8 @@ final class RunPlanner {
       String cause = "not finished within " + ComposeValues.of("timeout", timeout().orElseThrow());
       history = history.replace(run.finish(State.TIMED_OUT, now, cause));
       changes.event("JobRunTimedOut", "run " + run.number() + " timed out: " + cause);
+    } else {
+      describeRetry(slot).ifPresent(note -> history = history.replace(run.withMessage(note)));
     }
   }
 
@@ -106,8 +110,26 @@ final class RunPlanner {
     if (slot.tasks().isEmpty()) {
       return "its node left the cluster";
     }
-    Task.Status last = slot.tasks().getLast().task().status();
-    return last.error().isEmpty() ? "its task was stopped or lost its node" : last.error();
+    return describeEnd(slot.tasks().getLast().task());
+  }
+
+  /** Returns why the previous attempt of a run ended, or empty if there was none. */
+  private static Optional<String> describeRetry(Slot slot) {
+    return slot.retainedTasks().reversed().stream()
+        .skip(1)
+        .map(PlacedTask::task)
+        .filter(task -> task.node() != null)
+        .findFirst()
+        .map(task -> "retried: " + describeEnd(task));
+  }
+
+  private static String describeEnd(Task task) {
+    if (task.eviction() == Task.EvictionCause.DRAIN_TIMEOUT_EXCEEDED) {
+      return "its task had to leave its node, and did not finish within the drain timeout";
+    }
+    return task.status().error().isEmpty()
+        ? "its task was stopped or lost its node"
+        : task.status().error();
   }
 
   private Optional<Duration> timeout() {

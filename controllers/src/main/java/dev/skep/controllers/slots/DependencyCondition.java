@@ -125,9 +125,7 @@ record DependencyCondition(
       case SERVICE_HEALTHY ->
           slot.desiredTasks().stream()
               .anyMatch(placed ->
-                  hasCurrentSpec(placed)
-                      && placed.task().state() == TaskState.RUNNING
-                      && !placed.isOnLostNode());
+                  hasCurrentSpec(placed) && placed.task().isServing() && !placed.isOnLostNode());
       case SERVICE_COMPLETED_SUCCESSFULLY ->
           slot.retainedTasks().stream()
               .anyMatch(

@@ -81,6 +81,7 @@ public final class Dependents {
    */
   private static boolean hasProgressed(Task before, Task after) {
     return before.state() != after.state()
+        || before.isServing() != after.isServing()
         || before.desired() != after.desired()
         || (before.node() != null && after.node() == null)
         || DependencyCondition.hasStarted(before) != DependencyCondition.hasStarted(after);

@@ -7,6 +7,7 @@ import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.TaskState;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -21,9 +22,16 @@ import org.jspecify.annotations.Nullable;
  *     that pin no volume.
  * @param volume the binding that confines the task; empty if there is none, or if the task is
  *     unassigned or has terminated
+ * @param finishesFirst whether the task performs {@linkplain OneTimeWork one-time work} that may
+ *     have begun on a node that is not lost. Only the restart controller evicts it, after the drain
+ *     timeout.
  */
 public record PlacedTask(
-    Task task, Optional<Node> node, boolean outlastsDrain, Optional<VolumeStatus> volume) {
+    Task task,
+    Optional<Node> node,
+    boolean outlastsDrain,
+    Optional<VolumeStatus> volume,
+    boolean finishesFirst) {
 
   /** Returns the task together with its node in the given state. */
   public static PlacedTask of(Task task, ClusterState state) {
@@ -37,7 +45,17 @@ public record PlacedTask(
     // The replacement of a pinned task cannot start on another node.
     boolean outlastsDrain =
         runsOnDrainedNode && volume.isEmpty() && startsFirst(task.service(), state);
-    return new PlacedTask(task, node, outlastsDrain, volume);
+    boolean finishesFirst =
+        task.shouldRun()
+            && task.desired() != TaskState.READY
+            && task.occupiesNode()
+            && node.filter(found -> !found.isDown()).isPresent()
+            && volume
+                .map(status -> status.volume().node())
+                .filter(bound -> !bound.equals(task.node()))
+                .isEmpty()
+            && OneTimeWork.isPerformedBy(state, task.service());
+    return new PlacedTask(task, node, outlastsDrain && !finishesFirst, volume, finishesFirst);
   }
 
   private static boolean startsFirst(Id service, ClusterState state) {
@@ -67,11 +85,19 @@ public record PlacedTask(
     return node.filter(Node::isDrained).isPresent();
   }
 
-  /** Returns whether the task has to stop, or has stopped, only because its host shuts down. */
+  /** Returns whether the task has to stop because its host shuts down. */
   public boolean isStoppedByShutdown() {
+    return !task.state().isTerminal() && node.filter(Node::isShuttingDown).isPresent();
+  }
+
+  /**
+   * Returns whether the task ends only because of its host or engine: they stopped, or are about
+   * to.
+   */
+  public boolean isInterrupted() {
     return task.state().isTerminal()
-        ? task.status().cause() == Task.StatusCause.HOST_SHUTDOWN
-        : node.filter(Node::isShuttingDown).isPresent();
+        ? task.status().cause() == Task.StatusCause.INTERRUPTED
+        : isStoppedByShutdown() || isOnLostNode();
   }
 
   /** Returns whether the task occupies a node to which its volume is bound. */
@@ -108,10 +134,12 @@ public record PlacedTask(
 
   /**
    * Returns whether the task is desired but has terminated, is on a lost node to which it is not
-   * pinned, is on a drained node and must stop immediately, or must follow its volume.
+   * pinned, is on a drained node and must stop immediately, or must follow its volume. A task that
+   * {@link #finishesFirst} needs none yet.
    */
   public boolean needsReplacement() {
     return task.shouldRun()
+        && !finishesFirst
         && (task.state().isTerminal() || canLeaveLostNode() || mustStopForDrain() || isDisplaced());
   }
 

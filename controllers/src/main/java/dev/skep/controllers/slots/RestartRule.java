@@ -35,6 +35,16 @@ public final class RestartRule {
     };
   }
 
+  /**
+   * Returns whether the restart policy determines if a node's slot gets another task after this
+   * one. That is not the case after a shutdown, unless it ended one-time work.
+   */
+  public static boolean endsAttemptOnNode(Task task) {
+    return terminatedOnItsOwn(task)
+        || task.eviction() == Task.EvictionCause.DRAIN_TIMEOUT_EXCEEDED
+        || task.eviction() == Task.EvictionCause.NODE_LOST;
+  }
+
   private static boolean matchesCondition(RestartPolicy.Condition condition, TaskState state) {
     return switch (condition) {
       case NONE -> false;
@@ -45,7 +55,7 @@ public final class RestartRule {
 
   /**
    * Returns whether restart attempts remain. Every task in the history except the first counts as a
-   * restart, unless a rebalance, a host's shutdown or an operation on its volume caused it.
+   * restart, unless it is a {@linkplain Task#displacement displacement} or a rebalance caused it.
    */
   private static boolean hasAttemptsLeft(RestartPolicy policy, List<Task> history) {
     if (policy.maxAttempts() == 0) {
@@ -64,7 +74,7 @@ public final class RestartRule {
    */
   private static int firstAttempt(List<Task> history) {
     for (int i = history.size() - 1; i > 0; i--) {
-      if (history.get(i).slotNode() != null && !terminatedOnItsOwn(history.get(i - 1))) {
+      if (history.get(i).slotNode() != null && !endsAttemptOnNode(history.get(i - 1))) {
         return i;
       }
     }

@@ -133,7 +133,8 @@ public record ServiceSlots(
   /**
    * Returns whether a slot is in use: it has a desired task, or its newest task terminated and the
    * restart policy allows no replacement. The slot of a global service is free again after its task
-   * was shut down, because the node can become eligible again.
+   * was shut down, because the node can become eligible again. The slot of a global job is free
+   * only for a retry.
    */
   public boolean isInUse(Slot slot) {
     if (!slot.desiredTasks().isEmpty()) {
@@ -144,7 +145,7 @@ public record ServiceSlots(
       return false;
     }
     Task newest = retained.getLast();
-    if (slot.key().isNode() && !RestartRule.terminatedOnItsOwn(newest)) {
+    if (slot.key().isNode() && !RestartRule.endsAttemptOnNode(newest)) {
       return false;
     }
     List<Task> history =

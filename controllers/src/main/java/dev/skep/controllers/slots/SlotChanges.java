@@ -97,7 +97,18 @@ public final class SlotChanges {
       return false;
     }
     List<PlacedTask> batch = fits ? tasks : tasks.subList(0, remainingCapacity);
-    batch.forEach(placed -> add(new Mutation.SetDesiredState(placed.task().id(), desired)));
+    for (PlacedTask placed : batch) {
+      Task task = placed.task();
+      boolean lostWork =
+          desired == TaskState.SHUTDOWN
+              && task.slotNode() != null
+              && task.desired() == TaskState.COMPLETE
+              && task.occupiesNode()
+              && placed.isOnLostNode();
+      add(
+          new Mutation.SetDesiredState(
+              task.id(), desired, lostWork ? Task.EvictionCause.NODE_LOST : null));
+    }
     remainingCapacity -= batch.size();
     return fits;
   }

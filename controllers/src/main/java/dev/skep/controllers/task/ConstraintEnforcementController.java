@@ -113,7 +113,7 @@ public final class ConstraintEnforcementController
   }
 
   /** Returns whether a node changed in a way that can require an eviction. */
-  private static boolean affectsPlacement(Node before, Node after) {
+  static boolean affectsPlacement(Node before, Node after) {
     return !before.meta().labels().equals(after.meta().labels())
         || before.role() != after.role()
         || before.availability() != after.availability()

@@ -46,7 +46,9 @@ final class ConstraintViolations {
               ? EvictionReason.NODE_SHUTTING_DOWN
               : EvictionReason.NODE_DRAINED);
     }
-    return isMisplaced(placed) ? Optional.of(EvictionReason.CONSTRAINTS_NOT_MET) : Optional.empty();
+    return !placed.finishesFirst() && isMisplaced(placed)
+        ? Optional.of(EvictionReason.CONSTRAINTS_NOT_MET)
+        : Optional.empty();
   }
 
   /** Returns whether a task must be evicted. */
@@ -69,7 +71,7 @@ final class ConstraintViolations {
    * Constraints are not checked for tasks of global services and global jobs, because their own
    * controllers decide which nodes get a task.
    */
-  private boolean isMisplaced(PlacedTask placed) {
+  boolean isMisplaced(PlacedTask placed) {
     Task task = placed.task();
     @Nullable Node node = placed.node().orElse(null);
     if (node == null || !task.shouldRun() || task.state().isTerminal() || !isEnforced(node)) {

@@ -138,7 +138,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
 
   private Task createReplacement(TaskState desired) {
     return slot.createReplacement(evicted.task(), desired)
-        .withDisplacement(evicted.isStoppedByShutdown());
+        .withDisplacement(slot.isDisplacement(evicted));
   }
 
   /** Returns the mutations that complete a start-first eviction. */

@@ -110,6 +110,8 @@ final class RebalancePlanner {
       return Optional.of("is already being moved");
     } else if (!slot.isRunning()) {
       return Optional.of("is not running");
+    } else if (placed.finishesFirst()) {
+      return Optional.of("performs one-time work");
     } else if (placed.node().filter(Node::acceptsTasks).isEmpty()) {
       return Optional.of("is on a node that is not active and ready");
     }

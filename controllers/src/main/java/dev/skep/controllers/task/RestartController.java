@@ -1,6 +1,7 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -58,10 +59,15 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     Set<SlotId> affected = new HashSet<>();
     switch (change) {
       case Change.Updated(Node before, Node after)
-          when before.availability() != after.availability()
-              || before.isDown() != after.isDown()
+          when ConstraintEnforcementController.affectsPlacement(before, after)
               || !Objects.equals(before.status().departure(), after.status().departure()) ->
           state.tasksOnNode(after.id()).forEach(task -> affected.add(SlotId.of(task)));
+      case Change.Updated(Cluster before, Cluster after)
+          when !before
+              .spec()
+              .effectiveDrainTimeout()
+              .equals(after.spec().effectiveDrainTimeout()) ->
+          allKeys(state, Observations.none()).forEach(affected::add);
       case Change.Deleted(Node removed) ->
           state.tasksOnNode(removed.id()).forEach(task -> affected.add(SlotId.of(task)));
       // Once a waiting task is assigned to a node, this controller provides its wait reason.
@@ -76,8 +82,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       // and a new revision ends the back-off of a waiting task.
       state
           .tasksOfService(after.id())
-          .filter(task ->
-              task.desired() == TaskState.READY || PlacedTask.of(task, state).needsReplacement())
+          .filter(task -> needsAction(task, state))
           .forEach(task -> affected.add(SlotId.of(task)));
     }
     if (change.resource() instanceof Volume volume) {
@@ -122,7 +127,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
         ? Optional.empty()
         : SlotView.forRestart(state, observations, slot)
             .filter(view -> view.newestDesired().isPresent() && !view.slot().isMoving())
-            .filter(view -> isNodeEligible(state, slot))
+            .filter(view -> view.deferredEviction().isPresent() || isNodeEligible(state, slot))
             .filter(view -> !awaitsSingletonScaleDown(state, slot.service()));
   }
 
@@ -154,6 +159,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return task.desired() == TaskState.READY
         || placed.needsReplacement()
         || placed.waitsForVolumeNode()
+        || DeferredEviction.of(state, placed).isPresent()
         || (restartOfDaemon(placed).isPresent() && SingletonFence.mayHoldLease(state, task))
         || (task.shouldRun() && task.node() != null && state.waitReason(task.id()).isPresent());
   }
@@ -176,6 +182,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
   @Override
   public Plan plan(SlotView view, Instant now) {
     Optional<PlacedTask> desiredTask = view.newestDesired();
+    if (desiredTask.isPresent() && view.deferredEviction().isPresent()) {
+      return planDeferredEviction(view, desiredTask.get(), view.deferredEviction().get(), now);
+    }
     if (desiredTask.isEmpty() || view.isOfEarlierRun(desiredTask.get().task())) {
       return Plan.empty();
     }
@@ -193,6 +202,43 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return leaseLost.filter(time -> !now.isBefore(time)).isPresent()
         ? planReplacement(view, desiredTask.get(), now)
         : withWaitReason(view, task, Optional.empty(), Plan.empty().withRequeueAt(leaseLost));
+  }
+
+  /** Lets one-time work finish until its deadline, and then stops it. */
+  private static Plan planDeferredEviction(
+      SlotView view, PlacedTask placed, DeferredEviction eviction, Instant now) {
+    Task task = placed.task();
+    Instant deadline = eviction.deadline(view.waitReason(), now);
+    if (now.isBefore(deadline)) {
+      Reason reason = ReasonCode.EVICTION_DEFERRED.of(eviction.cause(), deadline);
+      Plan plan =
+          view.waitReason().equals(Optional.of(reason))
+              ? Plan.empty()
+              : Plan.of(List.of(view.event(task, "EvictionDeferred", reason)));
+      return withWaitReason(
+          view, task, Optional.of(reason), plan.withRequeueAt(Optional.of(deadline)));
+    }
+    List<Mutation> mutations = new ArrayList<>();
+    mutations.add(
+        new Mutation.SetDesiredState(
+            task.id(), TaskState.SHUTDOWN, Task.EvictionCause.DRAIN_TIMEOUT_EXCEEDED));
+    boolean retries =
+        eviction.replaceable() && !view.isOfEarlierRun(task) && view.mayReplace(placed);
+    if (retries) {
+      mutations.add(new Mutation.Put(view.createReplacement(task, TaskState.READY)));
+    }
+    mutations.add(
+        view.event(
+            task,
+            "TaskInterrupted",
+            "stopping task "
+                + view.nameOf(task)
+                + " before it has finished, because "
+                + eviction.cause()
+                + (retries ? "; it is retried" : "")));
+    return Plan.of(
+        List.of(Precondition.unchanged(task), Precondition.unchanged(placed.node().orElseThrow())),
+        mutations);
   }
 
   /** Returns the announced restart of skepd on the node of a task that could run elsewhere. */
@@ -244,13 +290,11 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       mutations.add(
           view.event(
               task, "AttemptFailed", describeCause(view, old) + "; keeping the previous task"));
-    } else if (view.mayReplace(old) || old.isDisplaced()) {
+    } else if (view.mayReplace(old)) {
       Duration delay = view.delayAfter(old);
       TaskState desired =
           startsImmediately(view, old, delay) ? view.spec().targetState() : TaskState.READY;
-      Task next =
-          view.createReplacement(task, desired)
-              .withDisplacement(old.isDisplaced() || old.isStoppedByShutdown());
+      Task next = view.createReplacement(task, desired).withDisplacement(view.isDisplacement(old));
       mutations.add(new Mutation.Put(next));
       String startNote = describeStart(view, old, desired, delay);
       mutations.add(view.event(next, "TaskReplaced", describeCause(view, old) + startNote));
@@ -421,6 +465,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
           + name
           + " was stopped by the shutdown of "
           + host.map("node "::concat).orElse("its node");
+    }
+    if (old.task().status().cause() == Task.StatusCause.INTERRUPTED) {
+      return "task " + name + " was " + old.task().status().message();
     }
     if (old.task().state().isTerminal()) {
       String error = old.task().status().error();

@@ -8,9 +8,9 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
-import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
@@ -44,6 +44,8 @@ import java.util.function.BiFunction;
  * @param waitReason the stored wait reason of the newest desired task; empty if there is none
  * @param volumeWait why the newest desired task waits for the node of its volume, if it does
  * @param taskIds derives the IDs of new tasks
+ * @param oneTime whether the service performs {@linkplain OneTimeWork one-time work}
+ * @param deferredEviction the eviction that waits for the newest desired task to finish, if any
  */
 public record SlotView(
     Service service,
@@ -55,7 +57,9 @@ public record SlotView(
     boolean startsFirst,
     Optional<Reason> waitReason,
     Optional<Reason> volumeWait,
-    TaskIds taskIds) {
+    TaskIds taskIds,
+    boolean oneTime,
+    Optional<DeferredEviction> deferredEviction) {
 
   /**
    * Returns the view for restarting a task, or empty if the service does not exist or is being
@@ -139,7 +143,9 @@ public record SlotView(
                     state,
                     placed.volume().orElseThrow().volume().name(),
                     placed.node().orElseThrow())),
-        TaskIds.of(state));
+        TaskIds.of(state),
+        OneTimeWork.isPerformedBy(state, service.id()),
+        newestDesired.flatMap(placed -> DeferredEviction.of(state, placed)));
   }
 
   private static Optional<ServiceSpec> spec(ClusterState state, Id revision) {
@@ -166,14 +172,22 @@ public record SlotView(
     return attempts.equivalentRevisions().contains(task.revision());
   }
 
-  /**
-   * Returns whether the restart policy allows the replacement of a task. A shutdown of its host
-   * needs no remaining attempt, but a task that must never be restarted does not run again.
-   */
+  /** Returns whether a task can be replaced, under the restart policy or regardless of it. */
   public boolean mayReplace(PlacedTask old) {
-    return old.isStoppedByShutdown()
-        ? spec().restart().condition() != RestartPolicy.Condition.NONE
-        : RestartRule.allows(spec().restart(), attemptsIn(slot.retainedTasks()));
+    return isDisplacement(old)
+        || RestartRule.allows(spec().restart(), attemptsIn(slot.retainedTasks()));
+  }
+
+  /**
+   * Returns whether the replacement of a task neither needs nor uses a restart attempt, because its
+   * host, engine or volume ended it. One-time work that may have begun is only ever retried.
+   */
+  boolean isDisplacement(PlacedTask old) {
+    boolean displaced = old.isInterrupted() || old.isDisplaced();
+    return oneTime
+        ? old.task().desired() == TaskState.READY
+            && (displaced || (old.isOnDrainedNode() && !old.hasTerminated()))
+        : displaced;
   }
 
   /**

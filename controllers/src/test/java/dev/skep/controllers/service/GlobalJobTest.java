@@ -3,6 +3,7 @@ package dev.skep.controllers.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.ServiceSpec;
@@ -45,7 +46,8 @@ class GlobalJobTest {
   @Test
   void rerunsOnlyInterruptedTasksWhenNodesAreReactivated() {
     ClusterFixture fixture = job().tasks("work", "a complete@a", "b running@b");
-    fixture.node("a", Availability.DRAIN).node("b", Availability.DRAIN).reconcile(JOB, WORK);
+    fixture.node("a", Availability.DRAIN).node("b", Availability.DRAIN);
+    expireDrainTimeout(fixture);
     assertThat(fixture.tasks("work")).containsExactly("a complete@a", "b running@b -> shutdown");
     fixture
         .reportTask(fixture.newestTask("work", "b"), TaskState.SHUTDOWN)
@@ -112,8 +114,16 @@ class GlobalJobTest {
         .reconcile(JOB, WORK);
     assertThat(fixture.tasks("work")).containsExactly("a running@a", "b running@b");
 
-    fixture.node("b", Availability.DRAIN).reconcile(JOB, WORK);
+    expireDrainTimeout(fixture.node("b", Availability.DRAIN));
     assertThat(fixture.tasks("work")).containsExactly("a running@a", "b running@b -> shutdown");
     fixture.assertSettled(JOB, WORK);
+  }
+
+  private static void expireDrainTimeout(ClusterFixture fixture) {
+    SlotId slot = SlotId.of(fixture.newestTask("work", "b"));
+    fixture.reconcile(new RestartController(), slot).assertSettled(JOB, WORK);
+    fixture
+        .advanceTime(Cluster.Spec.DEFAULT_DRAIN_TIMEOUT)
+        .reconcile(new RestartController(), slot);
   }
 }

@@ -3,6 +3,7 @@ package dev.skep.controllers.task;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.ReasonCode;
@@ -106,7 +107,13 @@ class ConstraintEnforcementControllerTest {
         ClusterFixture.nodes("a")
             .service("web", 1, SpecModifier.mode(new Mode.ReplicatedJob(1, 1)));
     fixture.tasks("web", "0 running@a").updateService("web", REQUIRES_SSD);
-    assertThat(enforce(fixture).tasks("web")).contains("0 running@a -> shutdown");
+    VolumeCluster cluster = new VolumeCluster(fixture);
+    cluster.runControllers();
+    assertThat(fixture.tasks("web")).containsExactly("0 running@a");
+
+    fixture.advanceTime(Cluster.Spec.DEFAULT_DRAIN_TIMEOUT);
+    cluster.runControllers();
+    assertThat(fixture.tasks("web")).contains("0 running@a -> shutdown");
   }
 
   /**

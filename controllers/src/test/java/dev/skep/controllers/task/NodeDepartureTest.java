@@ -51,7 +51,7 @@ class NodeDepartureTest {
 
   private void reportStoppedWithHost(Task task) {
     Task.Status status =
-        Task.Status.of(TaskState.SHUTDOWN, "").withCause(Task.StatusCause.HOST_SHUTDOWN);
+        Task.Status.of(TaskState.SHUTDOWN, "").withCause(Task.StatusCause.INTERRUPTED);
     fixture.apply(new Mutation.ReportTask(task.id(), task.node(), status));
   }
 
@@ -81,12 +81,12 @@ class NodeDepartureTest {
   }
 
   @Test
-  void taskThatMustNeverRestartDoesNotRunAgain() {
+  void taskStartsAgainWhateverItsRestartCondition() {
     runOnA(restart(Condition.NONE));
     fixture.node("a", Kind.SHUTDOWN);
     cluster.settleAfter(MINUTE);
 
-    assertThat(fixture.tasks("web")).containsExactly("1 shutdown@a -> shutdown");
+    assertThat(fixture.tasks("web")).containsExactly("1 shutdown@a -> shutdown", "1 running@b");
   }
 
   @Test
@@ -163,10 +163,12 @@ class NodeDepartureTest {
   }
 
   @Test
-  void jobRunsAgainInsteadOfCountingAsCompleted() {
+  void jobThatDoesNotFinishIsRetriedInsteadOfCountingAsCompleted() {
     fixture.service(
-        "job", 1, mode(new Mode.ReplicatedJob(1, 1)), restartAttempts(1, Duration.ZERO));
+        "job", 1, mode(new Mode.ReplicatedJob(1, 1)), restartAttempts(2, Duration.ZERO));
     fixture.tasks("job", "0 failed@a -> shutdown", "0 running@a").node("a", Kind.SHUTDOWN);
+    runControllersAfter(Duration.ZERO);
+    runControllersAfter(DeferredEviction.URGENT_TIMEOUT);
     cluster.settle();
 
     assertThat(fixture.tasks("job")).endsWith("0 shutdown@a -> shutdown", "0 complete@b");

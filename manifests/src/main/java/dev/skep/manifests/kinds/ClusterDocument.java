@@ -45,7 +45,8 @@ final class ClusterDocument {
         subnetSize,
         duration(spec, "certificateExpiry", MIN_EXPIRY, MAX_EXPIRY),
         spec.flag("encryptNetworks").orElse(null),
-        spec.flag("autoRebalance").orElse(null));
+        spec.flag("autoRebalance").orElse(null),
+        duration(spec, "drainTimeout", Duration.ZERO, Cluster.Spec.MAX_DRAIN_TIMEOUT));
   }
 
   private static @Nullable Duration duration(Fields spec, String key, Duration min, Duration max) {

@@ -102,6 +102,7 @@ class ApplySetReaderTest {
                   certificateExpiry: 720h
                   encryptNetworks: true
                   autoRebalance: true
+                  drainTimeout: 30m
                 """);
     assertThat(state.all(DesiredCluster.class).getFirst())
         .isEqualTo(
@@ -114,7 +115,8 @@ class ApplySetReaderTest {
                 22,
                 Duration.ofDays(30),
                 true,
-                true));
+                true,
+                Duration.ofMinutes(30)));
   }
 
   @Test

@@ -343,8 +343,13 @@ final class LocalAgent implements NodeAgent {
   }
 
   @Override
-  public void onHostShutdown() {
-    agent.onHostShutdown();
+  public List<String> waitingPinnedTasks() {
+    return agent.waitingPinnedTasks();
+  }
+
+  @Override
+  public List<String> startPinnedTasks() {
+    return agent.startPinnedTasks();
   }
 
   private static boolean waitFor(BooleanSupplier condition, Duration timeout) {

@@ -22,6 +22,7 @@ import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.ops.view.InfoViews;
 import dev.skep.server.ops.view.NodeViews;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -67,7 +68,8 @@ public final class SwarmOperations {
         info.controlAvailable()
             ? Optional.of(authorizer.cluster(Permission.CLUSTER_READ).store().state())
             : Optional.empty();
-    return InfoViews.of(info, error.apply(info), state);
+    return InfoViews.of(
+        info, error.apply(info), state, authorizer.node(Permission.NODE_READ).waitingPinnedTasks());
   }
 
   /** Creates a cluster with this node as its first manager, and returns this node's ID. */
@@ -128,6 +130,13 @@ public final class SwarmOperations {
                     .sorted()
                     .toList(),
                 backup.cluster().unlockKey() != null));
+  }
+
+  /**
+   * Starts this node's pinned tasks that wait for a leader after a reboot, and returns their names.
+   */
+  public List<String> startPinnedTasks() {
+    return authorizer.node(Permission.NODE_WRITE).startPinnedTasks();
   }
 
   /** Connects this node to a manager whose address it does not know. */

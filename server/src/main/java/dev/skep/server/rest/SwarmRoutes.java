@@ -63,6 +63,10 @@ final class SwarmRoutes {
             context -> CompletableFuture.completedStage(context.ops().ca().recover())),
         new Command(POST, "/swarm/leave", SwarmRoutes::leave),
         new Command(POST, "/swarm/reconnect", SwarmRoutes::reconnect),
+        new Command(
+            POST,
+            "/swarm/start-pinned",
+            context -> CompletableFuture.completedStage(context.ops().swarm().startPinnedTasks())),
         // Method references would load the class on nodes that never use these routes.
         new Stream(POST, "/backup", context -> BackupDownload.start(context)),
         new Stream(PUT, "/backup", context -> BackupUpload.start(context)),

@@ -12,6 +12,7 @@ spec:
   certificateExpiry: 720h
   encryptNetworks: true
   autoRebalance: true
+  drainTimeout: 30m
 ---
 apiVersion: skep.dev/v1
 kind: Node

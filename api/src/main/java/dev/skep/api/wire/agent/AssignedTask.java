@@ -27,6 +27,10 @@ import java.util.Map;
  * @param addresses the task's addresses on cluster networks, in attachment order
  * @param login the digest of the registry credentials used to pull the image, or empty if there are
  *     none
+ * @param oneTime whether the task performs {@linkplain dev.skep.api.state.OneTimeWork one-time
+ *     work}, so that its node must never start it twice
+ * @param pinned whether the task uses a pinned volume, so that its node must not start it without a
+ *     manager
  */
 @Withers
 public record AssignedTask(
@@ -40,13 +44,44 @@ public record AssignedTask(
     TaskSpec spec,
     List<ServiceSpec.PublishedPort> hostPorts,
     List<NetworkAddress> addresses,
-    String login)
+    String login,
+    boolean oneTime,
+    boolean pinned)
     implements AssignedTaskBuilder.With {
   public AssignedTask {
     serviceLabels = Map.copyOf(serviceLabels);
     hostPorts = List.copyOf(hostPorts);
     addresses = List.copyOf(addresses);
     login = Immutable.string(login);
+  }
+
+  /** Creates the assignment of a task that keeps running and is not pinned. */
+  public AssignedTask(
+      Id id,
+      Id service,
+      String serviceName,
+      Map<String, String> serviceLabels,
+      int slot,
+      Id node,
+      TaskState desired,
+      TaskSpec spec,
+      List<ServiceSpec.PublishedPort> hostPorts,
+      List<NetworkAddress> addresses,
+      String login) {
+    this(
+        id,
+        service,
+        serviceName,
+        serviceLabels,
+        slot,
+        node,
+        desired,
+        spec,
+        hostPorts,
+        addresses,
+        login,
+        false,
+        false);
   }
 
   /**

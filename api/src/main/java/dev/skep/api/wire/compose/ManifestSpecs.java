@@ -84,6 +84,7 @@ public final class ManifestSpecs {
         .put("certificateExpiry", Tree.of(ComposeValues.duration(spec.certificateExpiry())))
         .put("encryptNetworks", Tree.of(spec.encryptNetworks()))
         .put("autoRebalance", Tree.of(spec.autoRebalance()))
+        .put("drainTimeout", Tree.of(ComposeValues.duration(spec.effectiveDrainTimeout())))
         .build();
   }
 

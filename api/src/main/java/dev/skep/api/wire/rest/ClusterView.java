@@ -22,6 +22,8 @@ import java.util.Map;
  * @param encryptionPort the UDP port for the traffic of encrypted networks
  * @param encryptNetworks whether all networks are encrypted, regardless of their options
  * @param autoRebalance whether services are rebalanced after a node has joined or returned
+ * @param drainTimeout how long a running job can finish before it is evicted, for example {@code
+ *     4m}
  * @param autolock whether a manager needs the unlock key after a restart
  * @param certificateExpiry the validity period of node certificates, for example {@code 2160h}
  * @param rootRotationInProgress whether the root CA is being rotated
@@ -43,6 +45,7 @@ public record ClusterView(
     int encryptionPort,
     boolean encryptNetworks,
     boolean autoRebalance,
+    String drainTimeout,
     boolean autolock,
     String certificateExpiry,
     boolean rootRotationInProgress,

@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param raft the Raft timing settings, or null if this node does not serve the cluster state
  * @param alarms the alarms raised by this manager and by the managers that it is in contact with;
  *     empty on workers
+ * @param waitingPinnedTasks the names of the tasks that this node has not restarted after a reboot,
+ *     because they use pinned volumes and no leader is reachable
  */
 public record DaemonInfo(
     String version,
@@ -45,10 +47,19 @@ public record DaemonInfo(
     @Nullable ClusterStats cluster,
     @Nullable ClusterView settings,
     @Nullable Raft raft,
-    List<Alarm> alarms) {
+    List<Alarm> alarms,
+    List<String> waitingPinnedTasks) {
   public DaemonInfo {
     managers = Immutable.list(managers);
     alarms = Immutable.list(alarms);
+    waitingPinnedTasks = Immutable.list(waitingPinnedTasks);
+  }
+
+  /** Returns why the given pinned tasks wait, and how to start them. */
+  public static String describeWaitingTasks(List<String> tasks) {
+    return "this node has reached no leader since it booted, so it cannot know whether its volumes are current, and has not restarted "
+        + String.join(", ", tasks)
+        + "; restore the connection to the managers, or run 'skep node start-pinned' on this node";
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.skep.api.wire.docker.NodeResponse;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
@@ -46,6 +47,7 @@ public final class NodeCommands extends CommandGroup {
     commands.put("promote", Promote::new);
     commands.put("demote", Demote::new);
     commands.put("rebalance", Rebalance::new);
+    commands.put("start-pinned", StartPinned::new);
     commands.put("rm", NodeRemoveCommand::new);
   }
 
@@ -261,6 +263,35 @@ public final class NodeCommands extends CommandGroup {
     public Integer call() {
       start("/rebalance");
       return awaitOutcomes();
+    }
+  }
+
+  @Command(
+      name = "start-pinned",
+      description =
+          "Start this node's pinned tasks after a reboot, although no leader is reachable")
+  static final class StartPinned extends ClientCommand {
+    @Option(
+        names = {"-f", "--force"},
+        description = "Start the tasks although their volumes may be outdated")
+    private boolean force;
+
+    @Override
+    public Integer call() {
+      List<String> waiting = nodeClient().get("/info", DaemonInfo.class).waitingPinnedTasks();
+      if (waiting.isEmpty()) {
+        println("No pinned task on this node is waiting for a leader.");
+      } else if (force) {
+        nodeClient().post("/swarm/start-pinned");
+        waiting.forEach(task -> println("Starting " + task));
+      } else {
+        throw CliException.failed(
+            "cannot rule out that the volumes of "
+                + String.join(", ", waiting)
+                + " are now in use on another node. In that case, both copies would accept writes, and those on this node would be lost."
+                + " Restore the connection to the managers, or add --force if no volume was restored or released while this node was away");
+      }
+      return ok();
     }
   }
 }

@@ -11,8 +11,12 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.ImagePull;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.RetainedImages;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
@@ -77,8 +81,36 @@ final class AssignmentView {
               addresses(state, task, revision.spec()),
               login(state, task.service(), revision.spec().task())
                   .map(PayloadVersion::digest)
-                  .orElse(""));
+                  .orElse(""),
+              OneTimeWork.isPerformedBy(state, task.service()),
+              VolumeUse.isPinned(state, task));
         });
+  }
+
+  /** Returns the active tasks that a change to another object can make pinned or one-time. */
+  static Stream<Task> reclassifiedBy(Change change, ClusterState state) {
+    Stream<Task> candidates =
+        switch (change) {
+          case Change.Created(Service service) -> awaitedTasks(state, service);
+          case Change.Updated(Service before, Service after)
+              when !before.revision().equals(after.revision()) ->
+              Stream.concat(
+                  awaitedTasks(state, after),
+                  state.spec(after.id()).filter(VolumeUse::usesVolumes).stream()
+                      .flatMap(_ -> state.tasksOfService(after.id())));
+          case Change.Created(Volume volume) when volume.node() != null ->
+              VolumeUse.usersOn(state, volume.node(), volume.name()).stream();
+          default -> Stream.empty();
+        };
+    return candidates.filter(Task::occupiesNode);
+  }
+
+  private static Stream<Task> awaitedTasks(ClusterState state, Service dependent) {
+    return state.spec(dependent.id()).stream()
+        .flatMap(spec -> spec.dependencies().stream())
+        .flatMap(dependency -> state.serviceByName(dependency.service()).stream())
+        .filter(service -> OneTimeWork.isPerformedBy(state, service.id()))
+        .flatMap(service -> state.tasksOfService(service.id()));
   }
 
   /** Returns the image pull that a service's update requests, if there is one. */

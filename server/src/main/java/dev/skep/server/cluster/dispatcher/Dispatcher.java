@@ -230,6 +230,7 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private void onChange(Change change, ClusterState state) {
+    AssignmentView.reclassifiedBy(change, state).forEach(task -> mark(task.node(), task));
     switch (change) {
       case Change.Created(Task task) -> mark(task.node(), task);
       case Change.Deleted(Task task) -> mark(task.node(), task);

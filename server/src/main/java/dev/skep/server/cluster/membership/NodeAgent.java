@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.server.cluster.dispatcher.client.SessionAgent;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -54,11 +55,15 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
    */
   boolean drain(Duration timeout);
 
-  /**
-   * Records that the host is shutting down, so that the tasks that stop with it count as neither
-   * failed nor completed after the next boot.
-   */
-  void onHostShutdown();
+  /** Returns the names of the pinned tasks that wait for a manager after a reboot. */
+  default List<String> waitingPinnedTasks() {
+    return List.of();
+  }
+
+  /** Starts the {@link #waitingPinnedTasks} without a manager, and returns their names. */
+  default List<String> startPinnedTasks() {
+    return List.of();
+  }
 
   /** Stops the agent. Its tasks keep running. */
   @Override

@@ -13,6 +13,7 @@ import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -70,6 +71,16 @@ public interface NodeLifecycle {
    * @param force whether to continue if this node is a manager, which deletes its store
    */
   CompletionStage<Void> reconnect(String address, boolean force);
+
+  /** Returns the names of the pinned tasks that wait for a leader after a reboot of this host. */
+  default List<String> waitingPinnedTasks() {
+    return List.of();
+  }
+
+  /** Starts the {@link #waitingPinnedTasks} without a leader, and returns their names. */
+  default List<String> startPinnedTasks() {
+    return List.of();
+  }
 
   /**
    * Unlocks a locked manager and starts it. The stage completes when the manager is up to date, or

@@ -12,6 +12,7 @@ import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.store.atomix.log.RaftSettings;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 
 /** Builds the API view of a daemon's status. */
@@ -24,7 +25,8 @@ public final class InfoViews {
   private InfoViews() {}
 
   /** Returns a node's status. The state is empty unless the node is an active manager. */
-  public static DaemonInfo of(NodeInfo info, String error, Optional<ClusterState> state) {
+  public static DaemonInfo of(
+      NodeInfo info, String error, Optional<ClusterState> state, List<String> waitingPinnedTasks) {
     return new DaemonInfo(
         info.host().skepVersion(),
         info.state().apiName(),
@@ -41,7 +43,8 @@ public final class InfoViews {
         state.map(InfoViews::clusterCounts).orElse(null),
         state.flatMap(ClusterState::cluster).map(ObjectViews::of).orElse(null),
         state.map(ignored -> RAFT).orElse(null),
-        info.alarms().stream().map(InfoViews::alarm).toList());
+        info.alarms().stream().map(InfoViews::alarm).toList(),
+        waitingPinnedTasks);
   }
 
   /** Returns the cluster's feature level and the versions of its nodes. */

@@ -47,12 +47,13 @@ public final class JobViews {
         history.suspended(),
         nextRun(job, history),
         history.runs().reversed().stream()
-            .map(run ->
-                of(
-                    run,
-                    run.isFinished() ? run.message() : waitReason(state, service, run),
-                    tasks(state, service, run)))
+            .map(run -> of(run, message(state, service, run), tasks(state, service, run)))
             .toList());
+  }
+
+  private static String message(ClusterState state, Service service, JobHistory.Run run) {
+    String waiting = run.isFinished() ? "" : waitReason(state, service, run);
+    return waiting.isEmpty() ? run.message() : waiting;
   }
 
   static JobView.RunView of(JobHistory.Run run, String message, List<String> tasks) {

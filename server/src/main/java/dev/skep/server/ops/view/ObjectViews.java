@@ -232,6 +232,7 @@ public final class ObjectViews {
         spec.encryptionPort(),
         spec.encryptNetworks(),
         spec.autoRebalance(),
+        ComposeValues.duration(spec.effectiveDrainTimeout()),
         cluster.unlockKey() != null,
         ComposeValues.duration(spec.certificateExpiry()),
         cluster.trust().rotation() != null,

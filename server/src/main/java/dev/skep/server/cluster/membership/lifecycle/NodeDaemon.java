@@ -527,16 +527,29 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
         executor);
   }
 
+  @Override
+  public List<String> waitingPinnedTasks() {
+    return agent().map(NodeAgent::waitingPinnedTasks).orElse(List.of());
+  }
+
+  @Override
+  public List<String> startPinnedTasks() {
+    return agent().map(NodeAgent::startPinnedTasks).orElse(List.of());
+  }
+
+  /** Returns the running agent, which a locked manager also has. */
+  private Optional<NodeAgent> agent() {
+    return Optional.ofNullable(member)
+        .map(Member::agent)
+        .or(() -> Optional.ofNullable(locked).map(LockedManager::agent));
+  }
+
   /**
    * Prepares the cluster for a planned exit of the daemon, before {@link #close}. For a shutdown,
    * the managers stop and replace the node's tasks. Blocks for at most two minutes.
    */
   public void depart(Node.Departure.Kind kind) throws InterruptedException {
     @Nullable Member currentMember = member;
-    if (kind == Node.Departure.Kind.SHUTDOWN) {
-      Optional.ofNullable(locked).map(LockedManager::agent).ifPresent(NodeAgent::onHostShutdown);
-      Optional.ofNullable(currentMember).map(Member::agent).ifPresent(NodeAgent::onHostShutdown);
-    }
     if (currentMember != null) {
       currentMember.depart(kind);
     }

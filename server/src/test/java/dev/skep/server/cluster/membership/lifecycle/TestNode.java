@@ -172,8 +172,6 @@ final class TestNode implements AutoCloseable {
   }
 
   private record IdleAgent(String name) implements NodeAgent {
-    @Override
-    public void onHostShutdown() {}
 
     @Override
     public boolean drain(Duration timeout) {

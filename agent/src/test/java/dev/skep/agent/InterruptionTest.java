@@ -1,0 +1,194 @@
+package dev.skep.agent;
+
+import static dev.skep.agent.Tasks.fullAssignment;
+import static dev.skep.agent.Tasks.task;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.agent.FaultyRuntime.Behavior;
+import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.ObservedContainer;
+import dev.skep.api.model.Task.StatusCause;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how the agent reports containers that its host or engine stops or pauses. */
+class InterruptionTest {
+  private static final Duration RESTORE_DELAY = Agent.Settings.defaults().restoreDelay();
+  private static final AssignedTask WEB = task(1);
+  private static final AssignedTask DATABASE = task(2).withPinned(true);
+  private static final AssignedTask JOB = task(3).withOneTime(true).withDesired(TaskState.COMPLETE);
+  private static final AssignedTask MIGRATION = task(4).withOneTime(true);
+  private static final String REBOOT_FAILURE = "failed: task: interrupted by a reboot of its host";
+
+  private final AssignmentCache cache;
+  private final SimulatedNode node;
+
+  InterruptionTest(@TempDir Path directory) {
+    cache = AssignmentCache.inFile(directory.resolve("assignments"));
+    node = new SimulatedNode(_ -> Behavior.DEFAULT, cache);
+    connect();
+  }
+
+  private void connect() {
+    node.agent.assign(fullAssignment(WEB, DATABASE, JOB, MIGRATION));
+  }
+
+  private boolean runs(AssignedTask task) throws RuntimeFailure {
+    return node.runtime.observe(ContainerHandle.of(task)) instanceof ObservedContainer.Running;
+  }
+
+  private void assertInterrupted(AssignedTask task) {
+    assertThat(node.state(task)).isEqualTo("shutdown");
+    assertThat(node.status(task).cause()).isEqualTo(StatusCause.INTERRUPTED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 143, 255})
+  void rebootInterruptsTasksWhateverTheirExitCode(int exitCode) {
+    node.reboot(cache, exitCode);
+    connect();
+
+    assertInterrupted(WEB);
+    assertInterrupted(DATABASE);
+    assertThat(node.state(JOB)).isEqualTo(REBOOT_FAILURE);
+    assertThat(node.state(MIGRATION)).isEqualTo(REBOOT_FAILURE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 143})
+  void engineRestartInterruptsTasksWhateverTheirExitCode(int exitCode) {
+    node.runtime.restartEngine(WEB.id(), exitCode);
+    node.runtime.restartEngine(JOB.id(), exitCode);
+
+    assertInterrupted(WEB);
+    assertThat(node.state(JOB))
+        .isEqualTo("failed: task: interrupted by a restart of the Docker Engine");
+  }
+
+  @Test
+  void jobThatAnotherClientStopsHasNotCompleted() {
+    node.runtime.stopExternally(JOB.id());
+    node.runtime.stopExternally(WEB.id());
+
+    assertThat(node.state(JOB))
+        .isEqualTo("failed: task: interrupted by a stop request to the Docker Engine");
+    assertThat(node.state(WEB)).as("restarted in any case, as in Swarm").isEqualTo("complete");
+  }
+
+  @Test
+  void completionSurvivesImmediatePowerLoss() {
+    node.runtime.exit(JOB.id(), 0);
+
+    SimulatedNode booted = new SimulatedNode(_ -> Behavior.DEFAULT, cache);
+    booted.agent.assign(fullAssignment(JOB));
+
+    assertThat(booted.state(JOB)).isEqualTo("complete");
+  }
+
+  @Test
+  void jobThatFinishesWhileOnlyTheAgentIsStoppedHasCompleted() {
+    node.agent.close();
+    node.runtime.exit(JOB.id(), 0);
+    node.replaceAgent(cache);
+    connect();
+
+    assertThat(node.state(JOB)).isEqualTo("complete");
+  }
+
+  @Test
+  void bootWithoutLeaderRestartsOnlyUnpinnedServices() throws RuntimeFailure {
+    node.reboot(cache, 0);
+    node.advance(RESTORE_DELAY.multipliedBy(10));
+
+    assertThat(runs(WEB)).isTrue();
+    assertThat(runs(DATABASE) || runs(JOB) || runs(MIGRATION)).isFalse();
+    assertThat(node.agent.waitingPinnedTasks()).containsExactly(DATABASE.name());
+
+    connect();
+
+    assertThat(node.agent.waitingPinnedTasks()).isEmpty();
+    assertThat(node.agent.startPinnedTasks()).isEmpty();
+    assertThat(node.state(WEB)).isEqualTo("running");
+    assertInterrupted(DATABASE);
+    assertThat(node.state(JOB)).isEqualTo(REBOOT_FAILURE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void overrideStartsPinnedTasksButNoJobs(boolean agentRestarts) throws RuntimeFailure {
+    node.reboot(cache, 0);
+    node.advance(RESTORE_DELAY);
+    if (agentRestarts) {
+      node.replaceAgent(cache);
+      node.advance(RESTORE_DELAY);
+      assertThat(runs(DATABASE)).isFalse();
+    }
+
+    assertThat(node.agent.startPinnedTasks()).containsExactly(DATABASE.name());
+    connect();
+
+    assertThat(node.reports(DATABASE)).containsOnly("running");
+    assertThat(runs(JOB)).isFalse();
+  }
+
+  @Test
+  void pinnedTaskThatHadNotStartedGetsNoContainerWithoutLeader() throws RuntimeFailure {
+    AssignedTask pending =
+        task(5, container -> container.secrets(List.of(Tasks.file("db", "db", "0", "0", 0444))))
+            .withPinned(true);
+    node.agent.assign(fullAssignment(pending));
+    node.reboot(cache, 0);
+    node.advance(RESTORE_DELAY);
+
+    assertThat(node.runtime.observe(ContainerHandle.of(pending)))
+        .isInstanceOf(ObservedContainer.Absent.class);
+    assertThat(node.status(pending).message())
+        .isEqualTo("waiting for a manager to confirm the assignment");
+  }
+
+  @Test
+  void restartThatIsStillWaitingIsReportedWhenManagerResponds() {
+    AssignedTask secretive =
+        task(5, container -> container.secrets(List.of(Tasks.file("db", "db", "0", "0", 0444))));
+    node.agent.assign(fullAssignment(List.of(Tasks.payload("db", "secret")), secretive));
+    node.reboot(cache, 0);
+    node.advance(RESTORE_DELAY);
+
+    node.agent.assign(fullAssignment(secretive));
+
+    assertInterrupted(secretive);
+  }
+
+  @Test
+  void preparedContainerIsCreatedAgainAfterReboot() {
+    AssignedTask waiting = task(5).withOneTime(true).withDesired(TaskState.READY);
+    node.agent.assign(fullAssignment(waiting));
+    node.reboot(cache, 0);
+
+    node.agent.assign(fullAssignment(waiting.withDesired(TaskState.COMPLETE)));
+
+    assertThat(node.state(waiting)).isEqualTo("running");
+  }
+
+  @Test
+  void onlyLongPauseIsReported() {
+    node.runtime.setPaused(WEB.id(), true);
+    node.advance(Duration.ofSeconds(4));
+    assertThat(node.status(WEB).cause()).isNull();
+
+    node.advance(Duration.ofSeconds(1));
+    assertThat(node.status(WEB).cause()).isEqualTo(StatusCause.PAUSED);
+
+    node.runtime.setPaused(WEB.id(), false);
+    assertThat(node.status(WEB).cause()).isNull();
+    assertThat(node.state(WEB)).isEqualTo("running");
+  }
+}
