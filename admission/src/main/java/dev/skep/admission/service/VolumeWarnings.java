@@ -83,11 +83,11 @@ final class VolumeWarnings {
           case SHARED ->
               "service %s would no longer be pinned to volume %s on node %s; keep one replica, or put"
                   + " {{.Task.Slot}} in the volume's name. With several replicas, the data is lost to"
-                  + " the tasks on other nodes, and the tasks on that node write to the same files.";
+                  + " the tasks on other nodes, and the tasks on that node write to the same files";
           case UNPINNED ->
-              "service %s would no longer be pinned to volume %s on node %s; to use another node, run"
-                  + " 'skep volume move %2$s NODE'. Without pinning, the data is lost to a task that"
-                  + " starts on another node.";
+              "service %s would no longer be pinned to volume %s on node %s; to use another node, move"
+                  + " the volume instead. Without pinning, the data is lost to a task that starts on"
+                  + " another node";
         };
     return Optional.of(template.formatted(next.name(), volume.name(), volume.hostname()))
         .filter(message -> !message.isEmpty());
@@ -115,7 +115,7 @@ final class VolumeWarnings {
                 .map(name -> "the new, empty volume " + name);
     return change.map(mounted ->
         ("service %s would mount %s at %s; to keep its data, keep the mount of volume %s. Otherwise"
-                + " the data is lost to the service, and remains in volume %4$s on node %s.")
+                + " the data is lost to the service, and remains in volume %4$s on node %s")
             .formatted(next.name(), mounted, target, volume.name(), volume.hostname()));
   }
 }

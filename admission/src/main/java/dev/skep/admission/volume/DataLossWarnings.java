@@ -7,6 +7,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LastBackup;
 import dev.skep.api.state.VolumeRecovery;
@@ -38,10 +39,7 @@ public final class DataLossWarnings {
             .formatted(describeNextTask(state, name, released));
     Optional<Node> node = Optional.ofNullable(volume.node()).flatMap(state::node);
     if (volume.node() == null) {
-      return harm(
-          "volume %s is on a node that is down. If the node can return, wait for it. %s"
-              .formatted(name, ifLost(state, name)),
-          loss);
+      return harm(unboundAndUnavailable(name), ifLost(state, name), loss);
     } else if (volume.newer() != null) {
       return harm(outdated(volume, volume.newer()), loss);
     } else if (node.filter(it -> !it.isDown()).isEmpty()) {
@@ -96,7 +94,10 @@ public final class DataLossWarnings {
             .formatted(target.meta().name(), snapshot, time);
     @Nullable Volume volume = state.volumeByName(name).orElse(null);
     if (volume == null || volume.node() == null) {
-      return Optional.empty();
+      List<Node> copies = BackupTargets.locate(state, name);
+      return copies.isEmpty() || !copies.stream().allMatch(Node::isDown)
+          ? Optional.empty()
+          : harm(unboundAndUnavailable(name), loss);
     } else if (volume.newer() != null) {
       return harm(outdated(volume, volume.newer()), loss);
     }
@@ -211,6 +212,10 @@ public final class DataLossWarnings {
             .orElse("has left the cluster. If the host can return, join it again");
     return "volume %s is on node %s, which %s, and the volume's tasks continue with all of its data."
         .formatted(volume.name(), volume.hostname(), situation);
+  }
+
+  private static String unboundAndUnavailable(String name) {
+    return "volume " + name + " is on a node that is down. If the node can return, wait for it.";
   }
 
   private static String outdated(Volume volume, VolumeStamp newer) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.AdmissionFixture.Operation;
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Task;
@@ -16,6 +17,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
@@ -252,5 +254,35 @@ class VolumeAdmissionTest {
     cluster.request((state, request) ->
         VolumeAdmission.recordRemoval(state, request, "data", Samples.node("a")));
     assertThat(cluster.state().volumes()).isEmpty();
+  }
+
+  @Test
+  void onlyCopyOfAnUnboundVolumeOnADownNodeIsAbandonedOnlyWithForce() {
+    apply(new Mutation.Put(Samples.backup("nightly", "data")));
+    Operation restore =
+        (state, request) ->
+            VolumeRestoreAdmission.start(
+                state, request, "data", new VolumeRestoreRequest("nightly", "1a2b", "data", "b"));
+    assertThat(cluster.evaluate(restore).warnings()).isEmpty();
+
+    report("a", Node.State.DOWN);
+
+    assertThat(List.of(restore, RELEASE))
+        .allSatisfy(operation ->
+            assertThat(cluster.evaluate(operation).warnings())
+                .singleElement()
+                .matches(warning -> warning.requiresForce() && warning.message().contains("lost")));
+  }
+
+  @Test
+  void replacingACopyRequiresForceUnlessTheBoundCopySupersedesIt() {
+    hold("b", "data");
+    assertThat(cluster.evaluate(move("b", true)).warnings())
+        .anyMatch(AdmissionWarning::requiresForce);
+
+    run("db", 1, "a");
+    assertThat(cluster.evaluate(move("b", true)).warnings()).isEmpty();
+    assertThat(VolumeAdmission.selectForRemoval(cluster.state(), "data", "b", false, false))
+        .hasSize(1);
   }
 }

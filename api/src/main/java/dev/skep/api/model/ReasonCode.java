@@ -149,8 +149,9 @@ public enum ReasonCode {
           + " data.",
       "volume, nodes, releasedNodes",
       "waiting for volume {volume}, which exists on nodes {nodes}[ (and as a released copy,"
-          + " which may be newer, on {releasedNodes})]; choose a copy with '{remedy1}' or with a "
-          + "placement constraint",
+          + " which may be newer, on {releasedNodes})]; compare them with '{remedy1}', and choose a "
+          + "copy with '{remedy2}' or with a placement constraint",
+      safe("skep volume inspect --pretty {volume}", "list the copies and their sizes"),
       safe("skep volume move {volume} NODE", "use the copy on that node")),
   VOLUME_NOT_LISTED(
       Category.VOLUME_BUSY,

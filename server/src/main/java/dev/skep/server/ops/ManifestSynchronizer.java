@@ -205,7 +205,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
     if (failure.reason() == OperationException.Reason.FORCE_REQUIRED) {
       return List.of(
           failure.dockerMessage()
-              + "; to confirm, run 'skep git sync --force "
+              + "; fix the commit, or to confirm, run 'skep git sync --force "
               + source.meta().name()
               + "'");
     } else if (failure.problems().isEmpty()) {

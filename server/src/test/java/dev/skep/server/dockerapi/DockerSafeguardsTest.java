@@ -8,6 +8,7 @@ import dev.skep.api.wire.rest.StackView;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.dockerapi.DockerClient.Response;
 import dev.skep.server.ops.view.StackViews;
+import dev.skep.server.rest.InMemoryManager;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.awaitility.Awaitility;
@@ -23,6 +24,13 @@ class DockerSafeguardsTest {
       {"Name":"shop_web","Labels":{"com.docker.stack.namespace":"shop"},
        "TaskTemplate":{"ContainerSpec":{"Image":"web:1"},"Placement":{"Constraints":["%s"]}},
        "Mode":{"Replicated":{"Replicas":1}}}\
+      """;
+
+  private static final String DB =
+      """
+      {"Name":"db","Mode":{"Replicated":{"Replicas":%d}},
+       "TaskTemplate":{"Placement":{"Constraints":["node.hostname==node-2"]},
+        "ContainerSpec":{"Image":"db:1","Mounts":[{"Type":"volume","Source":"data","Target":"/data"}]}}}\
       """;
 
   private DockerClient docker;
@@ -76,5 +84,38 @@ class DockerSafeguardsTest {
     assertThat(StackViews.removed(state()))
         .extracting(StackView.Removed::name)
         .containsExactly("shop");
+  }
+
+  /** Creates the service db, and waits until it uses its volume on node-2. */
+  private void runDatabase() {
+    docker.post("/services/create", DB.formatted(1));
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> state().volumes().anyMatch(volume -> !volume.provisional()));
+  }
+
+  @Test
+  void scalingAPinnedServiceSucceedsWithWarning() {
+    runDatabase();
+
+    assertThat(update("/services/db", DB.formatted(2)).body().at("Warnings").strings())
+        .anyMatch(warning -> warning.contains("would no longer be pinned to volume data"));
+  }
+
+  @Test
+  void removingTheLostNodeOfAVolumeRequiresForce() {
+    runDatabase();
+    docker.manager().failNode(InMemoryManager.OTHER);
+    Awaitility.await()
+        .pollInterval(Duration.ofMillis(10))
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> {
+          docker.manager().skipTime(Duration.ofMillis(200));
+          return state().node(InMemoryManager.OTHER).orElseThrow().isDown();
+        });
+
+    assertThat(docker.delete("/nodes/node-2").body().at("message").text())
+        .contains("volume data is on node node-2", "its data is lost", "--force");
+    assertThat(docker.delete("/nodes/node-2?force=true").status()).isEqualTo(200);
   }
 }

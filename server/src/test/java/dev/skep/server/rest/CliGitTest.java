@@ -499,4 +499,21 @@ class CliGitTest {
     assertThat(cli.skep("apply", "-f", "stack.yml", "-s", "shop", "-o", "json", "--wait").out())
         .contains("\"outcome\": \"rolled-back\"", "\"code\": \"UpdateRolledBack\"");
   }
+
+  @Test
+  void commitThatTakesTheVolumeFromAServiceRequiresForce() {
+    String stack =
+        "volumes: {%1$s: {}}\nservices: {db: {image: 'db:1', volumes: ['%1$s:/data'],"
+            + " deploy: {update_config: {monitor: 10ms}}}}";
+    repository.write("shop/stack.yml", stack.formatted("data")).push("Add a database");
+    follow("prod", "--interval=1s", "--prune");
+    long revision = service("shop_db").number();
+
+    String typo = repository.write("shop/stack.yml", stack.formatted("dta")).push("Rename");
+
+    assertThat(waitFor("prod", typo).err())
+        .contains("empty volume shop_dta", "is lost", "'skep git sync --force prod'");
+    assertThat(service("shop_db").number()).isEqualTo(revision);
+    cli.runOk("git", "sync", "--force", "prod");
+  }
 }

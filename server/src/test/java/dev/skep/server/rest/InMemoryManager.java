@@ -202,7 +202,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   }
 
   /** Advances the clock, and waits until the controllers have done the work that is due. */
-  synchronized void skipTime(Duration duration) {
+  public synchronized void skipTime(Duration duration) {
     skipped = skipped.plus(duration);
     Revision before;
     do {

@@ -38,8 +38,8 @@ final class RotationProblems {
     return node.isDown()
         ? HealthView.degraded(
             "RootRotationBlocked",
-            "the root CA rotation is waiting for this node, which is down; start or remove the"
-                + " node, or run 'skep swarm ca --finish'",
+            "the root CA rotation is waiting for this node, which is down; start the node. If it"
+                + " is lost, remove it, or exclude it permanently with 'skep swarm ca --finish'",
             since)
         : HealthView.progressing(
             "RootRotationPending",
