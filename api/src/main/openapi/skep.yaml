@@ -1833,7 +1833,7 @@ paths:
     delete:
       tags: [backups]
       operationId: cancelBackupRun
-      summary: Cancel the run in progress
+      summary: Cancel the run or verification in progress
       description: >-
         Only for administrators.
       parameters:
@@ -1841,6 +1841,22 @@ paths:
       responses:
         "200":
           description: The run was canceled.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/BackupView" }
+        default: { $ref: "#/components/responses/Error" }
+  /backups/{ref}/verify:
+    post:
+      tags: [backups]
+      operationId: verifyBackup
+      summary: Start a verification of a backup
+      description: >-
+        Queues a verification, which is the first element of `verification.runs` in the response. Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/BackupRef"
+      responses:
+        "200":
+          description: The verification was queued.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/BackupView" }
@@ -4264,6 +4280,27 @@ components:
           description: The copies, starting with the bound one.
           type: array
           items: { $ref: "#/components/schemas/VolumeViewCopy" }
+        lastBackup:
+          description: The latest complete snapshot that the cluster has recorded, or null.
+          oneOf: [{ $ref: "#/components/schemas/VolumeViewSnapshot" }, { type: "null" }]
+    VolumeViewSnapshot:
+      type: object
+      description: A complete snapshot of a volume.
+      required: [id, backup, time, onVolumeDisk]
+      properties:
+        id:
+          description: The short ID of the snapshot.
+          type: string
+        backup:
+          description: The name of the backup that saved the snapshot.
+          type: string
+        time:
+          description: The time at which the snapshot was started.
+          type: string
+          format: date-time
+        onVolumeDisk:
+          description: Whether the repository is on the volume's own file system.
+          type: boolean
     VolumeViewMove:
       type: object
       description: A move in progress.
@@ -5176,7 +5213,7 @@ components:
     BackupView:
       type: object
       description: A scheduled backup and its status. Secrets appear only by name.
-      required: [id, name, labels, spec, health, runs, results, restores, createdAt]
+      required: [id, name, labels, spec, health, runs, results, restores, verification, warnings, createdAt]
       properties:
         id:
           description: The backup ID.
@@ -5214,6 +5251,13 @@ components:
           description: The active and recent restores, newest first.
           type: array
           items: { $ref: "#/components/schemas/BackupViewRestore" }
+        verification:
+          description: The status of the verifications.
+          $ref: "#/components/schemas/BackupViewVerification"
+        warnings:
+          description: The data that the backup does not save or protect.
+          type: array
+          items: { type: string }
         createdAt:
           description: The commit time of the backup's creation.
           type: string
@@ -5230,13 +5274,48 @@ components:
           description: The hostname of the node that saved the snapshot, or empty.
           type: string
         snapshot:
-          description: The short ID of the snapshot, or empty if none was saved.
+          description: The short ID of the snapshot, or empty if no complete one was saved.
           type: string
         pruned:
           description: Whether the retention policy has been applied.
           type: boolean
         error:
           description: The cause of a failure to save or to prune, or empty.
+          type: string
+    BackupViewVerification:
+      type: object
+      description: The test restores of the latest snapshots.
+      required: [runs, results]
+      properties:
+        nextRunAt:
+          description: The next due time, or null if there is no schedule or it is suspended.
+          type: [string, "null"]
+          format: date-time
+        lastSuccessAt:
+          description: The time at which the latest successful verification finished, or null.
+          type: [string, "null"]
+          format: date-time
+        runs:
+          description: The retained verifications, newest first.
+          type: array
+          items: { $ref: "#/components/schemas/JobViewRunView" }
+        results:
+          description: The results of the latest verification that has started.
+          type: array
+          items: { $ref: "#/components/schemas/BackupViewVerificationResult" }
+    BackupViewVerificationResult:
+      type: object
+      description: The outcome of restoring one snapshot into a scratch volume.
+      required: [target, snapshot, error]
+      properties:
+        target:
+          description: A volume name, or `(cluster)` for the cluster state.
+          type: string
+        snapshot:
+          description: The short ID of the snapshot.
+          type: string
+        error:
+          description: Why the snapshot could not be restored, or empty.
           type: string
     BackupViewRestore:
       type: object
@@ -5274,7 +5353,7 @@ components:
     BackupSnapshotView:
       type: object
       description: A snapshot in the repository of a backup.
-      required: [id, time, target, backup, complete]
+      required: [id, time, target, backup, cluster, instance, restored, complete]
       properties:
         id:
           description: The short ID of the snapshot.
@@ -5289,8 +5368,17 @@ components:
         backup:
           description: The name of the backup that created the snapshot.
           type: string
+        cluster:
+          description: The ID of the cluster that created the snapshot.
+          type: string
+        instance:
+          description: Identifies the volume's data, and changes when the volume is replaced. Empty if it is unknown.
+          type: string
+        restored:
+          description: Whether that instance began as the restore of an earlier snapshot.
+          type: boolean
         complete:
-          description: Whether restic could read all files.
+          description: Whether the run recorded in the repository that the snapshot has all files.
           type: boolean
     VolumeRestoreRequest:
       type: object

@@ -1,11 +1,14 @@
 package dev.skep.simulation;
 
 import dev.skep.admission.volume.BackupAdmission;
+import dev.skep.api.Id;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Verification;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
@@ -15,8 +18,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +36,7 @@ final class BackupInvariant implements Invariant {
   private final Map<String, Source> openSnapshots = new HashMap<>();
   private final Set<String> inconsistentSnapshots = new HashSet<>();
   private final Map<Volume.Hold, Long> obsoleteSince = new HashMap<>();
+  private final Set<String> verified = new HashSet<>();
   private final Set<String> observed = new TreeSet<>();
 
   private record Source(SimHost host, List<String> volumes) {
@@ -52,6 +58,17 @@ final class BackupInvariant implements Invariant {
   void onSnapshotStarted(String snapshot, SimHost host, List<String> volumes) {
     openSnapshots.put(snapshot, new Source(host, volumes));
     markInconsistentSnapshots();
+  }
+
+  void onVerified(Id verification, SavedSnapshot snapshot) {
+    verified.add(verification + " " + snapshot.id());
+  }
+
+  void checkConsistent(SavedSnapshot snapshot) {
+    require(
+        !inconsistentSnapshots.contains(snapshot.id()),
+        "no container uses a volume while it is saved",
+        snapshot);
   }
 
   void onSnapshotFinished(String snapshot) {
@@ -77,6 +94,7 @@ final class BackupInvariant implements Invariant {
       switch (change) {
         case Change.Updated(ScheduledBackup before, ScheduledBackup after) -> {
           checkRuns(after, commit.after());
+          checkVerifications(before, after, commit.after());
           after.results().forEach(this::checkResult);
           after.restores().stream()
               .filter(restore ->
@@ -115,17 +133,40 @@ final class BackupInvariant implements Invariant {
         state
             .backups()
             .filter(other -> other.spec().repository().equals(backup.spec().repository()))
-            .flatMap(other -> other.history().runs().stream())
+            .flatMap(other ->
+                Stream.concat(
+                    other.history().runs().stream(),
+                    other.verification().history().runs().stream()))
             .filter(run -> run.state() == JobHistory.State.RUNNING)
             .toList();
     require(running.size() <= 1, "runs on one repository do not overlap", running);
   }
 
+  private void checkVerifications(
+      ScheduledBackup before, ScheduledBackup after, ClusterState state) {
+    Verification verification = after.verification();
+    verification
+        .history()
+        .runs()
+        .forEach(run -> observed.add("verification " + run.state().wireName()));
+    List<Id> running = state.backups().flatMap(it -> it.verificationId().stream()).toList();
+    require(running.size() <= 1, "verifications do not overlap", running);
+    if (before.verificationId().isPresent()
+        && verification.running().isEmpty()
+        && verification.history().lastFinished().orElseThrow().state()
+            == JobHistory.State.SUCCEEDED) {
+      require(
+          !verification.results().isEmpty()
+              && verification.results().stream()
+                  .allMatch(
+                      it -> verified.contains(before.verificationId().get() + " " + it.snapshot())),
+          "a successful verification has restored its snapshots",
+          verification);
+    }
+  }
+
   private void checkResult(Result result) {
-    require(
-        !inconsistentSnapshots.contains(result.snapshot()),
-        "no container uses a volume while it is saved",
-        result);
+    Optional.ofNullable(result.snapshot()).ifPresent(this::checkConsistent);
     if (result.error().equals(BackupPlanner.DOWNTIME_EXCEEDED)) {
       observed.add("hold expired");
     }

@@ -34,7 +34,8 @@ final class BackupOperations {
             .spec()
             .withRepository(backup.spec().repository().withUrl(url))
             .withSchedule("* * * * *")
-            .withRetention(Map.of("last", 3))
+            .withVerifySchedule("*/2 * * * *")
+            .withRetention(Map.of("last", 2))
             .withTimeout(Duration.ofSeconds(70)));
   }
 

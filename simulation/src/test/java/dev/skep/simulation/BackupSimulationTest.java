@@ -45,6 +45,9 @@ class BackupSimulationTest implements FeatureSimulation {
         "hold expired",
         "deleted during a hold",
         "new leader during a hold",
+        "snapshot pruned",
+        "verification succeeded",
+        "verification failed",
         "restore succeeded",
         "restore failed");
   }
@@ -95,6 +98,9 @@ class BackupSimulationTest implements FeatureSimulation {
       assertThat(state().backups().map(backup -> backup.history().runs().getLast()))
           .as("runs succeed without faults")
           .hasSameSizeAs(BACKUPS)
+          .allMatch(run -> run.state() == JobHistory.State.SUCCEEDED);
+      assertThat(state().backups().map(backup -> backup.verification().history().runs().getLast()))
+          .as("verifications succeed without faults")
           .allMatch(run -> run.state() == JobHistory.State.SUCCEEDED);
       assertThat(state().volumes()).as("every hold ends").noneMatch(Volume::blocksTasks);
       assertThat(state().tasks().filter(task -> task.state() == TaskState.RUNNING))

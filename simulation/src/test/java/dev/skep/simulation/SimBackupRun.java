@@ -2,40 +2,63 @@ package dev.skep.simulation;
 
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.state.ClusterState;
+import dev.skep.controllers.backup.BackupObservation;
+import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
 import dev.skep.controllers.backup.BackupPlanner;
 import dev.skep.controllers.backup.BackupStep;
+import dev.skep.controllers.backup.RetentionPolicy;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Performs the steps that {@link BackupPlanner} chooses for one run. A step can fail or hang, and a
  * deposed leader still tries to report its result.
  */
 final class SimBackupRun extends SimLeaderActivity {
-  private final BackupInvariant invariant;
-  private final Id operation;
+  private static final int MAX_RETRIES = 5;
 
-  SimBackupRun(SimWorld world, SimManager manager, BackupInvariant invariant, Id operation) {
+  private final BackupInvariant invariant;
+  private final SimBackupRepository repository;
+  private final Id operation;
+  private Map<String, VolumeStatus> inspected = Map.of();
+  private int retries;
+
+  SimBackupRun(
+      SimWorld world,
+      SimManager manager,
+      BackupInvariant invariant,
+      SimBackupRepository repository,
+      Id operation) {
     super(world, manager, ScheduledBackup.EVENT_SOURCE);
     this.invariant = invariant;
+    this.repository = repository;
     this.operation = operation;
   }
 
   @Override
   void step() {
     ClusterState state = state();
+    BackupObservation observed = new BackupObservation(Map.of(), inspected);
+    inspected = Map.of();
     BackupAdmission.ownerOf(state, operation)
         .filter(_ -> state.term() == term)
-        .ifPresent(backup -> perform(BackupPlanner.next(state, backup)));
+        .ifPresent(backup -> perform(backup, BackupPlanner.next(state, backup, observed)));
   }
 
-  private void perform(BackupStep step) {
+  private void perform(ScheduledBackup backup, BackupStep step) {
     switch (step) {
       case BackupStep.Wait _ -> stepAfter(POLL_INTERVAL);
-      case BackupStep.Fail fail -> record(fail, target -> Result.failed(target, fail.cause()));
+      case BackupStep.Fail fail -> fail(fail, fail.cause(), fail.temporary());
+      case BackupStep.RunCommand _, BackupStep.SaveCluster _ ->
+          throw new AssertionError("the simulation has only volumes without commands: " + step);
       case BackupStep.Stop stop ->
           work(() ->
               submit(
@@ -48,44 +71,94 @@ final class SimBackupRun extends SimLeaderActivity {
                           stop.node(),
                           stop.targets(),
                           stop.downtime())));
-      case BackupStep.Save save -> save(save);
-      case BackupStep.SaveCluster _ ->
-          work(
-              () -> record(step, target -> Result.saved(target, manager.host().node(), "cluster")));
-      case BackupStep.Prune _ -> {
-        String error = isUnlucky(0.1) ? "the repository is locked" : "";
-        work(() ->
+      case BackupStep.Inspect inspect -> inspect(inspect);
+      case BackupStep.Save save -> save(backup, save);
+      case BackupStep.MarkComplete mark ->
+          work(() -> {
+            String error = isUnlucky(0.1) ? "the repository is locked" : "";
+            if (error.isEmpty()) {
+              mark.snapshots()
+                  .forEach(snapshot -> {
+                    invariant.checkConsistent(snapshot);
+                    repository.markComplete(snapshot.id());
+                  });
+            }
             submit(
-                "prune",
+                "mark",
                 (state, request) ->
-                    BackupAdmission.recordPrune(state, request, operation, step.targets(), error)));
+                    BackupAdmission.recordMark(state, request, operation, step.targets(), error));
+          });
+      case BackupStep.Prune prune -> {
+        List<String> obsolete =
+            RetentionPolicy.obsolete(backup, prune.snapshots(), repository.list());
+        String error = isUnlucky(0.1) ? "the repository is locked" : "";
+        work(() -> {
+          if (error.isEmpty()) {
+            obsolete.forEach(id -> repository.forget(id, backup.spec()));
+          }
+          submit(
+              "prune",
+              (state, request) ->
+                  BackupAdmission.recordPrune(state, request, operation, step.targets(), error));
+        });
       }
     }
   }
 
-  /** Ignores the expiry of the hold, because safety must not depend on the leader's clock. */
-  private void save(BackupStep.Save save) {
-    SimHost host = world.hostOf(save.node().id()).orElseThrow();
-    if (save.heldUntil().isPresent()
-        && save.targets().stream().anyMatch(host.engine()::hasWriter)) {
-      note("waits for a container that uses " + save.targets());
-      stepAfter(RETRY_DELAY);
-      return;
+  private void inspect(BackupStep.Inspect step) {
+    try {
+      SimEngine engine = connect(step.node().id()).engine();
+      inspected =
+          step.targets().stream()
+              .collect(
+                  Collectors.toMap(
+                      name -> name,
+                      name ->
+                          new VolumeStatus(
+                              inspect(step.node().id(), name),
+                              engine.hasWriter(name) ? List.of("writer") : List.of())));
+      step();
+    } catch (EngineException e) {
+      fail(step, "the node is unreachable", true);
     }
-    String snapshot = world.random().id().toString();
-    invariant.onSnapshotStarted(snapshot, host, save.targets());
-    work(() -> {
-      invariant.onSnapshotFinished(snapshot);
-      record(
-          save,
-          target ->
-              isReachable(host) && !isUnlucky(0.1) && host.engine().hasVolume(target)
-                  ? Result.saved(target, host.node(), snapshot)
-                  : Result.failed(target, "restic failed"));
-    });
+  }
+
+  /** Ignores the expiry of the hold, because safety must not depend on the leader's clock. */
+  private void save(ScheduledBackup backup, BackupStep.Save save) {
+    SimHost host = world.hostOf(save.node().id()).orElseThrow();
+    Map<String, SavedSnapshot> started = new HashMap<>();
+    for (String target : save.targets()) {
+      SavedSnapshot snapshot =
+          new SavedSnapshot(
+              target, world.random().id().toString(), host.node(), state().time(), false);
+      started.put(target, snapshot);
+      invariant.onSnapshotStarted(snapshot.id(), host, List.of(target));
+    }
+    ClusterState planned = state();
+    work(() ->
+        record(
+            save,
+            target -> {
+              SavedSnapshot snapshot = Objects.requireNonNull(started.get(target));
+              invariant.onSnapshotFinished(snapshot.id());
+              repository.add(planned, backup, snapshot);
+              return isReachable(host) && !isUnlucky(0.1) && host.engine().hasVolume(target)
+                  ? Result.saved(snapshot)
+                  : Result.failed(target, "restic failed");
+            }));
+  }
+
+  private void fail(BackupStep step, String cause, boolean temporary) {
+    if (temporary && ++retries <= MAX_RETRIES) {
+      note("retries " + step.targets() + ": " + cause);
+      stepAfter(RETRY_DELAY);
+    } else {
+      record(step, target -> Result.failed(target, cause));
+    }
   }
 
   private void record(BackupStep step, Function<String, Result> outcome) {
+    retries = 0;
     List<Result> results = step.targets().stream().map(outcome).toList();
     submit(
         "record " + results,

@@ -14,14 +14,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts an activity for each backup run, restore and move in each term, as the leader's background
- * tasks do, and registers their invariants.
+ * Starts an activity for each backup run, verification, restore and move in each term, as the
+ * leader's background tasks do, and registers their invariants.
  */
 final class SimVolumeTasks {
   private static final long POLL_INTERVAL = 500;
 
   private final SimWorld world;
   private final BackupInvariant backups = new BackupInvariant();
+  private final SimBackupRepository repository = new SimBackupRepository(backups.observed());
   private final VolumeDataInvariant data;
   private final Set<String> operations = new HashSet<>();
   private final Map<String, SimVolumeMove> moves = new HashMap<>();
@@ -66,7 +67,10 @@ final class SimVolumeTasks {
         backup
             .restore(operation)
             .<SimLeaderActivity>map(restore -> new SimVolumeRestore(world, manager, data, restore))
-            .orElseGet(() -> new SimBackupRun(world, manager, backups, operation))
+            .orElseGet(() ->
+                backup.verificationId().filter(operation::equals).isPresent()
+                    ? new SimVerification(world, manager, backups, repository, operation)
+                    : new SimBackupRun(world, manager, backups, repository, operation))
             .step();
       }
     }

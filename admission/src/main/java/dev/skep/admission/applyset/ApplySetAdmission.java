@@ -87,6 +87,7 @@ public final class ApplySetAdmission {
     set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);
     SourceRules.check(state, tx);
     BackupRules.checkCount(state, tx);
+    BackupRules.warnAboutOmissions(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
     set.ifPresent(admission -> admission.write("SetApplied"));

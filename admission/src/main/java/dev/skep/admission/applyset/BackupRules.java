@@ -1,18 +1,26 @@
 package dev.skep.admission.applyset;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.volume.BackupAdmission;
+import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredBackup;
+import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.BackupCoverage;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The rules for creating, updating and deleting backups. */
 final class BackupRules {
@@ -62,6 +70,30 @@ final class BackupRules {
           "a cluster can have at most %d backups; combine or remove some"
               .formatted(ScheduledBackup.MAX_BACKUPS));
     }
+  }
+
+  /** Names the volumes that the backups will not save after a transaction. */
+  static void warnAboutOmissions(ClusterState state, TransactionBuilder tx) {
+    Map<String, BackupSpec> backups = new TreeMap<>();
+    Stream.concat(state.backups(), tx.written(ScheduledBackup.class))
+        .forEach(backup -> backups.put(backup.meta().name(), backup.spec()));
+    if (backups.isEmpty()) {
+      return;
+    }
+    List<BackupSpec> all = List.copyOf(backups.values());
+    Map<Id, ServiceSpec> before = BackupCoverage.servicesOf(state);
+    Map<Id, ServiceSpec> after = tx.servicesAfter(state);
+    backups.forEach((name, spec) -> {
+      // An apply of other objects reports only the omissions that it adds.
+      List<String> known =
+          tx.written(Kind.BACKUP, name).isPresent()
+              ? List.of()
+              : BackupCoverage.omissions(state, spec, all, before);
+      BackupCoverage.omissions(state, spec, all, after).stream()
+          .filter(omission -> !known.contains(omission))
+          .forEach(
+              omission -> tx.warn(new AdmissionWarning("backup " + name + ": " + omission, false)));
+    });
   }
 
   private static void requireNoRestore(ScheduledBackup backup, String action) {

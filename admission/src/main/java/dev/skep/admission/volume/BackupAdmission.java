@@ -14,15 +14,17 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
+import dev.skep.api.model.Verification;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Starts and cancels backup runs, and records their progress. A report for a run that has ended
@@ -44,25 +46,46 @@ public final class BackupAdmission {
   /** Queues a run, even if the schedule is suspended. Rejects it if another one is unfinished. */
   public static AdmittedRequest run(ClusterState state, Request request, String reference) {
     ScheduledBackup backup = find(state, reference);
-    unfinished(backup)
-        .ifPresent(run -> {
-          throw Rejection.failedPrecondition(
-              "run %d of backup %s is %s"
-                  .formatted(run.number(), backup.meta().name(), run.state().wireName()),
-              "Wait until it has finished, or run 'skep backup cancel %s'."
-                  .formatted(backup.meta().name()));
-        });
-    JobHistory queued = backup.history().enqueue(null);
+    JobHistory queued = enqueue(backup, "run", backup.history());
     TransactionBuilder tx = builder(request);
     tx.update(backup, backup.withHistory(queued));
     return tx.event(backup, "BackupRequested", "requested run " + queued.runs().getLast().number())
         .build();
   }
 
-  /** Fails the unfinished run, or rejects the request if there is none. */
+  /** Queues a verification. Rejects it if another one is unfinished, or there is no snapshot. */
+  public static AdmittedRequest verify(ClusterState state, Request request, String reference) {
+    ScheduledBackup backup = find(state, reference);
+    if (BackupTargets.lastSnapshots(state, backup).isEmpty()) {
+      throw Rejection.failedPrecondition(
+          "backup " + backup.meta().name() + " has not saved a complete snapshot yet",
+          "Run 'skep backup run --wait %s' first.".formatted(backup.meta().name()));
+    }
+    JobHistory queued = enqueue(backup, "verification", backup.verification().history());
+    TransactionBuilder tx = builder(request);
+    tx.update(backup, backup.withVerification(backup.verification().withHistory(queued)));
+    String message = "requested verification " + queued.runs().getLast().number();
+    return tx.event(backup, "VerificationRequested", message).build();
+  }
+
+  private static JobHistory enqueue(ScheduledBackup backup, String noun, JobHistory history) {
+    unfinished(history)
+        .ifPresent(run -> {
+          throw Rejection.failedPrecondition(
+              "%s %d of backup %s is %s"
+                  .formatted(noun, run.number(), backup.meta().name(), run.state().wireName()),
+              "Wait until it has finished, or run 'skep backup cancel %s'."
+                  .formatted(backup.meta().name()));
+        });
+    return history.enqueue(null);
+  }
+
+  /** Fails the unfinished run and verification, or rejects the request if there is neither. */
   public static AdmittedRequest cancel(ClusterState state, Request request, String reference) {
     ScheduledBackup backup = find(state, reference);
-    if (unfinished(backup).isEmpty()) {
+    if (unfinished(backup.history())
+        .or(() -> unfinished(backup.verification().history()))
+        .isEmpty()) {
       throw Rejection.failedPrecondition("backup " + backup.meta().name() + " is not running");
     }
     TransactionBuilder tx = builder(request);
@@ -82,23 +105,35 @@ public final class BackupAdmission {
   }
 
   /**
-   * Returns the backup with its unfinished run failed, and adds the event. The caller stores it.
+   * Returns the backup with its unfinished run and verification failed, and adds the events. The
+   * caller stores it.
    */
   public static ScheduledBackup failRun(
       TransactionBuilder tx, ScheduledBackup backup, String cause) {
-    @Nullable Run run = unfinished(backup).orElse(null);
-    if (run == null) {
-      return backup;
-    }
-    tx.event(backup, "BackupFailed", "run " + run.number() + " failed: " + cause);
-    return backup.withHistory(
-        backup
-            .history()
-            .replace(run.finish(JobHistory.State.FAILED, tx.request().receivedAt(), cause)));
+    Verification verification = backup.verification();
+    unfinished(backup.history())
+        .ifPresent(
+            run -> tx.event(backup, "BackupFailed", "run " + run.number() + " failed: " + cause));
+    unfinished(verification.history())
+        .ifPresent(run ->
+            tx.event(
+                backup,
+                "VerificationFailed",
+                "verification " + run.number() + " failed: " + cause));
+    Instant now = tx.request().receivedAt();
+    return backup
+        .withHistory(fail(backup.history(), now, cause))
+        .withVerification(verification.withHistory(fail(verification.history(), now, cause)));
   }
 
-  private static Optional<Run> unfinished(ScheduledBackup backup) {
-    return backup.history().blockingRun(JobSpec.Concurrency.FORBID);
+  private static JobHistory fail(JobHistory history, Instant now, String cause) {
+    return unfinished(history)
+        .map(run -> history.replace(run.finish(JobHistory.State.FAILED, now, cause)))
+        .orElse(history);
+  }
+
+  private static Optional<Run> unfinished(JobHistory history) {
+    return history.blockingRun(JobSpec.Concurrency.FORBID);
   }
 
   /**
@@ -132,18 +167,25 @@ public final class BackupAdmission {
   /** Records results, which also ends the holds on their volumes. */
   public static AdmittedRequest record(
       ClusterState state, Request request, Id run, List<Result> results) {
+    return update(state, request, run, backup -> backup.addResults(results));
+  }
+
+  /**
+   * Records that the snapshots of targets were marked as complete. The error is empty on success.
+   */
+  public static AdmittedRequest recordMark(
+      ClusterState state, Request request, Id run, List<String> targets, String error) {
     return update(
         state,
         request,
         run,
         backup -> {
-          ScheduledBackup after = backup.addResults(results);
-          for (Result it : results) {
-            if (it.node() != null && !backup.hasResult(it.target())) {
-              after =
-                  after.addLastSnapshot(
-                      new SavedSnapshot(
-                          it.target(), it.snapshot(), it.node(), request.receivedAt(), false));
+          ScheduledBackup after =
+              changeResults(
+                  backup, targets, it -> it.withComplete(error.isEmpty()).withError(error));
+          for (SavedSnapshot snapshot : backup.unmarked()) {
+            if (error.isEmpty() && targets.contains(snapshot.target())) {
+              after = after.addLastSnapshot(snapshot);
             }
           }
           return after;
@@ -158,13 +200,25 @@ public final class BackupAdmission {
         request,
         run,
         backup ->
-            backup.withResults(
-                backup.results().stream()
-                    .map(it ->
-                        targets.contains(it.target())
-                            ? it.withPruned(error.isEmpty()).withError(error)
-                            : it)
-                    .toList()));
+            changeResults(backup, targets, it -> it.withPruned(error.isEmpty()).withError(error)));
+  }
+
+  private static ScheduledBackup changeResults(
+      ScheduledBackup backup, List<String> targets, UnaryOperator<Result> change) {
+    return backup.withResults(
+        backup.results().stream()
+            .map(it -> targets.contains(it.target()) ? change.apply(it) : it)
+            .toList());
+  }
+
+  /** Records the outcome of restoring one snapshot into a scratch volume. */
+  public static AdmittedRequest recordVerification(
+      ClusterState state, Request request, Id verification, Verification.Result result) {
+    return update(
+        state,
+        request,
+        verification,
+        backup -> backup.withVerification(backup.verification().addResult(result)));
   }
 
   private static AdmittedRequest update(

@@ -189,7 +189,7 @@ public final class VolumeRestoreAdmission {
               + " is no longer used, and may have later writes";
       restored = restored.ignoring(List.of(volume.node()));
     }
-    VolumeLookup.store(state, tx, restored);
+    VolumeLookup.store(state, tx, restored.withRestore(restore.id()));
     return finish(state, tx, restore, restore.withPhase(Phase.SUCCEEDED).withMessage(message));
   }
 

@@ -8,6 +8,7 @@ import dev.skep.admission.AdmissionFixture.Operation;
 import dev.skep.api.Id;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.Task;
@@ -20,6 +21,7 @@ import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -109,7 +111,7 @@ class BackupAdmissionTest {
     cluster.request(CANCEL_RUN);
     startRun();
     cluster.request(hold(canceled, A));
-    record(canceled, Result.saved("data", A.id(), "late"));
+    record(canceled, Result.saved(new SavedSnapshot("data", "late", A.id(), Instant.EPOCH, false)));
     assertThat(data().hold()).isNull();
     assertThat(backup().results()).isEmpty();
   }
@@ -127,7 +129,7 @@ class BackupAdmissionTest {
   void lateSnapshotDoesNotReplaceAFailure() {
     Id run = startRun();
     record(run, Result.failed("data", "expired"));
-    record(run, Result.saved("data", A.id(), "late"));
+    record(run, Result.saved(new SavedSnapshot("data", "late", A.id(), Instant.EPOCH, false)));
     assertThat(backup().results()).containsExactly(Result.failed("data", "expired"));
   }
 

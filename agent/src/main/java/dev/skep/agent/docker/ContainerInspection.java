@@ -6,6 +6,7 @@ import static dev.skep.agent.docker.EngineModel.orZero;
 import com.github.dockerjava.api.command.HealthState;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.command.InspectContainerResponse.ContainerState;
+import com.github.dockerjava.api.model.ContainerConfig;
 import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.NetworkSettings;
 import com.github.dockerjava.api.model.Ports.Binding;
@@ -20,6 +21,7 @@ import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Interprets the engine's container inspect response. */
@@ -70,7 +72,15 @@ final class ContainerInspection {
         ports(inspection.getNetworkSettings()),
         pending ? HealthChecks.of(inspection).orElse(null) : null,
         pending ? HealthChecks.lastExitCode(state.getHealth()) : 0,
-        paused);
+        paused,
+        imageVolumes(inspection));
+  }
+
+  private static List<String> imageVolumes(InspectContainerResponse inspection) {
+    return Optional.ofNullable(inspection.getConfig()).map(ContainerConfig::getVolumes).stream()
+        .flatMap(volumes -> volumes.keySet().stream())
+        .sorted()
+        .toList();
   }
 
   /** Returns the container's stop signal. */

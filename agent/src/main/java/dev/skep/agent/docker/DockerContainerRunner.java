@@ -40,7 +40,10 @@ import org.slf4j.LoggerFactory;
  * only enforces the timeout, and the command runs as an exec.
  */
 record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
-  /** Maximum retained output per stream, enough for a listing of about 10,000 snapshots. */
+  /**
+   * Maximum retained output per stream, enough for a listing of about 10,000 snapshots and their
+   * markers.
+   */
   private static final int MAX_OUTPUT_BYTES = 8 * 1024 * 1024;
 
   private static final int STOP_TIMEOUT_SECONDS = 15;

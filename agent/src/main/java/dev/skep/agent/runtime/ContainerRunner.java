@@ -20,7 +20,8 @@ public interface ContainerRunner {
    * @param name the container's name. An earlier container with this name is stopped first.
    * @param command the command, which receives SIGINT if it is stopped
    * @param environment the variables, which are neither stored nor shown by {@code docker inspect}
-   * @param mounts the volumes and host directories
+   * @param mounts the volumes and host directories. A volume without a name is removed with the
+   *     container.
    * @param archive a tar archive to extract to the container's root, or empty
    */
   record Request(

@@ -62,6 +62,7 @@ public sealed interface ObservedContainer {
    *     run did not finish, or 0 if there has been none
    * @param paused whether its processes are frozen, as by {@code docker pause} or {@code docker
    *     commit}
+   * @param imageVolumes the paths that its image declares with {@code VOLUME}, sorted
    */
   record Running(
       String container,
@@ -70,10 +71,24 @@ public sealed interface ObservedContainer {
       List<Task.HostPort> ports,
       @Nullable PendingHealthCheck pendingCheck,
       int pendingExitCode,
-      boolean paused)
+      boolean paused,
+      List<String> imageVolumes)
       implements Present {
     public Running {
       ports = List.copyOf(ports);
+      imageVolumes = List.copyOf(imageVolumes);
+    }
+
+    /** Creates a container whose image declares no volumes. */
+    public Running(
+        String container,
+        int pid,
+        Health health,
+        List<Task.HostPort> ports,
+        @Nullable PendingHealthCheck pendingCheck,
+        int pendingExitCode,
+        boolean paused) {
+      this(container, pid, health, ports, pendingCheck, pendingExitCode, paused, List.of());
     }
 
     /** Creates a container that has no pending health check. */
@@ -83,7 +98,8 @@ public sealed interface ObservedContainer {
 
     /** Returns a copy with the given health. */
     public Running withHealth(Health result) {
-      return new Running(container, pid, result, ports, pendingCheck, pendingExitCode, paused);
+      return new Running(
+          container, pid, result, ports, pendingCheck, pendingExitCode, paused, imageVolumes);
     }
   }
 

@@ -369,7 +369,9 @@ public final class TaskStateMachine {
     return switch (observed) {
       case Absent ignored -> null;
       case Created created -> new ContainerStatus(created.container(), 0, 0);
-      case Running running -> new ContainerStatus(running.container(), running.pid(), 0);
+      case Running running ->
+          new ContainerStatus(
+              ContainerId.of(running.container()), running.pid(), 0, null, running.imageVolumes());
       case Exited exited ->
           new ContainerStatus(
               ContainerId.of(exited.container()), 0, exited.exitCode(), exited.runDuration());

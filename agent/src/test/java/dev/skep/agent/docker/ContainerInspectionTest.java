@@ -180,6 +180,15 @@ class ContainerInspectionTest {
                 "c1", 7, Health.NONE, List.of(new HostPort(Protocol.SCTP, 99, 9))));
   }
 
+  @Test
+  void reportsTheVolumesOfTheImage() {
+    String json = "{'Id':'c1','State':{'Status':'running'},'Config':{'Volumes':{'/b':{},'/a':{}}}}";
+    assertThat(ContainerInspection.observed(read(json)))
+        .isInstanceOfSatisfying(
+            ObservedContainer.Running.class,
+            running -> assertThat(running.imageVolumes()).containsExactly("/a", "/b"));
+  }
+
   private static ObservedContainer observed(String state) {
     return observed(state, "{}");
   }

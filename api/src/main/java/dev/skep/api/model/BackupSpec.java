@@ -20,7 +20,8 @@ import java.util.Map;
  *     cluster state is not saved
  * @param retention the number of snapshots to keep for each of the {@link #RETENTION_PERIODS};
  *     empty to keep all snapshots
- * @param timeout the time limit of a run or a restore
+ * @param verifySchedule the cron expression of the verifications, or empty for none
+ * @param timeout the time limit of a run, a verification or a restore
  * @param image an image that contains restic and a POSIX shell
  */
 @Withers
@@ -33,6 +34,7 @@ public record BackupSpec(
     List<String> exclude,
     List<String> recipients,
     Map<String, Integer> retention,
+    String verifySchedule,
     Duration timeout,
     String image)
     implements BackupSpecBuilder.With {
@@ -52,6 +54,7 @@ public record BackupSpec(
     exclude = Immutable.list(exclude);
     recipients = Immutable.list(recipients);
     retention = Immutable.map(retention);
+    verifySchedule = Immutable.string(verifySchedule);
   }
 
   /** Returns the default settings, which save nothing. */
@@ -65,6 +68,7 @@ public record BackupSpec(
         List.of(),
         List.of(),
         Map.of(),
+        "",
         Duration.ofHours(6),
         DEFAULT_IMAGE);
   }
@@ -72,6 +76,11 @@ public record BackupSpec(
   /** Returns the scheduling rules: runs never overlap, and one run makes up for an outage. */
   public JobSpec job() {
     return JobSpec.DEFAULTS.withCron(suspend ? "" : schedule).withTimezone(timezone);
+  }
+
+  /** Returns the scheduling rules of the verifications, which are those of the runs. */
+  public JobSpec verifyJob() {
+    return job().withCron(suspend ? "" : verifySchedule);
   }
 
   /** Returns whether one of the names and patterns matches a volume. */

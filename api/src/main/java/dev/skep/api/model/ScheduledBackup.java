@@ -6,7 +6,9 @@ import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastSuccess the time at which the latest successful run finished, or null
  * @param lastSnapshots the latest complete snapshot of each target in the current repository,
  *     oldest first and at most {@link #MAX_LAST_SNAPSHOTS}
+ * @param verification the status of the verifications
  */
 @Withers
 public record ScheduledBackup(
@@ -30,7 +33,8 @@ public record ScheduledBackup(
     List<Result> results,
     List<VolumeRestore> restores,
     @Nullable Instant lastSuccess,
-    List<SavedSnapshot> lastSnapshots)
+    List<SavedSnapshot> lastSnapshots,
+    Verification verification)
     implements Resource, ScheduledBackupBuilder.With {
   /** The source of the events of backups and restores. */
   public static final String EVENT_SOURCE = "backup";
@@ -55,7 +59,8 @@ public record ScheduledBackup(
 
   /** Creates a backup that has never run. Its schedule starts when it is committed. */
   public static ScheduledBackup of(Metadata meta, BackupSpec spec) {
-    return new ScheduledBackup(meta, spec, JobHistory.EMPTY, List.of(), List.of(), null, List.of());
+    return new ScheduledBackup(
+        meta, spec, JobHistory.EMPTY, List.of(), List.of(), null, List.of(), Verification.NONE);
   }
 
   /** Returns the run in progress. */
@@ -66,6 +71,11 @@ public record ScheduledBackup(
   /** Returns the operation ID of the run in progress, which is unique in the cluster. */
   public Optional<Id> runId() {
     return running().map(run -> Id.derive(id(), "run " + run.number()));
+  }
+
+  /** Returns the operation ID of the verification in progress, which is unique in the cluster. */
+  public Optional<Id> verificationId() {
+    return verification.running().map(run -> Id.derive(id(), "verification " + run.number()));
   }
 
   /** Returns whether the latest run has a result for a target. */
@@ -95,11 +105,23 @@ public record ScheduledBackup(
     return withLastSnapshots(all.subList(Math.max(0, all.size() - MAX_LAST_SNAPSHOTS), all.size()));
   }
 
-  /** Returns the saved targets to which the retention policy has not been applied yet. */
-  public List<Result> unpruned() {
+  /** Returns the latest run's snapshots that are not yet marked as complete in the repository. */
+  public List<SavedSnapshot> unmarked() {
+    return snapshotsOf(result -> !result.complete());
+  }
+
+  /** Returns the latest run's snapshots after which the retention policy is still to be applied. */
+  public List<SavedSnapshot> unpruned() {
     return spec.retention().isEmpty()
         ? List.of()
-        : results.stream().filter(result -> result.error().isEmpty() && !result.pruned()).toList();
+        : snapshotsOf(result -> result.complete() && !result.pruned());
+  }
+
+  private List<SavedSnapshot> snapshotsOf(Predicate<Result> condition) {
+    return results.stream()
+        .filter(result -> result.error().isEmpty() && condition.test(result))
+        .map(result -> Objects.requireNonNull(result.snapshot()))
+        .toList();
   }
 
   /** Returns the restores in progress. */
@@ -107,9 +129,12 @@ public record ScheduledBackup(
     return restores.stream().filter(VolumeRestore::isActive);
   }
 
-  /** Returns the IDs of the run and the restores that are in progress. */
+  /** Returns the IDs of the run, the verification and the restores that are in progress. */
   public List<Id> operations() {
-    return Stream.concat(runId().stream(), activeRestores().map(VolumeRestore::id)).toList();
+    return Stream.of(
+            runId().stream(), verificationId().stream(), activeRestores().map(VolumeRestore::id))
+        .flatMap(ids -> ids)
+        .toList();
   }
 
   /** Returns the restore with the given ID, even if it has finished. */
@@ -127,28 +152,33 @@ public record ScheduledBackup(
    * The outcome of saving one target.
    *
    * @param target a volume name or {@link #CLUSTER_TARGET}
-   * @param node the node that ran restic, or null if no snapshot was saved
-   * @param snapshot the short ID of the snapshot, or empty if none was saved
+   * @param snapshot the snapshot, or null unless restic has read all files
+   * @param complete whether the repository records that the snapshot is complete
    * @param pruned whether the retention policy has been applied
-   * @param error the cause of a failure to save or to prune, or empty
+   * @param error the cause of a failure to save, to mark or to prune, or empty
    */
   @Withers
   public record Result(
-      String target, @Nullable Id node, String snapshot, boolean pruned, String error)
+      String target,
+      @Nullable SavedSnapshot snapshot,
+      boolean complete,
+      boolean pruned,
+      String error)
       implements ScheduledBackupResultBuilder.With {
     public Result {
-      snapshot = Immutable.string(snapshot);
       error = Strings.storedLine(Immutable.string(error), Event.MAX_MESSAGE_LENGTH);
     }
 
-    /** Returns the result for a complete snapshot. */
-    public static Result saved(String target, Id node, String snapshot) {
-      return new Result(target, node, snapshot, false, "");
+    /**
+     * Returns the result for a snapshot that has all files, and is yet to be marked as complete.
+     */
+    public static Result saved(SavedSnapshot snapshot) {
+      return new Result(snapshot.target(), snapshot, false, false, "");
     }
 
     /** Returns the result for a target that has no complete snapshot. */
     public static Result failed(String target, String error) {
-      return new Result(target, null, "", false, error);
+      return new Result(target, null, false, false, error);
     }
   }
 }

@@ -352,9 +352,35 @@ public record Task(
    * @param runDuration how long the container ran according to its host's clock, or null if it has
    *     not exited or the duration is unknown. Commit times cannot provide this value because
    *     reports may arrive late.
+   * @param imageVolumes the paths that the image declares with {@code VOLUME}, while the container
+   *     is running; at most {@link #MAX_IMAGE_VOLUMES}
    */
   public record ContainerStatus(
-      ContainerId id, int pid, int exitCode, @Nullable Duration runDuration) {
+      ContainerId id,
+      int pid,
+      int exitCode,
+      @Nullable Duration runDuration,
+      List<String> imageVolumes) {
+    /** Maximum number of paths. It limits the size of a task, and few images have more than two. */
+    public static final int MAX_IMAGE_VOLUMES = 8;
+
+    private static final int MAX_PATH_LENGTH = 128;
+
+    public ContainerStatus {
+      imageVolumes =
+          Immutable.list(imageVolumes).isEmpty()
+              ? List.of()
+              : imageVolumes.stream()
+                  .limit(MAX_IMAGE_VOLUMES)
+                  .map(path -> Strings.storedLine(path, MAX_PATH_LENGTH))
+                  .toList();
+    }
+
+    /** Creates the status of a container whose image declares no volumes. */
+    public ContainerStatus(ContainerId id, int pid, int exitCode, @Nullable Duration runDuration) {
+      this(id, pid, exitCode, runDuration, List.of());
+    }
+
     /** Creates a status from a container ID in the engine's string format. */
     public ContainerStatus(String id, int pid, int exitCode) {
       this(ContainerId.of(id), pid, exitCode, null);

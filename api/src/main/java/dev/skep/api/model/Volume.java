@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  *     without it is not the bound instance.
  * @param newer the latest stamp that a node has reported from a generation that the cluster state
  *     has lost in a restore, or null. No task that follows the binding runs while there is one.
+ * @param restore the ID of the latest restore that replaced the data of this lineage, or null
  */
 @Withers
 public record Volume(
@@ -53,7 +54,8 @@ public record Volume(
     long generation,
     long lineage,
     boolean stamped,
-    @Nullable VolumeStamp newer)
+    @Nullable VolumeStamp newer,
+    @Nullable Id restore)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
@@ -103,7 +105,8 @@ public record Volume(
 
   /** Creates a volume that is not bound to a node. */
   public static Volume unbound(Metadata meta) {
-    return new Volume(meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null);
+    return new Volume(
+        meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null);
   }
 
   /** Creates a volume that is bound to the given node. */
@@ -158,7 +161,8 @@ public record Volume(
         .withHostname(target.meta().name())
         .withReleasedNodes(releasedNodes.stream().filter(id -> !id.equals(target.id())).toList())
         .withHold(hold)
-        .withLineage(lineage);
+        .withLineage(lineage)
+        .withRestore(restore);
   }
 
   /** Returns a copy that is bound to the same instance under the new node ID of its host. */

@@ -3,6 +3,7 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.value.Kind;
@@ -62,6 +63,22 @@ public final class BackupTargets {
         : of(state, backup.spec()).stream().filter(target -> !backup.hasResult(target)).toList();
   }
 
+  /** Returns the latest complete snapshot of each target that has one. */
+  public static List<SavedSnapshot> lastSnapshots(ClusterState state, ScheduledBackup backup) {
+    return of(state, backup.spec()).stream()
+        .flatMap(target -> backup.lastSnapshot(target).stream())
+        .toList();
+  }
+
+  /** Returns the snapshots for which the verification in progress has no result yet. */
+  public static List<SavedSnapshot> unverified(ClusterState state, ScheduledBackup backup) {
+    return backup.verification().running().isEmpty()
+        ? List.of()
+        : lastSnapshots(state, backup).stream()
+            .filter(snapshot -> !backup.verification().hasResult(snapshot.target()))
+            .toList();
+  }
+
   /** Returns the node to which a volume is bound, or otherwise the nodes that have a copy. */
   public static List<Node> locate(ClusterState state, String name) {
     Optional<Volume> volume = state.volumeByName(name);
@@ -74,6 +91,25 @@ public final class BackupTargets {
                 .filter(node ->
                     node.description().hasLocalVolume(name) && !released.contains(node.id())))
         .toList();
+  }
+
+  /**
+   * Returns the value that distinguishes the snapshots of a volume from those of its predecessors.
+   * It changes when the volume is restored, or is bound again after a release, but not in a move.
+   *
+   * @param node the node that has the volume, which identifies a volume that is not bound
+   */
+  public static String instanceOf(ClusterState state, String name, Id node) {
+    return state
+        .volumeByName(name)
+        .filter(volume -> volume.node() != null)
+        .map(volume ->
+            volume.lineage() + (volume.restore() == null ? "" : "-" + abbreviate(volume.restore())))
+        .orElse("node-" + abbreviate(node));
+  }
+
+  private static String abbreviate(Id id) {
+    return id.toString().substring(0, 8);
   }
 
   /** Returns why a target is not on exactly one node that is up, or empty if it can be saved. */
@@ -92,10 +128,26 @@ public final class BackupTargets {
           "several nodes have a copy; choose one with 'skep volume move %s NODE'"
               .formatted(target));
     }
-    return nodes.stream()
-        .filter(Node::isDown)
-        .findFirst()
-        .map(node -> "node " + node.meta().name() + " is down");
+    Node node = nodes.getFirst();
+    if (node.isDown()) {
+      return Optional.of("node " + node.meta().name() + " is down");
+    }
+    return state
+        .volumeByName(target)
+        .filter(Volume::isMissingOrOutdated)
+        .map(volume ->
+            volume.missing()
+                ? describeMissing(state, target, node)
+                : "the copy on node " + node.meta().name() + " is outdated; see 'skep volume ls'");
+  }
+
+  /** Explains that a volume cannot be saved, because its node no longer has it. */
+  public static String describeMissing(ClusterState state, String volume, Node node) {
+    return "the volume was deleted on node "
+        + node.meta().name()
+        + LastBackup.of(state, volume)
+            .map(last -> "; to restore it, run '" + last.restoreCommand(state) + "'")
+            .orElse("; see 'skep volume ls'");
   }
 
   /** Returns an error if a secret of the repository does not exist. */

@@ -1,6 +1,7 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.JobHistory;
@@ -17,6 +18,7 @@ import dev.skep.api.model.SpecChange;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.Verification;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.TaskState;
 import java.time.Instant;
@@ -108,13 +110,22 @@ record CommitStamp(
     return stamped.isRemoving() ? stamped.withRemovingSince(time) : stamped;
   }
 
-  /** Starts a backup's schedule at this commit if it is new, changed or resumed. */
+  /** Starts a backup's schedules at this commit if they are new, changed or resumed. */
   private ScheduledBackup backup(ScheduledBackup requested, Optional<ScheduledBackup> existing) {
-    return existing
-            .filter(old -> old.spec().job().hasSameSchedule(requested.spec().job()))
-            .isPresent()
-        ? requested
-        : requested.withHistory(requested.history().withHandledUntil(time));
+    Predicate<Function<BackupSpec, JobSpec>> continues =
+        job ->
+            existing
+                .filter(old -> job.apply(old.spec()).hasSameSchedule(job.apply(requested.spec())))
+                .isPresent();
+    ScheduledBackup backup =
+        continues.test(BackupSpec::job)
+            ? requested
+            : requested.withHistory(requested.history().withHandledUntil(time));
+    Verification verification = backup.verification();
+    return continues.test(BackupSpec::verifyJob)
+        ? backup
+        : backup.withVerification(
+            verification.withHistory(verification.history().withHandledUntil(time)));
   }
 
   /** Starts a job's schedule at this commit if it is new, changed or resumed. */

@@ -1,6 +1,7 @@
 package dev.skep.api.state;
 
 import dev.skep.api.model.Event;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.Kind;
@@ -8,8 +9,9 @@ import dev.skep.api.value.TaskState;
 import java.util.Optional;
 
 /**
- * Records a warning when a task terminates unexpectedly. The state machine records it together with
- * the status report, because no controller acts on every failure, or acts without delay.
+ * Records a warning when a task terminates unexpectedly, or starts with {@link UnmountedVolumes}.
+ * The state machine records it together with the status report, because no controller acts on every
+ * failure, or acts without delay.
  */
 final class TaskEvents {
   private static final String SOURCE = "status";
@@ -21,7 +23,22 @@ final class TaskEvents {
     if (before.state().isTerminal()) {
       return;
     }
-    if (after.state() == TaskState.FAILED || after.state() == TaskState.REJECTED) {
+    // One replica is enough to report the image.
+    if (after.state() == TaskState.RUNNING
+        && before.state() != TaskState.RUNNING
+        && after.slot() <= 1) {
+      ServiceSpec spec = draft.specOf(after.revision());
+      UnmountedVolumes.findWarning(spec, UnmountedVolumes.of(after, spec))
+          .ifPresent(message ->
+              draft.emit(
+                  Event.of(
+                      SOURCE,
+                      Kind.SERVICE,
+                      after.service(),
+                      spec.name(),
+                      "UnmountedVolume",
+                      message)));
+    } else if (after.state() == TaskState.FAILED || after.state() == TaskState.REJECTED) {
       Task.Status status = after.status();
       String cause = status.error().isEmpty() ? status.message() : status.error();
       emit(draft, after, "TaskFailed", after.state().wireName(), cause);

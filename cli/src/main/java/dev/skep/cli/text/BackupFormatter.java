@@ -6,6 +6,7 @@ import dev.skep.api.wire.rest.HealthView;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Formats scheduled backups, their results and their snapshots. */
 public final class BackupFormatter {
@@ -20,26 +21,31 @@ public final class BackupFormatter {
     for (BackupView backup : backups) {
       String schedule = backup.spec().at("schedule").text();
       HealthView health = backup.health();
+      String message =
+          health.is(HealthView.HEALTHY) && !backup.warnings().isEmpty()
+              ? "warning: " + String.join(". ", backup.warnings())
+              : health.message();
       table.addRow(
           backup.name(),
           schedule.isEmpty() ? "manual" : schedule,
           nextRun(backup),
           lastSuccess(backup, now),
           health.state() + " (" + health.reason() + ")",
-          wide ? health.message() : DockerFormat.truncate(health.message(), MAX_MESSAGE_WIDTH));
+          wide ? message : DockerFormat.truncate(message, MAX_MESSAGE_WIDTH));
     }
     return table;
   }
 
   /** Builds the table of snapshots. */
   public static TextTable snapshots(List<BackupSnapshotView> snapshots) {
-    TextTable table = TextTable.of("ID", "TIME", "TARGET", "BACKUP", "STATUS");
+    TextTable table = TextTable.of("ID", "TIME", "TARGET", "BACKUP", "INSTANCE", "STATUS");
     snapshots.forEach(it ->
         table.addRow(
             it.id(),
             time(it),
             it.target(),
             it.backup(),
+            it.instance().isEmpty() ? "-" : it.instance(),
             it.complete() ? "complete" : "incomplete"));
     return table;
   }
@@ -66,14 +72,35 @@ public final class BackupFormatter {
         + (result.error().isEmpty() ? "" : ": " + result.error());
   }
 
+  /** Describes the outcome of verifying one snapshot. */
+  public static String line(BackupView.VerificationResult result) {
+    return result.error().isEmpty()
+        ? "%s: verified snapshot %s".formatted(result.target(), result.snapshot())
+        : "%s: snapshot %s not verified: %s"
+            .formatted(result.target(), result.snapshot(), result.error());
+  }
+
   static void describeStatus(BackupView backup, Instant now, LineBuilder out) {
     out.add("\nLast success:\t" + lastSuccess(backup, now));
     out.addIf(!nextRun(backup).isEmpty(), "Next run:\t" + nextRun(backup));
+    BackupView.Verification verification = backup.verification();
+    @Nullable Instant verified = verification.lastSuccessAt();
+    out.add("Last verified:\t" + (verified == null ? "never" : HumanDuration.since(verified, now)));
+    out.addIf(
+        verification.nextRunAt() != null,
+        "Next verify:\t" + nextRun(backup, verification.nextRunAt()));
+    out.addIf(!backup.warnings().isEmpty(), "\nWarnings:");
+    backup.warnings().forEach(warning -> out.add("  " + warning));
     out.addIf(
         !backup.runs().isEmpty(),
         "\nRuns:\n" + JobTables.runs(backup.runs(), now).toString().stripTrailing());
     out.addIf(!backup.results().isEmpty(), "\nLatest results:");
     backup.results().forEach(result -> out.add("  " + line(result)));
+    out.addIf(
+        !verification.runs().isEmpty(),
+        "\nVerifications:\n" + JobTables.runs(verification.runs(), now).toString().stripTrailing());
+    out.addIf(!verification.results().isEmpty(), "\nLatest verification:");
+    verification.results().forEach(result -> out.add("  " + line(result)));
     TextTable restores = TextTable.of("VOLUME", "SNAPSHOT", "NODE", "STARTED", "PHASE", "MESSAGE");
     for (BackupView.Restore it : backup.restores()) {
       restores.addRow(
@@ -88,9 +115,13 @@ public final class BackupFormatter {
   }
 
   private static String nextRun(BackupView backup) {
+    return nextRun(backup, backup.nextRunAt());
+  }
+
+  private static String nextRun(BackupView backup, @Nullable Instant due) {
     String zone = backup.spec().at("timezone").text();
-    return JobTables.nextRun(backup.nextRunAt(), zone, backup.spec().at("suspend").isTrue())
-        + (backup.nextRunAt() == null ? "" : " " + zone);
+    return JobTables.nextRun(due, zone, backup.spec().at("suspend").isTrue())
+        + (due == null ? "" : " " + zone);
   }
 
   private static String lastSuccess(BackupView backup, Instant now) {

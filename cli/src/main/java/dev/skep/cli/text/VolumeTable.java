@@ -1,15 +1,17 @@
 package dev.skep.cli.text;
 
 import dev.skep.api.wire.rest.VolumeView;
+import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the table of volumes, which has one row for each node that has a copy. */
 public final class VolumeTable {
   private VolumeTable() {}
 
   /** Returns the table, with the rows in the given order. */
-  public static TextTable of(List<VolumeView> volumes) {
-    TextTable table = TextTable.of("NAME", "NODE", "STATUS", "SIZE", "USED BY");
+  public static TextTable of(List<VolumeView> volumes, Instant now) {
+    TextTable table = TextTable.of("NAME", "NODE", "STATUS", "SIZE", "USED BY", "LAST BACKUP");
     for (VolumeView volume : volumes) {
       for (VolumeView.Copy copy : volume.copies()) {
         table.addRow(
@@ -17,10 +19,22 @@ public final class VolumeTable {
             copy.node(),
             status(volume, copy),
             copy.sizeBytes() == null ? "-" : DockerFormat.bytes(copy.sizeBytes()),
-            String.join(", ", copy.services()));
+            String.join(", ", copy.services()),
+            lastBackup(volume, copy, now));
       }
     }
     return table;
+  }
+
+  /** A backup saves only the bound copy. */
+  private static String lastBackup(VolumeView volume, VolumeView.Copy copy, Instant now) {
+    VolumeView.@Nullable Snapshot last = volume.lastBackup();
+    if (!volume.nodeId().isEmpty() && !copy.nodeId().equals(volume.nodeId())) {
+      return "-";
+    }
+    return last == null
+        ? "never"
+        : HumanDuration.since(last.time(), now) + (last.onVolumeDisk() ? " (same disk)" : "");
   }
 
   private static String status(VolumeView volume, VolumeView.Copy copy) {

@@ -1,14 +1,18 @@
 package dev.skep.controllers.backup;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobHistory.State;
+import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
+import dev.skep.api.model.Verification;
 import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.BackupCoverage;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -28,11 +32,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts and finishes the runs of backups, and enforces the deadlines of runs, holds and restores.
+ * Starts and finishes the runs and verifications of backups, and enforces their deadlines and those
+ * of holds and restores.
  */
 public final class BackupController implements Controller<Id, BackupController.View> {
   /** Interval at which an operation in progress is compared with its deadlines and nodes. */
@@ -66,13 +72,34 @@ public final class BackupController implements Controller<Id, BackupController.V
     ClusterState state = view.state();
     ScheduledBackup before = view.backup();
     List<Mutation> mutations = new ArrayList<>();
-    ScheduledBackup backup =
-        before.running().isPresent()
-            ? finishIfOver(state, expireHolds(state, before, now), now, mutations)
-            : startQueuedRun(state, before, now, mutations);
+    ScheduledBackup backup;
+    if (before.running().isPresent()) {
+      backup = finishIfOver(state, expireHolds(state, before, now), now, mutations);
+    } else if (before.verification().running().isPresent()) {
+      backup = finishVerificationIfOver(state, before, now, mutations);
+    } else if (isQueued(before.history())) {
+      backup = startRun(state, before, now, mutations);
+    } else {
+      backup = startVerification(state, before, now, mutations);
+    }
+    int limit = backup.spec().job().history();
     DueTimes due = DueTimes.advance(backup.history(), backup.spec().job(), now);
     due.skipped().ifPresent(message -> mutations.add(event(before, "BackupSkipped", message)));
-    backup = backup.withHistory(due.history().trim(backup.spec().job().history()));
+    // The first verification is delayed until there is a snapshot.
+    JobSpec verifyJob = backup.spec().verifyJob();
+    DueTimes dueVerification =
+        DueTimes.advance(
+            backup.verification().history(),
+            backup.lastSnapshots().isEmpty() ? verifyJob.withCron("") : verifyJob,
+            now);
+    dueVerification
+        .skipped()
+        .ifPresent(message -> mutations.add(event(before, "VerificationSkipped", message)));
+    backup =
+        backup
+            .withHistory(due.history().trim(limit))
+            .withVerification(
+                backup.verification().withHistory(dueVerification.history().trim(limit)));
     for (VolumeRestore restore : before.activeRestores().toList()) {
       Optional<VolumeRestore> failed = findFailure(view, restore, now).map(restore::fail);
       failed.ifPresent(it ->
@@ -83,32 +110,68 @@ public final class BackupController implements Controller<Id, BackupController.V
       mutations.addFirst(new Mutation.Put(backup));
       return Plan.of(List.of(Precondition.unchanged(before)), mutations);
     }
-    return backup.operations().isEmpty() && !isQueued(backup)
-        ? Plan.empty().withRequeueAt(due.next())
+    return backup.operations().isEmpty()
+            && !isQueued(backup.history())
+            && !isQueued(backup.verification().history())
+        ? Plan.empty()
+            .withRequeueAt(
+                Stream.concat(due.next().stream(), dueVerification.next().stream())
+                    .min(Comparator.naturalOrder()))
         : Plan.requeueAt(now.plus(ACTIVE_INTERVAL));
   }
 
-  /** Backups with the same repository run in turn, because pruning needs an exclusive lock. */
-  private ScheduledBackup startQueuedRun(
+  private ScheduledBackup startRun(
       ClusterState state, ScheduledBackup backup, Instant now, List<Mutation> events) {
-    if (!isQueued(backup)
-        || state
-            .backups()
-            .filter(
-                other -> other.spec().repository().url().equals(backup.spec().repository().url()))
-            .anyMatch(other ->
-                other.running().isPresent()
-                    || (isQueued(other) && QUEUE_ORDER.compare(other, backup) < 0))) {
+    if (isRepositoryBusy(state, backup)) {
       return backup;
     }
     Run run = backup.history().find(State.QUEUED).orElseThrow();
-    String trigger = run.due().map(due -> "for " + due).orElse("on request");
-    events.add(event(backup, "BackupStarted", "started run " + run.number() + " " + trigger));
+    events.add(event(backup, "BackupStarted", "started run " + describe(run)));
     return backup.withHistory(backup.history().replace(run.start(now))).withResults(List.of());
   }
 
-  private static boolean isQueued(ScheduledBackup backup) {
-    return backup.history().find(State.QUEUED).isPresent();
+  /** Verifications run in turn, because each relies on the free space that it has measured. */
+  private ScheduledBackup startVerification(
+      ClusterState state, ScheduledBackup backup, Instant now, List<Mutation> events) {
+    Verification verification = backup.verification();
+    if (!isQueued(verification.history())
+        || isRepositoryBusy(state, backup)
+        || state
+            .backups()
+            .anyMatch(other -> precedes(other.verification().history(), other, backup))) {
+      return backup;
+    }
+    Run run = verification.history().find(State.QUEUED).orElseThrow();
+    events.add(event(backup, "VerificationStarted", "started verification " + describe(run)));
+    return backup.withVerification(
+        verification
+            .withHistory(verification.history().replace(run.start(now)))
+            .withResults(List.of()));
+  }
+
+  private static String describe(Run run) {
+    return run.number() + " " + run.due().map(due -> "for " + due).orElse("on request");
+  }
+
+  /** Pruning needs an exclusive lock, and moves the data that a verification reads. */
+  private static boolean isRepositoryBusy(ClusterState state, ScheduledBackup backup) {
+    return state
+        .backups()
+        .filter(other -> other.spec().repository().url().equals(backup.spec().repository().url()))
+        .anyMatch(other ->
+            precedes(other.history(), other, backup)
+                || precedes(other.verification().history(), other, backup));
+  }
+
+  /** Returns whether a history of {@code owner} has a run for which {@code backup} must wait. */
+  private static boolean precedes(
+      JobHistory history, ScheduledBackup owner, ScheduledBackup backup) {
+    return history.find(State.RUNNING).isPresent()
+        || (isQueued(history) && QUEUE_ORDER.compare(owner, backup) < 0);
+  }
+
+  private static boolean isQueued(JobHistory history) {
+    return history.find(State.QUEUED).isPresent();
   }
 
   /** Records a failure for each expired hold, which then makes it eligible for release. */
@@ -123,24 +186,27 @@ public final class BackupController implements Controller<Id, BackupController.V
 
   private ScheduledBackup finishIfOver(
       ClusterState state, ScheduledBackup backup, Instant now, List<Mutation> events) {
-    Run run = backup.running().orElseThrow();
-    Run finished;
-    if (BackupTargets.pending(state, backup).isEmpty() && backup.unpruned().isEmpty()) {
-      Optional<String> error =
-          summarizeErrors(backup).or(() -> BackupTargets.findExcess(state, backup.spec()));
-      finished =
-          run.finish(error.isEmpty() ? State.SUCCEEDED : State.FAILED, now, error.orElse(""));
-    } else {
-      Optional<Reason> timeout = findTimeout(backup, Objects.requireNonNull(run.startedAt()), now);
-      if (timeout.isEmpty()) {
-        return backup;
-      }
-      finished = run.finish(State.TIMED_OUT, now, timeout.get().message());
+    boolean done =
+        BackupTargets.pending(state, backup).isEmpty()
+            && backup.unmarked().isEmpty()
+            && backup.unpruned().isEmpty();
+    Optional<String> error =
+        summarize(backup.results(), Result::target, Result::error)
+            .or(() -> BackupTargets.findExcess(state, backup.spec()));
+    @Nullable Run run = finish(backup, backup.running().orElseThrow(), done, error, now);
+    if (run == null) {
+      return backup;
     }
-    ScheduledBackup after = backup.withHistory(backup.history().replace(finished));
-    if (finished.state() != State.SUCCEEDED) {
+    ScheduledBackup after = backup.withHistory(backup.history().replace(run));
+    List<String> warnings = BackupCoverage.warnings(state, backup);
+    if (!warnings.isEmpty()) {
       events.add(
-          event(backup, "BackupFailed", "run " + run.number() + " failed: " + finished.message()));
+          event(
+              backup, "BackupWarning", "run " + run.number() + ": " + String.join(". ", warnings)));
+    }
+    if (run.state() != State.SUCCEEDED) {
+      events.add(
+          event(backup, "BackupFailed", "run " + run.number() + " failed: " + run.message()));
       return after;
     }
     String saved = Strings.pluralize(backup.results().size(), "snapshot");
@@ -148,10 +214,47 @@ public final class BackupController implements Controller<Id, BackupController.V
     return after.withLastSuccess(now);
   }
 
-  private static Optional<String> summarizeErrors(ScheduledBackup backup) {
-    List<Result> failed = backup.results().stream().filter(it -> !it.error().isEmpty()).toList();
+  private ScheduledBackup finishVerificationIfOver(
+      ClusterState state, ScheduledBackup backup, Instant now, List<Mutation> events) {
+    Verification verification = backup.verification();
+    boolean done = BackupTargets.unverified(state, backup).isEmpty();
+    Optional<String> error =
+        verification.results().isEmpty()
+            ? Optional.of("none of the backup's volumes has a complete snapshot")
+            : summarize(
+                verification.results(), Verification.Result::target, Verification.Result::error);
+    @Nullable Run run = finish(backup, verification.running().orElseThrow(), done, error, now);
+    if (run == null) {
+      return backup;
+    }
+    Verification after = verification.withHistory(verification.history().replace(run));
+    String name = "verification " + run.number();
+    if (run.state() != State.SUCCEEDED) {
+      events.add(event(backup, "VerificationFailed", name + " failed: " + run.message()));
+      return backup.withVerification(after);
+    }
+    String restored = Strings.pluralize(verification.results().size(), "snapshot");
+    events.add(event(backup, "VerificationSucceeded", name + " restored " + restored));
+    return backup.withVerification(after.withLastSuccess(now));
+  }
+
+  /** Returns a run or verification with its outcome, or null if it continues. */
+  private static @Nullable Run finish(
+      ScheduledBackup backup, Run run, boolean done, Optional<String> error, Instant now) {
+    return done
+        ? run.finish(error.isEmpty() ? State.SUCCEEDED : State.FAILED, now, error.orElse(""))
+        : findTimeout(backup, Objects.requireNonNull(run.startedAt()), now)
+            .map(timeout -> run.finish(State.TIMED_OUT, now, timeout.message()))
+            .orElse(null);
+  }
+
+  private static <T> Optional<String> summarize(
+      List<T> results, Function<T, String> target, Function<T, String> error) {
+    List<T> failed = results.stream().filter(it -> !error.apply(it).isEmpty()).toList();
     String others = failed.size() > 1 ? " (and " + (failed.size() - 1) + " more)" : "";
-    return failed.stream().findFirst().map(first -> first.target() + others + ": " + first.error());
+    return failed.stream()
+        .findFirst()
+        .map(it -> target.apply(it) + others + ": " + error.apply(it));
   }
 
   private static Optional<Reason> findTimeout(ScheduledBackup backup, Instant start, Instant now) {

@@ -2,9 +2,10 @@ package dev.skep.controllers.backup;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupHook;
+import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
-import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -14,31 +15,42 @@ import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.backup.BackupObservation.CommandStatus;
+import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
 import dev.skep.controllers.placement.PlacementCheck;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the next step of a backup run from the cluster state alone, so that any leader can
- * continue the run. The volumes of a task that has a {@link BackupHook} are saved in one step, so
- * that they are consistent with each other.
+ * Chooses the next step of a backup run. Any leader can continue the run from the cluster state,
+ * because it can repeat the observations. Volumes that wait do not delay the others.
+ *
+ * <p>A snapshot is marked as complete only after its result has been committed. That commit proves
+ * that the run and its hold lasted until restic had read all files.
+ *
+ * <p>The volumes of a task that has a {@link BackupHook} are saved in one step, so that they are
+ * consistent with each other.
  */
 public final class BackupPlanner {
   /** The error of a volume whose hold expired. */
   public static final String DOWNTIME_EXCEEDED =
-      "the allowed downtime has ended; check the connection to the repository, or increase 'x-skep.backup.timeout' of its service";
+      "the allowed downtime has ended; check the connection to the repository, or increase 'x-skep.backup.timeout' of its service and the backup's 'timeout'";
 
   private final ClusterState state;
   private final ScheduledBackup backup;
+  private final BackupObservation observed;
+  private final List<String> pending;
+  private final Map<Id, List<HookedTask>> hookedByNode = new HashMap<>();
 
   /**
    * A task of a service that has a hook. The task is empty if it is stopping or the service has
@@ -47,38 +59,56 @@ public final class BackupPlanner {
   private record HookedTask(
       String service, BackupHook hook, List<String> volumes, Optional<Task> task) {}
 
-  private BackupPlanner(ClusterState state, ScheduledBackup backup) {
+  private BackupPlanner(ClusterState state, ScheduledBackup backup, BackupObservation observed) {
     this.state = state;
     this.backup = backup;
+    this.observed = observed;
+    pending = BackupTargets.pending(state, backup);
   }
 
   /** Returns the next step of the backup's run in progress. */
-  public static BackupStep next(ClusterState state, ScheduledBackup backup) {
-    return new BackupPlanner(state, backup).plan();
+  public static BackupStep next(
+      ClusterState state, ScheduledBackup backup, BackupObservation observed) {
+    return new BackupPlanner(state, backup, observed).plan();
   }
 
   private BackupStep plan() {
-    List<String> pending = BackupTargets.pending(state, backup);
     List<Volume> held = heldVolumes(state, backup);
-    if (held.isEmpty() && pending.isEmpty()) {
-      return prune();
+    if (!held.isEmpty()) {
+      return saveHeld(held);
     }
-    List<String> next =
-        held.isEmpty() ? pending.subList(0, 1) : held.stream().map(Volume::name).toList();
-    Optional<String> problem = BackupTargets.findProblem(state, next.getFirst());
-    if (problem.isPresent()) {
-      return new BackupStep.Fail(next, problem.get(), false);
-    } else if (next.contains(ScheduledBackup.CLUSTER_TARGET)) {
-      return new BackupStep.SaveCluster(next);
+    List<SavedSnapshot> unmarked = backup.unmarked();
+    if (!unmarked.isEmpty()) {
+      Id node = unmarked.getFirst().node();
+      return new BackupStep.MarkComplete(
+          unmarked.stream().filter(it -> it.node().equals(node)).toList(), node);
+    }
+    return pending.stream()
+        .map(this::prepare)
+        .min(Comparator.comparingInt(BackupPlanner::rank))
+        .orElseGet(this::prune);
+  }
+
+  /** Ranks the steps by how much their duration depends on a service. The lowest comes first. */
+  private static int rank(BackupStep step) {
+    return switch (step) {
+      case BackupStep.Stop _ -> 1;
+      case BackupStep.RunCommand _ -> 2;
+      case BackupStep.Fail fail when fail.temporary() -> 3;
+      case BackupStep.Wait _ -> 4;
+      default -> 0;
+    };
+  }
+
+  private BackupStep saveHeld(List<Volume> held) {
+    List<String> next = held.stream().map(Volume::name).toList();
+    for (String volume : next) {
+      Optional<String> problem = BackupTargets.findProblem(state, volume);
+      if (problem.isPresent()) {
+        return new BackupStep.Fail(List.of(volume), problem.get(), false);
+      }
     }
     Node node = BackupTargets.locate(state, next.getFirst()).getFirst();
-    if (held.isEmpty()) {
-      return prepare(
-          node,
-          pending.stream()
-              .filter(name -> BackupTargets.locate(state, name).equals(List.of(node)))
-              .toList());
-    }
     // A service can be scaled up before its task is stopped.
     Optional<String> writer = findUnstoppableWriter(node, next);
     if (writer.isPresent()) {
@@ -86,7 +116,29 @@ public final class BackupPlanner {
     }
     return conflictingTasks(node, next).findAny().isPresent()
         ? new BackupStep.Wait(next)
-        : new BackupStep.Save(next, node, List.of(), Optional.of(expiryOf(held.getFirst())));
+        : save(node, next, Optional.of(expiryOf(held.getFirst())));
+  }
+
+  private BackupStep save(Node node, List<String> volumes, Optional<Instant> heldUntil) {
+    for (String volume : volumes) {
+      @Nullable VolumeStatus status = observed.volumes().get(volume);
+      if (status == null) {
+        return new BackupStep.Inspect(volumes, node);
+      } else if (status.stored().filter(it -> !it.incomplete()).isEmpty()) {
+        // The engine would create a missing volume, and the snapshot would be empty.
+        return new BackupStep.Fail(
+            List.of(volume), BackupTargets.describeMissing(state, volume, node), false);
+      } else if (heldUntil.isPresent() && !status.writers().isEmpty()) {
+        // The cluster state does not show the container of an orphaned task, which runs until its
+        // node has reconnected and stopped it.
+        return new BackupStep.Fail(
+            volumes,
+            "container %s still writes to volume %s; run the backup again after it has stopped"
+                .formatted(status.writers().getFirst(), volume),
+            true);
+      }
+    }
+    return new BackupStep.Save(volumes, node, heldUntil);
   }
 
   /** Returns the volumes that the run holds and has no result for, sorted by name. */
@@ -106,28 +158,37 @@ public final class BackupPlanner {
    * A directory can be a different repository on each node, so each node prunes its own targets.
    */
   private BackupStep prune() {
-    List<Result> saved = backup.unpruned();
+    List<SavedSnapshot> saved = backup.unpruned();
     if (saved.isEmpty()) {
       return new BackupStep.Wait(List.of());
     }
-    Id node = Objects.requireNonNull(saved.getLast().node());
+    Id node = saved.getLast().node();
     return new BackupStep.Prune(
         saved.stream()
             .filter(it -> !backup.spec().repository().isDirectory() || node.equals(it.node()))
-            .map(Result::target)
             .toList(),
         node);
   }
 
-  /** Plans the first of a node's pending volumes, and the others that share a hook with it. */
-  private BackupStep prepare(Node node, List<String> pending) {
+  /** Plans a pending target, and the volumes that share a hook with it. */
+  private BackupStep prepare(String target) {
+    Optional<String> problem = BackupTargets.findProblem(state, target);
+    if (problem.isPresent()) {
+      return new BackupStep.Fail(List.of(target), problem.get(), false);
+    } else if (target.equals(ScheduledBackup.CLUSTER_TARGET)) {
+      return new BackupStep.SaveCluster(List.of(target));
+    }
+    Node node = BackupTargets.locate(state, target).getFirst();
     List<HookedTask> hooked =
-        state
-            .activeServices()
-            .sorted(Comparator.comparing(Service::id))
-            .flatMap(service -> hookedTasks(service, node))
-            .toList();
-    List<String> group = new ArrayList<>(pending.subList(0, 1));
+        hookedByNode.computeIfAbsent(
+            node.id(),
+            _ ->
+                state
+                    .activeServices()
+                    .sorted(Comparator.comparing(Service::id))
+                    .flatMap(service -> hookedTasks(service, node))
+                    .toList());
+    List<String> group = new ArrayList<>(List.of(target));
     Set<HookedTask> users = new LinkedHashSet<>();
     for (int i = 0; i < group.size(); i++) {
       for (HookedTask user : hooked) {
@@ -135,6 +196,8 @@ public final class BackupPlanner {
           group.addAll(
               user.volumes().stream()
                   .filter(name -> pending.contains(name) && !group.contains(name))
+                  .filter(name -> BackupTargets.locate(state, name).equals(List.of(node)))
+                  .filter(name -> BackupTargets.findProblem(state, name).isEmpty())
                   .toList());
         }
       }
@@ -157,31 +220,83 @@ public final class BackupPlanner {
             .map(BackupHook::timeout)
             .min(Comparator.naturalOrder());
     Optional<String> obstacle = findObstacle(node, group, downtime.isPresent());
-    return obstacle.isPresent()
-        ? new BackupStep.Fail(group, obstacle.get(), true)
-        : withCommands(node, group, users, downtime);
+    if (obstacle.isPresent()) {
+      return new BackupStep.Fail(group, obstacle.get(), true);
+    }
+    return users.stream()
+        .flatMap(user -> findCommandStep(node, user, group).stream())
+        .findFirst()
+        .or(() -> downtime.map(limit -> stop(node, group, limit)))
+        .orElseGet(() -> save(node, group, Optional.empty()));
   }
 
-  private static BackupStep withCommands(
-      Node node, List<String> group, Set<HookedTask> users, Optional<Duration> downtime) {
-    List<BackupStep.HookCall> commands = new ArrayList<>();
-    for (HookedTask user : users) {
-      if (user.task().isPresent() && !user.hook().command().isEmpty()) {
-        Task task = user.task().get();
-        Task.@Nullable ContainerStatus container = task.status().container();
-        if (task.state() != TaskState.RUNNING || container == null) {
-          return new BackupStep.Fail(
-              group,
+  /** A service that does not stop must leave time for the volumes after it. */
+  private BackupStep stop(Node node, List<String> group, Duration downtime) {
+    Duration share = backup.spec().timeout().dividedBy(2);
+    return new BackupStep.Stop(
+        group,
+        node,
+        group.size() < pending.size() && share.compareTo(downtime) < 0 ? share : downtime);
+  }
+
+  /**
+   * Returns the next step for a task's command, or empty if it has none or it has succeeded. A
+   * failure affects only the volumes that the task mounts.
+   */
+  private Optional<BackupStep> findCommandStep(Node node, HookedTask user, List<String> group) {
+    if (user.task().isEmpty() || user.hook().command().isEmpty()) {
+      return Optional.empty();
+    }
+    List<String> volumes = group.stream().filter(user.volumes()::contains).toList();
+    Task task = user.task().get();
+    Task.@Nullable ContainerStatus container = task.status().container();
+    if (task.state() != TaskState.RUNNING || container == null) {
+      return Optional.of(
+          new BackupStep.Fail(
+              volumes,
               "cannot run the backup command, because service %1$s is not running; see 'skep service ps %1$s'"
                   .formatted(user.service()),
-              true);
-        }
-        commands.add(new BackupStep.HookCall(user.service(), container.id(), user.hook()));
-      }
+              true));
     }
-    return downtime.isPresent()
-        ? new BackupStep.Stop(group, node, commands, downtime.get())
-        : new BackupStep.Save(group, node, commands, Optional.empty());
+    String prefix = "the backup command of service " + user.service();
+    return Optional.ofNullable(
+        switch (observed.commands().get(container.id())) {
+          case null ->
+              new BackupStep.RunCommand(
+                  volumes, node, container.id(), user.hook(), commandDeadline());
+          case CommandStatus.Running _ -> new BackupStep.Wait(group);
+          case CommandStatus.Failed failed ->
+              new BackupStep.Fail(
+                  volumes, prefix + " failed: " + failed.error(), failed.temporary());
+          case CommandStatus.Exited(int code) ->
+              code == 0
+                  ? null
+                  : new BackupStep.Fail(
+                      volumes, prefix + describeExit(code, user.service()), false);
+        });
+  }
+
+  /** Reserves a tenth of the run's time, so that the run can report a command that hangs. */
+  private Instant commandDeadline() {
+    Duration timeout = backup.spec().timeout();
+    return backup
+        .running()
+        .map(JobHistory.Run::startedAt)
+        .orElseThrow()
+        .plus(timeout.minus(timeout.dividedBy(10)));
+  }
+
+  /** The output is not reported, because it can contain credentials or data. */
+  private static String describeExit(int code, String service) {
+    return switch (code) {
+      case CommandStatus.Exited.TIMED_OUT ->
+          " timed out; increase 'x-skep.backup.timeout' and the backup's 'timeout'";
+      case BackupHook.NO_PIPEFAIL ->
+          " has a pipeline, but the image's shell cannot detect a failure in it; write to a file instead of a pipe, or install bash";
+      default ->
+          " exited with code %d; to see its output, run it with 'skep exec %s'"
+              .formatted(code, service);
+    };
   }
 
   private Stream<HookedTask> hookedTasks(Service service, Node node) {

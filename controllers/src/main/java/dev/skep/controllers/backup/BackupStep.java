@@ -3,6 +3,7 @@ package dev.skep.controllers.backup;
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.value.ContainerId;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,11 +15,21 @@ public sealed interface BackupStep {
   /** Returns the targets that fail if the step fails. */
   List<String> targets();
 
-  /** A service's command, which must succeed in one container before the backup. */
-  record HookCall(String service, ContainerId container, BackupHook hook) {}
-
-  /** Waits for the controllers to stop tasks, to release a hold or to finish the run. */
+  /** Waits for a command, or for the controllers to stop tasks, release a hold or end the run. */
   record Wait(List<String> targets) implements BackupStep {}
+
+  /**
+   * Starts a service's command in one container. Other steps follow while it runs.
+   *
+   * @param deadline the time at which the command counts as failed even if its own timeout is
+   *     longer
+   */
+  record RunCommand(
+      List<String> targets, Node node, ContainerId container, BackupHook hook, Instant deadline)
+      implements BackupStep {}
+
+  /** Observes volumes on their node, immediately before they are saved. */
+  record Inspect(List<String> targets, Node node) implements BackupStep {}
 
   /**
    * Records a failure.
@@ -27,22 +38,35 @@ public sealed interface BackupStep {
    */
   record Fail(List<String> targets, String cause, boolean temporary) implements BackupStep {}
 
-  /** Runs the commands, and then holds the volumes for at most {@code downtime}. */
-  record Stop(List<String> targets, Node node, List<HookCall> commands, Duration downtime)
-      implements BackupStep {}
+  /** Holds the volumes for at most {@code downtime}. */
+  record Stop(List<String> targets, Node node, Duration downtime) implements BackupStep {}
 
   /**
-   * Runs the commands, and then saves one snapshot of each volume.
+   * Saves one snapshot of each volume.
    *
    * @param heldUntil the time at which the volumes' tasks start again, or empty if they keep
    *     running
    */
-  record Save(List<String> targets, Node node, List<HookCall> commands, Optional<Instant> heldUntil)
-      implements BackupStep {}
+  record Save(List<String> targets, Node node, Optional<Instant> heldUntil) implements BackupStep {}
 
   /** Saves the cluster state from the leader's node. */
   record SaveCluster(List<String> targets) implements BackupStep {}
 
-  /** Applies the retention policy to the snapshots of targets that this run has saved. */
-  record Prune(List<String> targets, Id node) implements BackupStep {}
+  /** Records in the repository that snapshots, which one node has saved, are complete. */
+  record MarkComplete(List<SavedSnapshot> snapshots, Id node) implements BackupStep {
+    @Override
+    public List<String> targets() {
+      return snapshots.stream().map(SavedSnapshot::target).toList();
+    }
+  }
+
+  /**
+   * Applies the {@link RetentionPolicy} to the predecessors of snapshots that this run has saved.
+   */
+  record Prune(List<SavedSnapshot> snapshots, Id node) implements BackupStep {
+    @Override
+    public List<String> targets() {
+      return snapshots.stream().map(SavedSnapshot::target).toList();
+    }
+  }
 }

@@ -20,20 +20,24 @@ final class BackupHealth {
     return BackupTargets.findMissingSecret(state, backup.spec())
         .map(message -> HealthView.degraded("SecretNotFound", message, updated))
         .or(() -> backup.activeRestores().findFirst().map(restore -> restoring(state, restore)))
+        .or(() -> findFailure(backup.history(), "BackupFailed", "run "))
         .or(() ->
-            backup
-                .history()
-                .lastFinished()
-                .filter(run -> run.state() != JobHistory.State.SUCCEEDED)
-                .map(run ->
-                    HealthView.degraded(
-                        "BackupFailed",
-                        "run " + run.number() + ": " + run.message(),
-                        Objects.requireNonNull(run.finishedAt()))))
+            findFailure(backup.verification().history(), "VerificationFailed", "verification "))
         .or(() ->
             findUnavailableVolume(state, backup)
                 .map(message -> HealthView.degraded("VolumeUnavailable", message, updated)))
         .orElseGet(() -> healthy(backup, updated));
+  }
+
+  private static Optional<HealthView> findFailure(JobHistory history, String reason, String noun) {
+    return history
+        .lastFinished()
+        .filter(run -> run.state() != JobHistory.State.SUCCEEDED)
+        .map(run ->
+            HealthView.degraded(
+                reason,
+                noun + run.number() + ": " + run.message(),
+                Objects.requireNonNull(run.finishedAt())));
   }
 
   private static Optional<String> findUnavailableVolume(
@@ -62,6 +66,13 @@ final class BackupHealth {
     return backup
         .running()
         .map(run -> HealthView.healthy("Running", "run " + run.number() + " is in progress", since))
+        .or(() ->
+            backup
+                .verification()
+                .running()
+                .map(run ->
+                    HealthView.healthy(
+                        "Verifying", "verification " + run.number() + " is in progress", since)))
         .or(() ->
             history
                 .find(JobHistory.State.QUEUED)

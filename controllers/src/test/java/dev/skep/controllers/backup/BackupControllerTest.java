@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Verification;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Samples;
 import dev.skep.api.wire.rest.HealthView;
@@ -107,5 +108,61 @@ class BackupControllerTest {
   private String condition() {
     HealthView health = new ClusterHealth(fixture.state(), fixture.now()).of(backups.backup());
     return health.state() + " " + health.reason();
+  }
+
+  private Verification verification() {
+    return backups.backup().verification();
+  }
+
+  private void verify(String error) {
+    backups.change(backup ->
+        backup.withVerification(
+            backup.verification().addResult(new Verification.Result("data", "snapshot", error))));
+  }
+
+  @Test
+  void verificationWaitsForTheFirstSnapshotAndDegradesTheBackupUntilItSucceeds() {
+    removeSecretReferences();
+    backups.configure(spec -> spec.withVerifySchedule("0 * * * *"));
+    cluster.settleAfter(Duration.ofHours(3));
+    assertThat(verification().history().runs()).isEmpty();
+    backups.startRun();
+    backups.save();
+    assertThat(condition()).isEqualTo("Healthy Verifying");
+    assertThat(VerificationPlanner.next(fixture.state(), backups.backup()))
+        .contains(new VerificationPlanner.Step.Restore(BackupFixture.SNAPSHOT, Samples.id("a")));
+
+    verify("pack is damaged");
+    backups.startRun();
+    backups.save();
+    assertThat(condition()).isEqualTo("Degraded VerificationFailed");
+
+    cluster.settleAfter(Duration.ofHours(1));
+    verify("");
+    assertThat(condition()).isEqualTo("Healthy Idle");
+    assertThat(verification().lastSuccess()).isEqualTo(fixture.now());
+  }
+
+  @Test
+  void runStartsWhenAVerificationTimesOut() {
+    backups.change(backup ->
+        backup
+            .addLastSnapshot(BackupFixture.SNAPSHOT)
+            .withVerification(Verification.NONE.withHistory(JobHistory.EMPTY.enqueue(null))));
+    backups.startRun();
+    assertThat(backups.lastRun().state()).isEqualTo(JobHistory.State.QUEUED);
+    cluster.settleAfter(backups.backup().spec().timeout());
+    assertThat(verification().history().runs().getLast().state())
+        .isEqualTo(JobHistory.State.TIMED_OUT);
+    assertThat(backups.lastRun().state()).isEqualTo(JobHistory.State.RUNNING);
+  }
+
+  @Test
+  void suspendedBackupIsNotVerified() {
+    backups.change(backup -> backup.addLastSnapshot(BackupFixture.SNAPSHOT));
+    backups.configure(spec -> spec.withVerifySchedule("0 * * * *").withSuspend(true));
+    cluster.settleAfter(Duration.ofHours(3));
+    backups.configure(spec -> spec.withSuspend(false));
+    assertThat(verification().history().runs()).isEmpty();
   }
 }

@@ -4,16 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.ContainerId;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * A cluster with one node, {@code a}, and a backup of the volume {@code data}. The test acts as the
@@ -21,6 +28,9 @@ import java.util.function.UnaryOperator;
  */
 record BackupFixture(ClusterFixture fixture, VolumeCluster cluster) {
   static final Duration DOWNTIME = Duration.ofMinutes(5);
+
+  static final SavedSnapshot SNAPSHOT =
+      new SavedSnapshot("data", "snapshot", Samples.id("a"), Instant.EPOCH, false);
 
   static BackupFixture create() {
     ClusterFixture fixture = ClusterFixture.nodes("a").put(Samples.backup("nightly", "data"));
@@ -49,7 +59,27 @@ record BackupFixture(ClusterFixture fixture, VolumeCluster cluster) {
   }
 
   BackupStep next() {
-    return BackupPlanner.next(fixture.state(), backup());
+    return next(Map.of());
+  }
+
+  /** Returns the next step that is not an inspection. All volumes exist and have no writers. */
+  BackupStep next(Map<ContainerId, BackupObservation.CommandStatus> commands) {
+    BackupStep step =
+        BackupPlanner.next(fixture.state(), backup(), new BackupObservation(commands, Map.of()));
+    return step instanceof BackupStep.Inspect
+        ? BackupPlanner.next(
+            fixture.state(),
+            backup(),
+            new BackupObservation(
+                commands,
+                step.targets().stream()
+                    .collect(Collectors.toMap(name -> name, name -> existing(name, List.of())))))
+        : step;
+  }
+
+  static BackupObservation.VolumeStatus existing(String name, List<String> writers) {
+    return new BackupObservation.VolumeStatus(
+        Optional.of(new StoredVolume(name, Map.of(), Map.of(), true, "", false, "")), writers);
   }
 
   void change(UnaryOperator<ScheduledBackup> change) {
@@ -84,10 +114,12 @@ record BackupFixture(ClusterFixture fixture, VolumeCluster cluster) {
     assertThat(cluster.running("db")).isEmpty();
   }
 
+  /** Records a complete snapshot. */
   void save() {
     change(backup ->
-        backup.addResults(
-            List.of(ScheduledBackup.Result.saved("data", Samples.id("a"), "snapshot"))));
+        backup
+            .addResults(List.of(ScheduledBackup.Result.saved(SNAPSHOT).withComplete(true)))
+            .addLastSnapshot(SNAPSHOT));
   }
 
   VolumeRestore startRestore(VolumeRestore.Phase phase) {

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup.Result;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.ContainerId;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.backup.BackupObservation.CommandStatus;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +48,8 @@ class BackupPlannerTest {
     cluster.settle();
     assertThat(backups.next()).isInstanceOf(BackupStep.Save.class);
     backups.save();
-    assertThat(backups.next()).isEqualTo(new BackupStep.Prune(List.of("data"), Samples.id("a")));
+    assertThat(backups.next())
+        .isEqualTo(new BackupStep.Prune(List.of(BackupFixture.SNAPSHOT), Samples.id("a")));
     assertThat(cluster.running("db")).containsExactly("1@a");
   }
 
@@ -53,8 +58,7 @@ class BackupPlannerTest {
     backups.deploy(spec -> spec.withBackup(null));
     backups.startRun();
     assertThat(backups.next())
-        .isEqualTo(
-            new BackupStep.Save(List.of("data"), fixture.node("a"), List.of(), Optional.empty()));
+        .isEqualTo(new BackupStep.Save(List.of("data"), fixture.node("a"), Optional.empty()));
   }
 
   @Test
@@ -69,6 +73,7 @@ class BackupPlannerTest {
         spec.withTask(spec.task().withContainer(spec.task().container().withMounts(mounts))));
     backups.configure(spec -> spec.withVolumes(List.of("data", "other", "wal")));
     backups.startRun();
+    backups.change(backup -> backup.addResults(List.of(Result.failed("other", "skipped"))));
     assertThat(backups.next().targets()).containsExactly("data", "wal");
   }
 
@@ -135,5 +140,120 @@ class BackupPlannerTest {
     backups.startRestore(VolumeRestore.Phase.DOWNLOADING);
     backups.startRun();
     assertFails("a restore is in progress");
+  }
+
+  @Test
+  void snapshotIsMarkedAfterItsResultIsRecordedAndTheServiceHasStarted() {
+    backups.deploy();
+    backups.configure(spec -> spec.withRetention(Map.of("last", 1)));
+    backups.stopService();
+    backups.change(backup -> backup.addResults(List.of(Result.saved(BackupFixture.SNAPSHOT))));
+    assertThat(cluster.running("db")).containsExactly("1@a");
+    assertThat(backups.lastRun().isFinished()).isFalse();
+    assertThat(backups.next())
+        .isEqualTo(new BackupStep.MarkComplete(List.of(BackupFixture.SNAPSHOT), Samples.id("a")));
+  }
+
+  private BackupStep nextAfterInspection(BackupObservation.VolumeStatus status) {
+    return BackupPlanner.next(
+        fixture.state(), backups.backup(), new BackupObservation(Map.of(), Map.of("data", status)));
+  }
+
+  @Test
+  void volumeThatTheEngineLacksIsNotSaved() {
+    backups.startRun();
+    assertThat(nextAfterInspection(new BackupObservation.VolumeStatus(Optional.empty(), List.of())))
+        .isEqualTo(
+            new BackupStep.Fail(
+                List.of("data"), "the volume was deleted on node a; see 'skep volume ls'", false));
+  }
+
+  @Test
+  void missingVolumeFailsWithTheCommandThatRestoresIt() {
+    backups.deploy();
+    backups.change(backup -> backup.addLastSnapshot(BackupFixture.SNAPSHOT));
+    cluster.hasVolumes("a");
+    backups.startRun();
+    assertFails("was deleted on node a; to restore it, run 'skep volume restore data'");
+  }
+
+  @Test
+  void heldVolumeIsNotSavedWhileAnOrphanedContainerWritesToIt() {
+    backups.deploy();
+    backups.stopService();
+    assertThat(nextAfterInspection(BackupFixture.existing("data", List.of("db.1.x"))))
+        .isInstanceOfSatisfying(
+            BackupStep.Fail.class, fail -> assertThat(fail.temporary()).isTrue());
+  }
+
+  /** Runs a service with a backup command, and returns its container. */
+  private ContainerId deployWithCommand(String service, String... volumes) {
+    List<ContainerSpec.Mount> mounts =
+        Stream.of(volumes)
+            .map(name ->
+                ContainerSpec.Mount.of(ContainerSpec.Mount.Type.VOLUME, name, "/" + name, false))
+            .toList();
+    fixture.service(
+        service,
+        1,
+        spec ->
+            spec.withTask(spec.task().withContainer(spec.task().container().withMounts(mounts))),
+        spec -> spec.withBackup(new BackupHook(List.of("dump"), false, Duration.ofHours(24))));
+    cluster.settle();
+    Task task = fixture.newestTask(service, 1);
+    Task.ContainerStatus container = new Task.ContainerStatus(service, 1, 0);
+    fixture.apply(
+        new Mutation.ReportTask(
+            task.id(), Samples.id("a"), task.status().withContainer(container)));
+    return container.id();
+  }
+
+  @Test
+  void commandThatHangsDelaysNoOtherVolumeAndEndsBeforeTheRun() {
+    cluster.hasVolumes("a", "data", "other", "plain");
+    ContainerId hanging = deployWithCommand("db", "data");
+    ContainerId other = deployWithCommand("wiki", "other");
+    backups.configure(spec -> spec.withVolumes(List.of("data", "other", "plain")));
+    backups.startRun();
+    assertThat(backups.next())
+        .isEqualTo(new BackupStep.Save(List.of("plain"), fixture.node("a"), Optional.empty()));
+    backups.change(backup -> backup.addResults(List.of(Result.failed("plain", "skipped"))));
+
+    assertThat(backups.next(Map.of(hanging, new CommandStatus.Running())))
+        .isInstanceOfSatisfying(
+            BackupStep.RunCommand.class,
+            step -> {
+              assertThat(step.container()).isEqualTo(other);
+              assertThat(step.deadline())
+                  .isBefore(fixture.now().plus(backups.backup().spec().timeout()));
+            });
+    assertThat(
+            backups.next(
+                Map.of(hanging, new CommandStatus.Running(), other, new CommandStatus.Exited(0))))
+        .isEqualTo(new BackupStep.Save(List.of("other"), fixture.node("a"), Optional.empty()));
+  }
+
+  @Test
+  void failedCommandAffectsOnlyTheVolumesOfItsService() {
+    cluster.hasVolumes("a", "data", "shared", "other");
+    ContainerId db = deployWithCommand("db", "data", "shared");
+    ContainerId wiki = deployWithCommand("wiki", "shared", "other");
+    backups.configure(spec -> spec.withVolumes(List.of("data", "shared", "other")));
+    backups.startRun();
+    BackupStep step =
+        backups.next(Map.of(db, new CommandStatus.Exited(0), wiki, new CommandStatus.Exited(124)));
+    assertThat(step.targets()).containsExactly("shared", "other");
+    assertThat(((BackupStep.Fail) step).cause()).contains("service wiki timed out");
+  }
+
+  @Test
+  void serviceThatIsSlowToStopLeavesTimeForTheOthers() {
+    cluster.hasVolumes("a", "data", "other");
+    backups.deploy(SpecModifier.stopForBackup(Duration.ofHours(24)));
+    deployWithCommand("wiki", "other");
+    backups.configure(spec -> spec.withVolumes(List.of("data", "other")));
+    backups.startRun();
+    assertThat(backups.next())
+        .isEqualTo(new BackupStep.Stop(List.of("data"), fixture.node("a"), Duration.ofHours(3)));
   }
 }

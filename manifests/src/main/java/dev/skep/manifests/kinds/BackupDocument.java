@@ -51,6 +51,7 @@ final class BackupDocument {
             fields.texts("exclude"),
             fields.within("cluster").texts("recipients"),
             retention(fields.within("retention")),
+            fields.within("verify").text("schedule").strip(),
             fields.duration("timeout").orElse(defaults.timeout()),
             fields.text("image", defaults.image()));
     if (spec.volumes().isEmpty() && spec.recipients().isEmpty()) {
@@ -58,6 +59,11 @@ final class BackupDocument {
     }
     if (!spec.schedule().isEmpty()) {
       fields.check("schedule", () -> CronSchedule.parse(spec.schedule(), defaults.timezone()));
+    }
+    if (!spec.verifySchedule().isEmpty()) {
+      fields
+          .within("verify")
+          .check("schedule", () -> CronSchedule.parse(spec.verifySchedule(), defaults.timezone()));
     }
     fields.check("timezone", () -> CronSchedule.zone(spec.timezone()));
     fields.check("image", () -> ImageName.parse(spec.image()));

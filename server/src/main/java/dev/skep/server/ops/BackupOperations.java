@@ -37,7 +37,12 @@ public final class BackupOperations {
     return submit((state, request) -> BackupAdmission.run(state, request, ref));
   }
 
-  /** Cancels the unfinished run, and returns the resulting state. */
+  /** Queues a verification, and returns the resulting state. */
+  public CompletionStage<ClusterState> verify(String ref) {
+    return submit((state, request) -> BackupAdmission.verify(state, request, ref));
+  }
+
+  /** Cancels the unfinished run and verification, and returns the resulting state. */
   public CompletionStage<ClusterState> cancel(String ref) {
     return submit((state, request) -> BackupAdmission.cancel(state, request, ref));
   }

@@ -129,14 +129,21 @@ final class ClusterMetrics {
             "skep_backup_last_success_timestamp_seconds",
             "Time at which the backup last succeeded, in seconds since the epoch, or 0 if it never has.",
             "backup");
+    GaugeBuilder verifications =
+        new GaugeBuilder(
+            "skep_backup_last_verification_timestamp_seconds",
+            "Time at which a verification of the backup last succeeded, in seconds since the epoch, or 0 if none has.",
+            "backup");
     for (ScheduledBackup backup : health.state().backups().toList()) {
       String name = backup.meta().name();
       HealthView condition = health.of(backup);
       conditions.addSeries(1, name, condition.state(), condition.reason());
       @Nullable Instant success = backup.lastSuccess();
       successes.addSeries(success == null ? 0 : success.getEpochSecond(), name);
+      @Nullable Instant verified = backup.verification().lastSuccess();
+      verifications.addSeries(verified == null ? 0 : verified.getEpochSecond(), name);
     }
-    return Stream.of(conditions.snapshot(), successes.snapshot());
+    return Stream.of(conditions.snapshot(), successes.snapshot(), verifications.snapshot());
   }
 
   /** Returns the status of routes and the expiry of their certificates. */

@@ -25,6 +25,7 @@ final class BackupRoutes {
         new Read("/backups/{ref}", BackupRoutes::view),
         new Command(POST, "/backups/{ref}/run", BackupRoutes::run),
         new Command(DELETE, "/backups/{ref}/run", BackupRoutes::cancel),
+        new Command(POST, "/backups/{ref}/verify", BackupRoutes::verify),
         new Command(GET, "/backups/{ref}/snapshots", BackupRoutes::snapshots),
         new Command(POST, "/volumes/{name}/restore", BackupRoutes::restore),
         new Command(
@@ -40,6 +41,10 @@ final class BackupRoutes {
 
   private static CompletionStage<?> run(RequestContext context) {
     return context.ops().backups().run(context.ref()).thenApply(state -> view(state, context));
+  }
+
+  private static CompletionStage<?> verify(RequestContext context) {
+    return context.ops().backups().verify(context.ref()).thenApply(state -> view(state, context));
   }
 
   private static CompletionStage<?> cancel(RequestContext context) {

@@ -57,7 +57,7 @@ function Details({ feed, backup }) {
   const { spec } = backup;
   const results = backup.results.map(({ target, snapshot, node, error }) => [target, snapshot, node, status(error ? 'failed' : 'saved', error)]);
   const restores = backup.restores.map((each) => [each.volume, each.snapshot, each.node, ago(each.startedAt), status(each.phase, each.message)]);
-  const runs = backup.runs.map((run) => [run.number, run.dueAt ? 'schedule' : 'request', ago(run.startedAt), status(run.state, run.message)]);
+  const rows = (runs) => runs.map((run) => [run.number, run.dueAt ? 'schedule' : 'request', ago(run.startedAt), status(run.state, run.message)]);
   return html`
     <div class="title"><h1>${backup.name}</h1><${Health} health=${backup.health} /></div>
     <${HealthNotice} health=${backup.health} />
@@ -67,11 +67,14 @@ function Details({ feed, backup }) {
       ['Schedule', spec.schedule && html`<code>${spec.schedule}</code> ${spec.timezone}`],
       ['Next run', nextRun(backup)],
       ['Last success', lastSuccess(backup)],
+      ['Last verified', lastSuccess(backup.verification)],
       ['Retention', Object.entries(spec.retention ?? {}).map((rule) => rule.join(' ')).join(', ') || 'all snapshots'],
     ]} />
+    <${Section} title="Warnings" columns=${['Warning']} rows=${backup.warnings.map((warning) => [warning])} />
     <${Section} title="Latest results" columns=${['Target', 'Snapshot', 'Node', 'Status']} rows=${results} />
     <${Section} title="Restores" columns=${['Volume', 'Snapshot', 'Node', 'Started', 'Status']} rows=${restores} />
-    <${Section} title="Runs" columns=${['Run', 'Trigger', 'Started', 'Status']} rows=${runs} />
+    <${Section} title="Runs" columns=${['Run', 'Trigger', 'Started', 'Status']} rows=${rows(backup.runs)} />
+    <${Section} title="Verifications" columns=${['Verification', 'Trigger', 'Started', 'Status']} rows=${rows(backup.verification.runs)} />
     <${Timeline} key=${backup.id} feed=${feed} kind="backup" objectRef=${backup.id} />
   `;
 }

@@ -11,7 +11,9 @@ import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Verification;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
@@ -502,7 +504,9 @@ class DashboardIT {
     JobHistory.Run run = new JobHistory.Run(1, 0, JobHistory.State.FAILED, now, now, "disk full");
     List<ScheduledBackup.Result> results =
         List.of(
-            ScheduledBackup.Result.saved("shop_db", node, "4f2a9c1e"),
+            ScheduledBackup.Result.saved(
+                    new SavedSnapshot("shop_db", "4f2a9c1e", node, Instant.EPOCH, false))
+                .withComplete(true),
             ScheduledBackup.Result.failed("shop_files", XSS_PAYLOAD));
     VolumeRestore restore =
         new VolumeRestore(
@@ -516,7 +520,8 @@ class DashboardIT {
                 results,
                 List.of(restore),
                 null,
-                List.of())));
+                List.of(),
+                Verification.NONE)));
 
     show("backups");
     browser.awaitText("never");

@@ -127,6 +127,7 @@ class ClusterMetricsTest {
         .extracting(point -> point.getLabels() + " " + point.getValue())
         .satisfiesExactly(
             health -> assertThat(health).contains("nightly", "Degraded"),
-            success -> assertThat(success).isEqualTo("{backup=\"nightly\"} 9.0"));
+            success -> assertThat(success).isEqualTo("{backup=\"nightly\"} 9.0"),
+            verification -> assertThat(verification).isEqualTo("{backup=\"nightly\"} 0.0"));
   }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
@@ -50,6 +51,7 @@ class CliScheduledBackupTest {
         volumes: ["*_data"]
         cluster: {recipients: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]}
         retention: {daily: 7}
+        verify: {schedule: 30 4 29 2 *}
         timeout: 90m
       """;
 
@@ -186,12 +188,24 @@ class CliScheduledBackupTest {
 
   @Test
   void waitingRunSurvivesAnElectionAndReportsOnlyItsOwnResults() {
-    store(backup().withResults(List.of(ScheduledBackup.Result.saved("earlier", NODE, "00000000"))));
+    store(
+        backup()
+            .withResults(
+                List.of(
+                    ScheduledBackup.Result.saved(
+                            new SavedSnapshot("earlier", "00000000", NODE, Instant.EPOCH, false))
+                        .withComplete(true))));
     respondOnce("/backups/nightly", 503, ErrorResponse.of(ErrorResponse.NO_QUORUM, "no leader"));
     var waiting =
         CompletableFuture.supplyAsync(() -> cli.skep("backup", "run", "nightly", "--wait"));
     await().atMost(Duration.ofMinutes(1)).until(() -> backup().running().isPresent());
-    store(backup().withResults(List.of(ScheduledBackup.Result.saved("db_data", NODE, "4f2a9c1e"))));
+    store(
+        backup()
+            .withResults(
+                List.of(
+                    ScheduledBackup.Result.saved(
+                            new SavedSnapshot("db_data", "4f2a9c1e", NODE, Instant.EPOCH, false))
+                        .withComplete(true))));
     cli.runOk("backup", "cancel", "nightly");
 
     CliFixture.CliResult result = waiting.join();
@@ -209,7 +223,8 @@ class CliScheduledBackupTest {
   @CsvSource({"SUCCEEDED, 0", "FAILED, 3"})
   void restoreReportsItsSnapshotAndOutcome(VolumeRestore.Phase outcome, int exitCode) {
     BackupSnapshotView snapshot =
-        new BackupSnapshotView("4f2a9c1e", Instant.EPOCH, "db_data", "nightly", true);
+        new BackupSnapshotView(
+            "4f2a9c1e", Instant.EPOCH, "db_data", "nightly", "", "", false, true);
     respondOnce(
         "/volumes/db_data/restore",
         200,
@@ -228,7 +243,9 @@ class CliScheduledBackupTest {
     respondOnce(
         "/backups/nightly/snapshots",
         200,
-        List.of(new BackupSnapshotView("4f2a9c1e", Instant.EPOCH, "db_data", "nightly", false)));
+        List.of(
+            new BackupSnapshotView(
+                "4f2a9c1e", Instant.EPOCH, "db_data", "nightly", "", "", false, false)));
     assertThat(cli.runOk("backup", "snapshots", "nightly"))
         .containsPattern("4f2a9c1e.*db_data.*incomplete");
   }

@@ -193,11 +193,11 @@ class CliVolumeBackupTest {
 
     assertThat(cli.runOk("backup", "run", "--wait", name)).contains("succeeded");
 
-    assertThat(restic.commands()).containsExactly("open", "exec", "backup", "prune");
+    assertThat(restic.commands()).containsExactly("open", "exec", "backup", "mark", "snapshots");
     assertThat(restic.snapshotsOf(name)).containsExactly(SAVED);
     assertThat(running()).extracting(Task::id).containsExactly(task);
     assertThat(cli.runOk("backup", "snapshots", name))
-        .contains(backup().results().getFirst().snapshot());
+        .containsPattern(backup().lastSnapshots().getFirst().id() + ".* complete");
   }
 
   @Test
@@ -296,7 +296,7 @@ class CliVolumeBackupTest {
     resume.countDown();
 
     assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
-    assertThat(backup().results().getFirst().node()).isEqualTo(OTHER);
+    assertThat(backup().lastSnapshots().getFirst().node()).isEqualTo(OTHER);
     assertThat(restic.snapshotsOf(name)).containsExactly(SAVED);
     awaitRunningOn(OTHER);
   }
@@ -382,5 +382,160 @@ class CliVolumeBackupTest {
     assertThat(manager.volumes(SELF).get(name)).isEqualTo(SAVED);
     assertThat(manager.volumes(SELF).get(restore.stagingVolume())).isEqualTo(NEWER);
     awaitRunningOn(SELF);
+  }
+
+  private List<String> snapshotStatuses() {
+    return cli.runOk("backup", "snapshots", name)
+        .lines()
+        .filter(line -> line.contains(" " + name + " "))
+        .map(line -> line.substring(line.lastIndexOf(' ') + 1))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 137})
+  void snapshotOfAFailedRunIsIncompleteAndIsNotRestored(int exitCode) throws IOException {
+    deployWithSnapshot();
+    restic.afterNext("backup", exit -> new Exit(exitCode, exit.stdout(), "error: lstat /gone"));
+    assertThat(error(3, "backup", "run", "--wait", name)).contains("lstat /gone");
+    assertThat(snapshotStatuses()).containsExactly("complete", "incomplete");
+    cli.runOk("volume", "restore", name);
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(SAVED);
+  }
+
+  @Test
+  void snapshotOfACanceledRunIsIncomplete() throws IOException {
+    deploy(STOP);
+    CountDownLatch resume = runUntil("backup", "backup", "run", name);
+    cli.runOk("backup", "cancel", name);
+    resume.countDown();
+    awaitRunningOn(SELF);
+    assertThat(snapshotStatuses()).containsExactly("incomplete");
+  }
+
+  @Test
+  void nextLeaderMarksARecordedSnapshotWithoutSavingItAgain() throws IOException {
+    deploy(STOP);
+    runUntil("mark", "backup", "run", name);
+    leader.close();
+    startLeader();
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    assertThat(snapshotStatuses()).containsExactly("complete");
+  }
+
+  @Test
+  void runFailsIfItCannotMarkTheSnapshot() throws IOException {
+    deploy(COMMAND);
+    restic.afterNext("mark", _ -> new Exit(1, "", "repository is already locked exclusively"));
+    assertThat(error(3, "backup", "run", "--wait", name)).contains("cannot mark the snapshot");
+    assertThat(backup().lastSnapshots()).isEmpty();
+  }
+
+  @Test
+  void retentionRemovesTheOldestCompleteSnapshot() throws IOException {
+    deployWithSnapshot();
+    for (int i = 0; i < 3; i++) {
+      cli.runOk("backup", "run", "--wait", name);
+    }
+    assertThat(restic.snapshotsOf(name)).containsExactly(NEWER, NEWER, NEWER);
+    assertThat(snapshotStatuses()).containsOnly("complete");
+  }
+
+  @Test
+  void otherVolumeIsSavedWhileACommandHangs() throws IOException {
+    String other = name + "-other";
+    manager.volumes(SELF).put(other, NEWER);
+    cli.write(
+        "stack.yml",
+        MANIFESTS
+            .replace("volumes: [NAME]", "volumes: [NAME, NAME-other]")
+            .replace("{data: {name: NAME}}", "{data: {name: NAME}, other: {name: NAME-other}}")
+            .replace(
+                "services:",
+                "services:\n  wiki: {image: db:1, volumes: ['other:/data'], x-skep: {backup: HOOK}}")
+            .replace("NAME", name)
+            .replace("HOOK", COMMAND));
+    cli.runOk("apply", "--wait", "-f", "stack.yml");
+    CountDownLatch resume = new CountDownLatch(1);
+    restic.afterNext(
+        "exec",
+        _ -> {
+          resume.await();
+          return new Exit(Exit.TIMED_OUT, "", "");
+        });
+    cli.runOk("backup", "run", name);
+    Polling.until(() -> backup().lastSnapshot(other).isPresent());
+    resume.countDown();
+    assertThat(awaitRun().message()).contains("command of service " + name + "_db timed out");
+    assertThat(restic.snapshotsOf(name)).isEmpty();
+  }
+
+  @Test
+  void verificationReportsItsOutcome() throws IOException {
+    deploy(COMMAND);
+    assertThat(error(1, "backup", "run", "--verify", name))
+        .contains("has not saved a complete snapshot");
+    cli.runOk("backup", "run", "--wait", name);
+    restic.afterNext("verify", _ -> new Exit(1, "", "ciphertext verification failed"));
+    assertThat(error(3, "backup", "run", "--verify", "--wait", name)).contains("ciphertext");
+    assertThat(cli.runOk("describe", "backup", name))
+        .contains("Degraded", "VerificationFailed", "not verified");
+
+    assertThat(cli.runOk("backup", "run", "--verify", "--wait", name))
+        .contains("verified snapshot " + backup().lastSnapshots().getFirst().id());
+    assertThat(cli.runOk("describe", "backup", name)).contains("Healthy");
+  }
+
+  @Test
+  void nextLeaderFinishesAnInterruptedVerification() throws IOException {
+    deployWithSnapshot();
+    runUntil("verify", "backup", "run", "--verify", name);
+    leader.close();
+    startLeader();
+    Polling.until(() -> backup().verification().lastSuccess() != null);
+  }
+
+  @Test
+  void repositoryOnTheVolumesDiskIsReported() throws IOException {
+    deploy(COMMAND);
+    restic.afterNext(
+        "backup",
+        exit -> new Exit(0, "the repository is on the volume's file system\n" + exit.stdout(), ""));
+    String warning = "the repository is on the same disk as volume " + name;
+    assertThat(error(0, "backup", "run", "--wait", name)).contains("warning: " + warning);
+    assertThat(cli.runOk("backup", "ls", "-o", "wide")).contains(warning);
+  }
+
+  @Test
+  void applyAndRunNameTheVolumesThatAreNotSaved() throws IOException {
+    cli.write(
+        "stack.yml",
+        MANIFESTS
+            .replace("volumes: [NAME]", "volumes: ['NAME_*', NAME]")
+            .replace(
+                "{data: {name: NAME}}",
+                "{data: {name: NAME}, uploads: {}, logs: {name: logs-NAME}, nfs: {driver_opts: {type: nfs, device: ':/x', o: addr=nas}}}")
+            .replace(
+                "services:",
+                "services:\n  web: {image: web:1, volumes: ['uploads:/u', 'logs:/l', 'nfs:/n', /cache], deploy: {replicas: 2}}")
+            .replace("NAME", name)
+            .replace("HOOK", COMMAND));
+    String[] warnings = {
+      name + "_uploads is not saved: a pattern matches only bound volumes",
+      "logs-" + name + " is not saved: no backup lists it",
+      name + "_nfs is not saved: it is not a local volume",
+      "/cache of service " + name + "_web is not saved"
+    };
+    assertThat(error(0, "apply", "--wait", "-f", "stack.yml")).contains(warnings);
+    assertThat(cli.skep("backup", "run", "--wait", name).err()).contains(warnings);
+    assertThat(cli.runOk("describe", "backup", name)).contains(warnings).contains("BackupWarning");
+  }
+
+  @Test
+  void volumeListShowsTheLastBackup() throws IOException {
+    deploy(COMMAND);
+    assertThat(cli.runOk("volume", "ls")).containsPattern(name + " .* never");
+    cli.runOk("backup", "run", "--wait", name);
+    assertThat(cli.runOk("volume", "ls")).containsPattern(name + " .* ago");
   }
 }

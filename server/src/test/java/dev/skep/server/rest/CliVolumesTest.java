@@ -104,8 +104,12 @@ class CliVolumesTest {
     return result.err();
   }
 
+  /** Returns the rows of the volume list. No volume has a backup, so that column is omitted. */
   private List<String> rows() {
-    return cli.runOk("volume", "ls").lines().map(row -> row.replaceAll(" +", " ").strip()).toList();
+    return cli.runOk("volume", "ls")
+        .lines()
+        .map(row -> row.replaceAll(" +", " ").strip().replaceFirst(" (LAST BACKUP|never|-)$", ""))
+        .toList();
   }
 
   /** Starts a move to node-2 that blocks while it writes the data. */

@@ -152,6 +152,7 @@ spec:
   exclude: ["*.tmp"]
   cluster: {recipients: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]}
   retention: {last: 1, hourly: 2, daily: 3, weekly: 4, monthly: 5, yearly: 6}
+  verify: {schedule: 30 4 29 2 *}
   timeout: 1h30m
   image: restic/restic:0.17.0
 ---

@@ -153,11 +153,13 @@ class WritersTest {
           "Volume.newer",
           "Volume.move",
           "Volume.moveFailure",
+          "Volume.restore",
           "Volume.releasedNodes",
           "ScheduledBackup.spec",
           "ScheduledBackup.results",
           "ScheduledBackup.restores",
           "ScheduledBackup.lastSnapshots",
+          "ScheduledBackup.verification",
           // Written together with the history when a run succeeds.
           "ScheduledBackup.lastSuccess",
           "Stack.manifest",

@@ -29,6 +29,11 @@ public final class BackupSpecs {
                 .putIfNotEmpty("recipients", Tree.ofStrings(spec.recipients()))
                 .build())
         .putIfNotEmpty("retention", retention.build())
+        .putIfNotEmpty(
+            "verify",
+            new JsonObjectBuilder()
+                .putIfNotEmpty("schedule", Tree.of(spec.verifySchedule()))
+                .build())
         .put("timeout", Tree.of(ComposeValues.duration(spec.timeout())))
         .put("image", Tree.of(spec.image()))
         .build();

@@ -9,7 +9,25 @@ import java.time.Instant;
  * @param time the time at which the snapshot was started
  * @param target the name of the volume, or {@code (cluster)} for the cluster state
  * @param backup the name of the backup that created it
- * @param complete whether restic could read all files
+ * @param cluster the ID of the cluster that created it
+ * @param instance identifies the volume's data, which changes when the volume is replaced; empty if
+ *     it is unknown
+ * @param restored whether that instance began as the restore of an earlier snapshot
+ * @param complete whether the run recorded in the repository that the snapshot has all files
  */
 public record BackupSnapshotView(
-    String id, Instant time, String target, String backup, boolean complete) {}
+    String id,
+    Instant time,
+    String target,
+    String backup,
+    String cluster,
+    String instance,
+    boolean restored,
+    boolean complete) {
+  /** Returns whether both snapshots contain the same instance of the same target. */
+  public boolean hasSameSource(BackupSnapshotView other) {
+    return target.equals(other.target)
+        && cluster.equals(other.cluster)
+        && instance.equals(other.instance);
+  }
+}

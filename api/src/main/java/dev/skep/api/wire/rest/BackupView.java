@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param runs the retained runs, newest first
  * @param results the results of the latest run that has started
  * @param restores the active and recent restores, newest first
+ * @param verification the status of the verifications
+ * @param warnings the data that the backup does not save or protect
  * @param createdAt the commit time of the backup's creation
  */
 public record BackupView(
@@ -33,12 +35,15 @@ public record BackupView(
     List<JobView.RunView> runs,
     List<Result> results,
     List<Restore> restores,
+    Verification verification,
+    List<String> warnings,
     Instant createdAt) {
   public BackupView {
     labels = WireDefaults.map(labels);
     runs = Immutable.list(runs);
     results = Immutable.list(results);
     restores = Immutable.list(restores);
+    warnings = Immutable.list(warnings);
   }
 
   /**
@@ -46,7 +51,7 @@ public record BackupView(
    *
    * @param target a volume name, or {@code (cluster)} for the cluster state
    * @param node the hostname of the node that saved the snapshot, or empty
-   * @param snapshot the short ID of the snapshot, or empty if none was saved
+   * @param snapshot the short ID of the snapshot, or empty if no complete one was saved
    * @param pruned whether the retention policy has been applied
    * @param error the cause of a failure to save or to prune, or empty
    */
@@ -76,4 +81,32 @@ public record BackupView(
       Instant startedAt,
       String message,
       @Nullable ReasonView failure) {}
+
+  /**
+   * The test restores of the latest snapshots.
+   *
+   * @param nextRunAt the next due time, or null if there is no schedule or it is suspended
+   * @param lastSuccessAt the time at which the latest successful verification finished, or null
+   * @param runs the retained verifications, newest first
+   * @param results the results of the latest verification that has started
+   */
+  public record Verification(
+      @Nullable Instant nextRunAt,
+      @Nullable Instant lastSuccessAt,
+      List<JobView.RunView> runs,
+      List<VerificationResult> results) {
+    public Verification {
+      runs = Immutable.list(runs);
+      results = Immutable.list(results);
+    }
+  }
+
+  /**
+   * The outcome of restoring one snapshot into a scratch volume.
+   *
+   * @param target a volume name, or {@code (cluster)} for the cluster state
+   * @param snapshot the short ID of the snapshot
+   * @param error why the snapshot could not be restored, or empty
+   */
+  public record VerificationResult(String target, String snapshot, String error) {}
 }

@@ -1,6 +1,7 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     yet
  * @param startError why one of those services last failed on the bound node, or empty
  * @param copies the copies, starting with the bound one
+ * @param lastBackup the latest complete snapshot that the cluster has recorded, or null
  */
 public record VolumeView(
     String name,
@@ -30,7 +32,8 @@ public record VolumeView(
     String hold,
     List<String> startingServices,
     String startError,
-    List<Copy> copies) {
+    List<Copy> copies,
+    @Nullable Snapshot lastBackup) {
   public VolumeView {
     startingServices = Immutable.list(startingServices);
     copies = Immutable.list(copies);
@@ -69,6 +72,16 @@ public record VolumeView(
       services = Immutable.list(services);
     }
   }
+
+  /**
+   * A complete snapshot of the volume.
+   *
+   * @param id the short ID of the snapshot
+   * @param backup the name of the backup that saved it
+   * @param time the time at which the snapshot was started
+   * @param onVolumeDisk whether the repository is on the volume's own file system
+   */
+  public record Snapshot(String id, String backup, Instant time, boolean onVolumeDisk) {}
 
   /**
    * A request to move a volume.

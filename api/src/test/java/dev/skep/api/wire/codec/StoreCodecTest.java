@@ -44,6 +44,7 @@ import dev.skep.api.model.StackRevisionBuilder;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.Verification;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
@@ -362,11 +363,15 @@ class StoreCodecTest {
             List.of("*.tmp"),
             List.of("age1"),
             Map.of("daily", 7),
+            "0 5 * * 0",
             Duration.ofHours(1),
             "restic:1");
     var results =
         List.of(
-            ScheduledBackup.Result.saved("db-1", node.id(), "1a2b3c4d").withPruned(true),
+            ScheduledBackup.Result.saved(
+                    new SavedSnapshot("db-1", "1a2b3c4d", node.id(), Instant.EPOCH, false))
+                .withComplete(true)
+                .withPruned(true),
             ScheduledBackup.Result.failed("db-2", "node is down"));
     var restores =
         Stream.of(VolumeRestore.Phase.values())
@@ -388,7 +393,11 @@ class StoreCodecTest {
                 results,
                 restores,
                 time,
-                List.of(new SavedSnapshot("db-1", "1a2b3c4d", node.id(), time, true)))));
+                List.of(new SavedSnapshot("db-1", "1a2b3c4d", node.id(), time, true)),
+                new Verification(
+                    JobHistory.EMPTY.enqueue(time),
+                    List.of(new Verification.Result("db-1", "1a2b3c4d", "damaged")),
+                    time))));
     all.add(new Mutation.Put(volume.withHold(new Volume.Hold(operation, time))));
     all.add(new Mutation.Put(volume.withHold(new Volume.Hold(operation, null))));
     Reason canceled = ReasonCode.VOLUME_OPERATION_CANCELED.of();

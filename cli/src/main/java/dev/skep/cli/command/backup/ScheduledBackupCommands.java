@@ -11,8 +11,11 @@ import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.BackupFormatter;
+import dev.skep.cli.text.DockerFormat;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -60,7 +63,9 @@ final class ScheduledBackupCommands {
     }
   }
 
-  @Command(name = "cancel", description = "Cancel the current run of a scheduled backup")
+  @Command(
+      name = "cancel",
+      description = "Cancel the current run or verification of a scheduled backup")
   static final class Cancel extends ClientCommand {
     @Parameters(paramLabel = "BACKUP", description = "Name of the backup")
     private String name = "";
@@ -81,49 +86,68 @@ final class ScheduledBackupCommands {
     @Option(names = "--wait", description = "Wait for the run, and exit with code 3 if it fails")
     private boolean waits;
 
+    @Option(
+        names = "--verify",
+        description =
+            "Restore the latest snapshots into a scratch volume instead of saving new ones")
+    private boolean verifies;
+
     @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
 
     private final Set<String> printed = new HashSet<>();
 
     @Override
     public Integer call() {
-      BackupView backup =
-          RecordMapper.read(daemon().post(Listing.BACKUPS.path(name) + "/run"), BackupView.class);
-      int number = backup.runs().getFirst().number();
-      String label = "run " + number + " of backup " + name;
+      String path = Listing.BACKUPS.path(name) + (verifies ? "/verify" : "/run");
+      BackupView backup = RecordMapper.read(daemon().post(path), BackupView.class);
+      int number = runs(backup).getFirst().number();
+      String noun = verifies ? "verification" : "run";
+      String label = noun + " " + number + " of backup " + name;
       println("Requested " + label + ".");
+      warn(backup);
       if (waits) {
+        String history = (verifies ? "skep describe backup " : "skep backup history ") + name;
         timeout
             .waiter(invocation())
-            .await(
-                Waiter.continuation("The run", "skep backup history " + name),
-                _ -> check(number, label));
-        println("Run " + number + " succeeded.");
+            .await(Waiter.continuation("The " + noun, history), _ -> check(number, label));
+        println(DockerFormat.capitalize(noun) + " " + number + " succeeded.");
       }
       return ok();
+    }
+
+    private List<RunView> runs(BackupView backup) {
+      return verifies ? backup.verification().runs() : backup.runs();
+    }
+
+    private void warn(BackupView backup) {
+      backup.warnings().stream()
+          .filter(printed::add)
+          .forEach(warning -> invocation().printNotice("warning: " + warning));
     }
 
     private WaitStatus<RunView> check(int number, String label) {
       BackupView backup =
           clusterClient().get(Listing.BACKUPS.path(name) + "?fresh=true", BackupView.class);
       RunView run =
-          backup.runs().stream().filter(it -> it.number() == number).findFirst().orElse(null);
+          runs(backup).stream().filter(it -> it.number() == number).findFirst().orElse(null);
       if (run == null) {
         return WaitStatus.failed(label + " is no longer in the history");
       }
       // The results belong to the latest run that has started, which can be another one.
-      if (backup.runs().stream()
+      if (runs(backup).stream()
           .filter(it -> it.startedAt() != null)
           .limit(1)
           .anyMatch(run::equals)) {
-        backup.results().stream()
-            .map(BackupFormatter::line)
-            .filter(printed::add)
-            .forEach(this::println);
+        Stream<String> lines =
+            verifies
+                ? backup.verification().results().stream().map(BackupFormatter::line)
+                : backup.results().stream().map(BackupFormatter::line);
+        lines.filter(printed::add).forEach(this::println);
       }
       if (run.finishedAt() == null) {
         return WaitStatus.pending(label + " is " + run.state());
       }
+      warn(backup);
       return run.state().equals("succeeded")
           ? WaitStatus.done(run)
           : WaitStatus.failed(label + " failed: " + run.message());

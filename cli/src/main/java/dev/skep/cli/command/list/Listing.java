@@ -214,7 +214,7 @@ public record Listing<T extends Record>(
       ofTable(
           "volume",
           VolumeView.class,
-          (volumes, wide, now) -> VolumeTable.of(volumes),
+          (volumes, wide, now) -> VolumeTable.of(volumes, now),
           VolumeView::name,
           VolumeView::name);
 

@@ -92,7 +92,7 @@ public final class VolumeCommands extends CommandGroup {
     @Override
     protected String pretty(Tree detail) {
       VolumeView volume = RecordMapper.read(detail, VolumeView.class);
-      return VolumeTable.of(List.of(volume))
+      return VolumeTable.of(List.of(volume), now())
           + (volume.moveError().isEmpty() ? "" : "\nLatest move: " + volume.moveError() + "\n");
     }
   }

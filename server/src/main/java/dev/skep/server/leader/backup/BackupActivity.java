@@ -2,13 +2,17 @@ package dev.skep.server.leader.backup;
 
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.volume.BackupAdmission;
-import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.api.Id;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.state.ClusterState;
+import dev.skep.controllers.backup.BackupObservation;
+import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
 import dev.skep.controllers.backup.BackupPlanner;
 import dev.skep.controllers.backup.BackupStep;
+import dev.skep.controllers.backup.RetentionPolicy;
+import dev.skep.controllers.backup.SnapshotListing;
 import dev.skep.controllers.volume.StepFailure;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.leader.runtime.LeaderTask;
@@ -17,6 +21,7 @@ import dev.skep.server.leader.runtime.TermContext;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Performs the steps that {@link BackupPlanner} chooses for one run. */
 final class BackupActivity implements LeaderTask.Activity {
@@ -32,21 +38,28 @@ final class BackupActivity implements LeaderTask.Activity {
    */
   private static final Duration HOLD_MARGIN = Duration.ofSeconds(2);
 
-  private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
+  /** Time for which the run waits for a service's command before it turns to other volumes. */
+  private static final Duration COMMAND_WAIT = Duration.ofSeconds(5);
+
+  static final Duration RETRY_DELAY = Duration.ofSeconds(2);
 
   /** Maximum retries of a step, which take about a minute. Nodes reconnect within seconds. */
-  private static final int MAX_RETRIES = 30;
+  static final int MAX_RETRIES = 30;
 
   private final TermContext context;
   private final NodeVolumes.Connector connector;
   private final BackupTask.Manager manager;
   private final Id run;
+  private final HookCommands commands;
 
   /** The nodes on which the repository has been opened. */
   private final Set<Id> opened = new HashSet<>();
 
   /** The nodes that could not open it. Their other volumes fail without waiting for a timeout. */
   private final Map<Id, VolumeException> unusable = new HashMap<>();
+
+  /** The result of the previous step if it was an inspection. */
+  private Map<String, VolumeStatus> inspected = Map.of();
 
   private int retries;
 
@@ -56,89 +69,121 @@ final class BackupActivity implements LeaderTask.Activity {
     this.connector = connector;
     this.manager = manager;
     this.run = run;
+    commands = new HookCommands(context, connector);
   }
 
   @Override
   public NextStep step() throws InterruptedException {
-    ClusterState state = context.state();
-    Optional<ScheduledBackup> backup = BackupAdmission.ownerOf(state, run);
-    if (backup.isEmpty() || !context.isActive()) {
-      return NextStep.ON_CHANGE;
-    }
-    BackupStep step = BackupPlanner.next(state, backup.get());
     try {
-      perform(state, backup.get(), step);
-    } catch (RuntimeException e) {
-      StepFailure failure = VolumeException.failureOf(e);
-      if (failure.unreachable() && ++retries <= MAX_RETRIES) {
-        context.sleep(RETRY_DELAY);
-        return NextStep.NOW;
+      ClusterState state = context.state();
+      Optional<ScheduledBackup> backup = BackupAdmission.ownerOf(state, run);
+      if (backup.isEmpty() || !context.isActive()) {
+        commands.cancel();
+        return NextStep.ON_CHANGE;
       }
-      String error = failure.error();
-      if (step instanceof BackupStep.Prune) {
-        recordPrune(step, "saved, but old snapshots were not removed: " + error);
-      } else {
-        record(step.targets().stream().map(target -> Result.failed(target, error)).toList());
+      BackupObservation observed = new BackupObservation(commands.statuses(), inspected);
+      inspected = Map.of();
+      BackupStep step = BackupPlanner.next(state, backup.get(), observed);
+      try {
+        perform(state, backup.get(), observed, step);
+      } catch (RuntimeException e) {
+        fail(step, VolumeException.failureOf(e));
       }
+      return NextStep.NOW;
+    } catch (InterruptedException e) {
+      commands.cancel();
+      throw e;
     }
-    return NextStep.NOW;
   }
 
-  private void perform(ClusterState planned, ScheduledBackup backup, BackupStep step)
+  @Override
+  public void cleanUp() {
+    commands.cancel();
+  }
+
+  private void fail(BackupStep step, StepFailure failure) throws InterruptedException {
+    String error = failure.error();
+    if (failure.unreachable() && ++retries <= MAX_RETRIES) {
+      commands.clearTemporaryFailures();
+      context.sleep(RETRY_DELAY);
+    } else if (step instanceof BackupStep.MarkComplete) {
+      recordMark(step, "cannot mark the snapshot as complete: " + error);
+    } else if (step instanceof BackupStep.Prune) {
+      recordPrune(step, "saved, but old snapshots were not removed: " + error);
+    } else {
+      record(step.targets().stream().map(target -> Result.failed(target, error)).toList());
+    }
+  }
+
+  private void perform(
+      ClusterState planned, ScheduledBackup backup, BackupObservation observed, BackupStep step)
       throws InterruptedException {
     switch (step) {
       case BackupStep.Wait _ ->
-          context.await(state -> !state.revision().equals(planned.revision()));
+          context.await(state ->
+              !state.revision().equals(planned.revision())
+                  || !commands.statuses().equals(observed.commands()));
       case BackupStep.Fail fail -> throw new VolumeException(fail.cause(), fail.temporary());
+      case BackupStep.RunCommand command ->
+          onNode(
+              backup,
+              command.node().id(),
+              _ -> commands.start(command, manager.clock().instant()).join(COMMAND_WAIT));
       case BackupStep.Stop stop ->
           onNode(
               backup,
               stop.node().id(),
-              restic -> {
-                stop.commands().forEach(call -> runHook(restic.node(), call));
-                commit((state, request) ->
-                    !stillApplies(state, stop)
-                        ? new TransactionBuilder(request, ScheduledBackup.EVENT_SOURCE).build()
-                        : BackupAdmission.hold(
-                            state, request, run, stop.node(), stop.targets(), stop.downtime()));
-              });
+              _ ->
+                  commit((state, request) ->
+                      !stillApplies(state, observed, stop)
+                          ? new TransactionBuilder(request, ScheduledBackup.EVENT_SOURCE).build()
+                          : BackupAdmission.hold(
+                              state, request, run, stop.node(), stop.targets(), stop.downtime())));
+      case BackupStep.Inspect inspect ->
+          onNode(
+              backup,
+              inspect.node().id(),
+              restic ->
+                  inspected =
+                      inspect.targets().stream()
+                          .collect(
+                              Collectors.toMap(
+                                  name -> name, name -> inspect(restic.node(), name))));
       case BackupStep.Save save ->
           onNode(
               backup,
               save.node().id(),
-              restic -> {
-                save.commands().forEach(call -> runHook(restic.node(), call));
-                if (save.heldUntil().isPresent()) {
-                  save.targets().forEach(volume -> requireNoWriter(restic.node(), volume));
-                }
-                record(save.targets().stream().map(volume -> save(restic, save, volume)).toList());
-              });
+              restic ->
+                  record(
+                      save.targets().stream().map(volume -> save(restic, save, volume)).toList()));
       case BackupStep.SaveCluster _ ->
           onNode(
               backup,
               manager.node(),
               restic -> {
-                String snapshot =
+                Instant start = manager.clock().instant();
+                ResticOutput.Saved saved =
                     restic.saveCluster(manager.export().apply(context.confirmedState()));
                 record(
-                    List.of(
-                        Result.saved(ScheduledBackup.CLUSTER_TARGET, manager.node(), snapshot)));
+                    List.of(result(ScheduledBackup.CLUSTER_TARGET, manager.node(), start, saved)));
               });
-      case BackupStep.Prune prune ->
+      case BackupStep.MarkComplete mark ->
           onNode(
               backup,
-              prune.node(),
+              mark.node(),
               restic -> {
-                restic.prune(prune.targets());
-                recordPrune(prune, "");
+                restic.markComplete(mark.snapshots());
+                recordMark(mark, "");
               });
+      case BackupStep.Prune prune -> onNode(backup, prune.node(), restic -> prune(restic, prune));
     }
   }
 
-  /** While the commands ran, the node may have been paused or an update may have started. */
-  private boolean stillApplies(ClusterState state, BackupStep.Stop stop) {
+  /** Since the step was planned, the node may have been paused or an update may have started. */
+  private boolean stillApplies(
+      ClusterState state, BackupObservation observed, BackupStep.Stop stop) {
     return BackupAdmission.ownerOf(state, run)
-        .map(backup -> BackupPlanner.next(state, backup))
+        .map(backup -> BackupPlanner.next(state, backup, observed))
         .filter(step -> step instanceof BackupStep.Stop && step.targets().equals(stop.targets()))
         .isPresent();
   }
@@ -172,38 +217,8 @@ final class BackupActivity implements LeaderTask.Activity {
     }
   }
 
-  /**
-   * The cluster state does not show the container of an orphaned task, which runs until its node
-   * has reconnected and stopped it.
-   */
-  private static void requireNoWriter(NodeVolumes node, String volume) {
-    List<String> writers = node.get(store -> store.writingTasks(volume));
-    if (!writers.isEmpty()) {
-      throw new VolumeException(
-          "container %s still writes to volume %s; run the backup again after it has stopped"
-              .formatted(writers.getFirst(), volume),
-          true);
-    }
-  }
-
-  /** The output is not reported, because it can contain credentials or data. */
-  private static void runHook(NodeVolumes node, BackupStep.HookCall call) {
-    int code =
-        node.get(store ->
-                store
-                    .containers()
-                    .exec(
-                        call.container().toString(), call.hook().command(), call.hook().timeout()))
-            .code();
-    if (code != 0) {
-      String problem =
-          code == ContainerRunner.Exit.TIMED_OUT
-              ? "timed out; increase 'x-skep.backup.timeout'"
-              : "exited with code %d; to see its output, run it with 'skep exec %s'"
-                  .formatted(code, call.service());
-      throw new VolumeException(
-          "the backup command of service " + call.service() + " " + problem, false);
-    }
+  private static VolumeStatus inspect(NodeVolumes node, String volume) {
+    return node.get(store -> new VolumeStatus(store.inspect(volume), store.writingTasks(volume)));
   }
 
   private Result save(ResticClient restic, BackupStep.Save step, String volume) {
@@ -214,7 +229,9 @@ final class BackupActivity implements LeaderTask.Activity {
                 .orElse(restic.backup().spec().timeout());
     try {
       if (remaining.get().isPositive()) {
-        return Result.saved(volume, step.node().id(), restic.saveVolume(volume, remaining.get()));
+        Instant start = manager.clock().instant();
+        ResticOutput.Saved saved = restic.saveVolume(volume, step.node().id(), remaining.get());
+        return result(volume, step.node().id(), start, saved);
       }
     } catch (VolumeException e) {
       if (e.isUnreachable()) {
@@ -224,6 +241,28 @@ final class BackupActivity implements LeaderTask.Activity {
       }
     }
     return Result.failed(volume, BackupPlanner.DOWNTIME_EXCEEDED);
+  }
+
+  private static Result result(String target, Id node, Instant start, ResticOutput.Saved saved) {
+    return Result.saved(new SavedSnapshot(target, saved.id(), node, start, saved.onVolumeDisk()));
+  }
+
+  private void prune(ResticClient restic, BackupStep.Prune step) throws InterruptedException {
+    SnapshotListing listing = restic.list(restic.backup().spec().timeout());
+    // The confirmation comes last, so that the listing shows nothing from a later run or term.
+    List<String> obsolete =
+        BackupAdmission.ownerOf(context.confirmedState(), run)
+            .map(backup -> RetentionPolicy.obsolete(backup, step.snapshots(), listing))
+            .orElse(List.of());
+    if (!obsolete.isEmpty()) {
+      restic.prune(obsolete);
+    }
+    recordPrune(step, "");
+  }
+
+  private void recordMark(BackupStep step, String error) throws InterruptedException {
+    commit(
+        (state, request) -> BackupAdmission.recordMark(state, request, run, step.targets(), error));
   }
 
   private void record(List<Result> results) throws InterruptedException {

@@ -10,11 +10,15 @@ import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.TermContext;
 import dev.skep.server.leader.volume.NodeVolumes;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Performs the backup runs and restores that are in progress. The keys are their IDs. */
+/**
+ * Performs the backup runs, verifications and restores that are in progress. The keys are their
+ * IDs.
+ */
 public final class BackupTask implements LeaderTask<Id> {
   private final NodeVolumes.Connector connector;
   private final Manager manager;
@@ -53,7 +57,11 @@ public final class BackupTask implements LeaderTask<Id> {
 
   @Override
   public Activity start(Id operation, TermContext context) {
-    return BackupAdmission.ownerOf(context.state(), operation)
+    Optional<ScheduledBackup> owner = BackupAdmission.ownerOf(context.state(), operation);
+    if (owner.flatMap(ScheduledBackup::verificationId).filter(operation::equals).isPresent()) {
+      return new VerificationActivity(context, connector, operation);
+    }
+    return owner
         .flatMap(backup -> backup.restore(operation))
         .<Activity>map(restore -> new RestoreActivity(context, connector, restore))
         .orElseGet(() -> new BackupActivity(context, connector, manager, operation));

@@ -5,7 +5,9 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.BackupTargets;
@@ -13,6 +15,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.wire.rest.BackupSnapshotView;
+import dev.skep.controllers.backup.SnapshotListing;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.store.SecretText;
 import dev.skep.server.leader.volume.NodeVolumes;
@@ -31,7 +34,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
@@ -54,6 +56,7 @@ public record ResticClient(
   private static final Duration LIST_TIMEOUT = Duration.ofMinutes(3);
 
   private static final String REPOSITORY = "/repository";
+  private static final String SCRATCH = "/scratch";
   static final String SCRIPT = loadScript();
   private static final Map<String, String> SECRET_VARIABLES =
       Map.of(
@@ -77,8 +80,11 @@ public record ResticClient(
 
   /** Returns the snapshots that any cluster has saved in the repository, oldest first. */
   public List<BackupSnapshotView> snapshots() {
-    return ResticOutput.snapshots(
-        restic(List.of("snapshots"), List.of(), Bytes.EMPTY, LIST_TIMEOUT));
+    return list(LIST_TIMEOUT).snapshots();
+  }
+
+  SnapshotListing list(Duration timeout) {
+    return ResticOutput.listing(restic(List.of("snapshots"), List.of(), Bytes.EMPTY, timeout));
   }
 
   /** Checks the credentials, creates the repository if there is none, and removes stale locks. */
@@ -86,21 +92,23 @@ public record ResticClient(
     restic(List.of("open"), List.of(), Bytes.EMPTY, SHORT_TIMEOUT);
   }
 
-  /** Saves a volume and returns the snapshot's ID. */
-  String saveVolume(String name, Duration timeout) {
-    // The engine would create a missing volume, and the empty snapshot would displace good ones.
-    if (node.get(volumes -> volumes.inspect(name)).filter(it -> !it.incomplete()).isEmpty()) {
-      throw node.failure("the volume does not exist", false);
-    }
+  /** Saves a volume, which the engine creates if it does not exist. */
+  ResticOutput.Saved saveVolume(String name, Id host, Duration timeout) {
+    ClusterState state = cluster.store().state();
     String path = ResticOutput.pathOf(name);
     List<String> arguments = new ArrayList<>(List.of("backup", path));
+    arguments.add(
+        "--tag=" + ResticOutput.INSTANCE_TAG + BackupTargets.instanceOf(state, name, host));
+    if (state.volumeByName(name).map(Volume::restore).isPresent()) {
+      arguments.add("--tag=" + ResticOutput.RESTORED_TAG);
+    }
     backup.spec().exclude().forEach(pattern -> arguments.add("--exclude=" + pattern));
     return save(
         arguments, List.of(Mount.of(Mount.Type.VOLUME, name, path, true)), Bytes.EMPTY, timeout);
   }
 
-  /** Encrypts and saves the cluster state, and returns the snapshot's ID. */
-  String saveCluster(Backup content) {
+  /** Encrypts and saves the cluster state. */
+  ResticOutput.Saved saveCluster(Backup content) {
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     ByteArrayOutputStream archive = new ByteArrayOutputStream();
     try (TarArchiveOutputStream tar = new TarArchiveOutputStream(archive)) {
@@ -120,21 +128,38 @@ public record ResticClient(
         backup.spec().timeout());
   }
 
-  private String save(List<String> arguments, List<Mount> mounts, Bytes archive, Duration timeout) {
+  private ResticOutput.Saved save(
+      List<String> arguments, List<Mount> mounts, Bytes archive, Duration timeout) {
     return ResticOutput.savedSnapshot(restic(arguments, mounts, archive, timeout))
         .orElseThrow(() -> node.failure("restic did not report a snapshot", false));
   }
 
-  /** Applies the retention policy to this cluster's snapshots of the targets. */
-  void prune(List<String> targets) {
-    String policy =
-        backup.spec().retention().entrySet().stream()
-            .map(rule -> "--keep-" + rule.getKey() + "=" + rule.getValue())
-            .collect(Collectors.joining(" "));
+  /** Adds the markers that record that snapshots are complete. This needs no exclusive lock. */
+  void markComplete(List<SavedSnapshot> snapshots) {
     restic(
-        Stream.concat(Stream.of("prune", policy), targets.stream().map(ResticOutput::pathOf))
-            .toList(),
+        Stream.concat(Stream.of("mark"), snapshots.stream().map(SavedSnapshot::id)).toList(),
         List.of(),
+        Bytes.EMPTY,
+        backup.spec().timeout());
+  }
+
+  /** Deletes snapshots, and the data that only they refer to. */
+  void prune(List<String> ids) {
+    restic(
+        Stream.concat(Stream.of("prune"), ids.stream()).toList(),
+        List.of(),
+        Bytes.EMPTY,
+        backup.spec().timeout());
+  }
+
+  /**
+   * Restores a snapshot into a scratch volume if the node has room for it, and compares the files.
+   * The volume is anonymous, so the engine deletes it with the container, even after a crash.
+   */
+  void verify(SavedSnapshot snapshot) {
+    restic(
+        List.of("verify", snapshot.id(), SCRATCH),
+        List.of(Mount.of(Mount.Type.VOLUME, "", SCRATCH, false)),
         Bytes.EMPTY,
         backup.spec().timeout());
   }
@@ -187,7 +212,7 @@ public record ResticClient(
     environment.put("CA", repository.ca());
     environment.put("KNOWN_HOSTS", repository.knownHosts());
     environment.put("SNAPSHOT_HOST", ResticOutput.HOST_PREFIX + backup.meta().name());
-    environment.put("SNAPSHOT_TAG", "cluster=" + state.cluster().orElseThrow().id());
+    environment.put("SNAPSHOT_TAG", ResticOutput.CLUSTER_TAG + state.cluster().orElseThrow().id());
     List<Mount> mounts = new ArrayList<>(volumes);
     if (repository.isDirectory()) {
       mounts.add(Mount.of(Mount.Type.BIND, repository.url(), REPOSITORY, false));

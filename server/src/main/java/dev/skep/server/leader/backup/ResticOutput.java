@@ -6,11 +6,13 @@ import dev.skep.api.value.Strings;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.BackupSnapshotView;
+import dev.skep.controllers.backup.SnapshotListing;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -19,7 +21,17 @@ import java.util.stream.Collectors;
 final class ResticOutput {
   static final String HOST_PREFIX = "skep-";
   static final String CLUSTER_FILE = "/cluster.age";
+  static final String CLUSTER_TAG = "cluster=";
+  static final String INSTANCE_TAG = "instance=";
+  static final String RESTORED_TAG = "restored";
   private static final String VOLUMES = "/volumes/";
+
+  /** The path of a completion marker, which is followed by the ID of the complete snapshot. */
+  private static final String MARKER = "/complete-";
+
+  private static final String ID = "[0-9a-f]{8}";
+  private static final String NAME = "[\\w.-]+";
+  private static final String ON_VOLUME_DISK = "the repository is on the volume's file system";
 
   private static final Pattern SAVED = Pattern.compile("(?m)^snapshot ([0-9a-f]{8}) saved$");
   private static final int MAX_ERROR_LENGTH = 300;
@@ -28,6 +40,9 @@ final class ResticOutput {
   /** The exit code of a backup that could not read all files. */
   private static final int INCOMPLETE = 3;
 
+  /** The exit code of a verification that would fill the disk. It is the number of ENOSPC. */
+  private static final int NO_SPACE = 28;
+
   private ResticOutput() {}
 
   /** Returns the path under which a target is stored in a snapshot. */
@@ -35,21 +50,48 @@ final class ResticOutput {
     return target.equals(ScheduledBackup.CLUSTER_TARGET) ? CLUSTER_FILE : VOLUMES + target;
   }
 
-  static Optional<String> savedSnapshot(String stdout) {
-    return SAVED.matcher(stdout).results().map(match -> match.group(1)).findFirst();
+  /**
+   * A snapshot for which restic has read all files.
+   *
+   * @param onVolumeDisk whether the repository is on the volume's file system
+   */
+  record Saved(String id, boolean onVolumeDisk) {}
+
+  static Optional<Saved> savedSnapshot(String stdout) {
+    return SAVED
+        .matcher(stdout)
+        .results()
+        .findFirst()
+        .map(match -> new Saved(match.group(1), stdout.startsWith(ON_VOLUME_DISK)));
   }
 
   /**
-   * Returns the snapshots that skep created, oldest first.
+   * Returns the snapshots and markers that skep created.
    *
    * @throws VolumeException if the listing is invalid
    */
-  static List<BackupSnapshotView> snapshots(String json) {
+  static SnapshotListing listing(String json) {
     try {
-      return JsonReader.read(json).items().stream()
-          .flatMap(item -> snapshot(item).stream())
-          .sorted(Comparator.comparing(BackupSnapshotView::time))
-          .toList();
+      List<Tree> items =
+          JsonReader.read(json).items().stream()
+              .filter(item ->
+                  idOf(item).matches(ID) && item.at("hostname").text().matches(HOST_PREFIX + NAME))
+              .toList();
+      Map<String, List<String>> markers =
+          items.stream()
+              .filter(item -> pathOf(item).matches(MARKER + ID))
+              .collect(
+                  Collectors.groupingBy(
+                      item -> pathOf(item).substring(MARKER.length()),
+                      Collectors.mapping(ResticOutput::idOf, Collectors.toList())));
+      return new SnapshotListing(
+          items.stream()
+              .filter(
+                  item -> pathOf(item).equals(CLUSTER_FILE) || pathOf(item).matches(VOLUMES + NAME))
+              .map(item -> snapshot(item, markers.containsKey(idOf(item))))
+              .sorted(Comparator.comparing(BackupSnapshotView::time))
+              .toList(),
+          markers);
     } catch (RuntimeException e) {
       throw new VolumeException(
           "restic's list of snapshots is invalid or too long; inspect the repository with restic",
@@ -57,24 +99,35 @@ final class ResticOutput {
     }
   }
 
-  private static Optional<BackupSnapshotView> snapshot(Tree item) {
-    String id = item.at("short_id").text();
-    String host = item.at("hostname").text();
-    String path = String.join(" ", item.at("paths").strings());
-    if (!id.matches("[0-9a-f]{8}")
-        || !host.matches(HOST_PREFIX + "[\\w.-]+")
-        || !(path.equals(CLUSTER_FILE) || path.matches(VOLUMES + "[\\w.-]+"))) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new BackupSnapshotView(
-            id,
-            Instant.parse(item.at("time").text()),
-            path.equals(CLUSTER_FILE)
-                ? ScheduledBackup.CLUSTER_TARGET
-                : path.substring(VOLUMES.length()),
-            host.substring(HOST_PREFIX.length()),
-            !item.at("tags").strings().contains("incomplete")));
+  private static BackupSnapshotView snapshot(Tree item, boolean complete) {
+    String path = pathOf(item);
+    return new BackupSnapshotView(
+        idOf(item),
+        Instant.parse(item.at("time").text()),
+        path.equals(CLUSTER_FILE)
+            ? ScheduledBackup.CLUSTER_TARGET
+            : path.substring(VOLUMES.length()),
+        item.at("hostname").text().substring(HOST_PREFIX.length()),
+        tagOf(item, CLUSTER_TAG),
+        tagOf(item, INSTANCE_TAG),
+        item.at("tags").strings().contains(RESTORED_TAG),
+        complete);
+  }
+
+  private static String idOf(Tree item) {
+    return item.at("short_id").text();
+  }
+
+  private static String pathOf(Tree item) {
+    return String.join(" ", item.at("paths").strings());
+  }
+
+  private static String tagOf(Tree item, String prefix) {
+    return item.at("tags").strings().stream()
+        .filter(tag -> tag.matches(prefix + NAME))
+        .map(tag -> tag.substring(prefix.length()))
+        .findFirst()
+        .orElse("");
   }
 
   /** Explains a failure without quoting any of the secrets. */
@@ -111,6 +164,7 @@ final class ResticOutput {
     return switch (exit.code()) {
       case INCOMPLETE ->
           "the snapshot is incomplete; if files changed while they were read, add them to 'exclude', or set 'x-skep.backup.stop' on the service";
+      case NO_SPACE -> "there is no room for the scratch volume";
       case ContainerRunner.Exit.TIMED_OUT ->
           "restic timed out; check the repository's address and credentials, and the node's firewall";
       default -> "restic failed with exit code " + exit.code();

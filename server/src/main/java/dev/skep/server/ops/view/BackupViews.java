@@ -2,15 +2,22 @@ package dev.skep.server.ops.view;
 
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.admission.volume.VolumeLookup;
+import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Verification;
 import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.BackupCoverage;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.compose.ManifestSpecs;
 import dev.skep.api.wire.rest.BackupView;
+import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.controllers.health.ClusterHealth;
 import java.util.List;
+import java.util.Optional;
 
 /** Builds the API views of scheduled backups. */
 public final class BackupViews {
@@ -36,19 +43,41 @@ public final class BackupViews {
         health.of(backup),
         JobViews.nextRun(backup.spec().job(), backup.history()),
         backup.lastSuccess(),
-        backup.history().runs().reversed().stream()
-            .map(run -> JobViews.of(run, run.message(), List.of()))
+        runs(backup.history()),
+        backup.results().stream()
+            // Saving a snapshot has no outcome until it is marked as complete.
+            .filter(result -> result.complete() || !result.error().isEmpty())
+            .map(result -> of(health.state(), result))
             .toList(),
-        backup.results().stream().map(result -> of(health.state(), result)).toList(),
         backup.restores().reversed().stream().map(restore -> of(health.state(), restore)).toList(),
+        of(backup.spec(), backup.verification()),
+        BackupCoverage.warnings(health.state(), backup),
         backup.meta().createdAt());
   }
 
+  private static List<JobView.RunView> runs(JobHistory history) {
+    return history.runs().reversed().stream()
+        .map(run -> JobViews.of(run, run.message(), List.of()))
+        .toList();
+  }
+
+  private static BackupView.Verification of(BackupSpec spec, Verification verification) {
+    return new BackupView.Verification(
+        JobViews.nextRun(spec.verifyJob(), verification.history()),
+        verification.lastSuccess(),
+        runs(verification.history()),
+        verification.results().stream()
+            .map(it -> new BackupView.VerificationResult(it.target(), it.snapshot(), it.error()))
+            .toList());
+  }
+
   private static BackupView.Result of(ClusterState state, ScheduledBackup.Result result) {
+    Optional<SavedSnapshot> snapshot =
+        Optional.ofNullable(result.snapshot()).filter(_ -> result.complete());
     return new BackupView.Result(
         result.target(),
-        result.node() == null ? "" : VolumeLookup.hostname(state, result.node()),
-        result.snapshot(),
+        snapshot.map(it -> VolumeLookup.hostname(state, it.node())).orElse(""),
+        snapshot.map(SavedSnapshot::id).orElse(""),
         result.pruned(),
         result.error());
   }

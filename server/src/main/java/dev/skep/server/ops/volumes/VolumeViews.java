@@ -5,12 +5,14 @@ import dev.skep.agent.runtime.VolumeStore.VolumeSize;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.LastBackup;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.ReasonView;
@@ -145,7 +147,14 @@ public final class VolumeViews {
             .sorted(
                 Comparator.comparing((VolumeView.Copy copy) -> !copy.nodeId().equals(boundId))
                     .thenComparing(VolumeView.Copy::node))
-            .toList());
+            .toList(),
+        LastBackup.of(state, name).map(VolumeViews::snapshot).orElse(null));
+  }
+
+  private static VolumeView.Snapshot snapshot(LastBackup last) {
+    SavedSnapshot snapshot = last.snapshot();
+    return new VolumeView.Snapshot(
+        snapshot.id(), last.backup().meta().name(), snapshot.takenAt(), snapshot.onVolumeDisk());
   }
 
   private VolumeView.@Nullable Move move(Volume volume) {

@@ -24,6 +24,21 @@ probe() {
   return 1
 } 2>/dev/null
 
+# Restores a snapshot into a directory, and compares the files with the snapshot.
+download() {
+  # Versions before 0.15 fill the holes of sparse files.
+  sparse=
+  case $(restic restore --help) in *--sparse*) sparse=--sparse ;; esac
+  # Without a lock, a restore works with read-only credentials and after a crash during a prune.
+  restic restore --no-lock --verify $sparse --target "$2" "$1"
+}
+
+# Prints a number from a JSON object. restic omits some of them if they are zero.
+number() {
+  value=$(echo "$2" | sed -n 's/.*"'"$1"'":\([0-9]*\).*/\1/p')
+  echo "${value:-0}"
+}
+
 command=$1
 shift
 case $command in
@@ -40,25 +55,40 @@ case $command in
     ;;
   snapshots)
     probe >&2
-    restic snapshots --no-lock --json
+    listing=$(restic snapshots --no-lock --json)
+    # The statistics of newer versions would double the size.
+    printf '%s\n' "$listing" | sed 's/,"summary":{[^}]*}//g'
     ;;
   backup)
-    code=0
-    output=$(restic backup --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" "$@") || code=$?
-    echo "$output"
-    id=$(echo "$output" | sed -n 's/^snapshot \([0-9a-f]*\) saved$/\1/p')
-    if [ "$code" != 0 ] && [ -n "$id" ]; then restic tag --add incomplete "$id"; fi
-    exit "$code"
+    if [ -d "$RESTIC_REPOSITORY" ] && [ -d "$1" ] && [ "$(stat -c %d "$RESTIC_REPOSITORY")" = "$(stat -c %d "$1")" ]; then
+      echo "the repository is on the volume's file system"
+    fi
+    restic backup --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" "$@"
+    ;;
+  mark)
+    # A marker is a snapshot of its own, because `restic tag` fails while any other client has a lock. Each has its own
+    # path, so that a manual `restic forget` keeps it.
+    for id; do
+      echo "$id" | restic backup --quiet --force --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" --stdin --stdin-filename "complete-$id"
+    done
     ;;
   prune)
-    policy=$1
-    shift
-    for path; do
-      # Grouping by tags keeps incomplete snapshots from displacing complete ones.
-      # shellcheck disable=SC2086 # The policy consists of several options.
-      restic forget --quiet --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" --path "$path" --group-by tags $policy
-    done
+    restic forget --quiet "$@"
     restic prune --quiet
+    ;;
+  verify)
+    stats=$(restic stats --no-lock --mode restore-size --json "$1")
+    # Each file can occupy one more block than its size.
+    needed=$(($(number total_size "$stats") + 4096 * $(number total_file_count "$stats")))
+    # The services keep a tenth of the file system, or 5 GiB if that is less.
+    reserve=$(($(stat -f -c '%b * %S / 10' "$2")))
+    [ "$reserve" -lt 5368709120 ] || reserve=5368709120
+    free=$(($(stat -f -c '%a * %S' "$2")))
+    if [ $((needed + reserve)) -gt "$free" ]; then
+      echo "$(((needed + reserve) / 1048576 + 1)) MiB of free space is required, but $((free / 1048576)) MiB is available" >&2
+      exit 28
+    fi
+    download "$1" "$2"
     ;;
   restore)
     # The staging volume of a deposed leader's restore may have the previous data by now.
@@ -66,8 +96,7 @@ case $command in
       echo "the staging volume is not empty" >&2
       exit 1
     fi
-    # Without a lock, a restore works with read-only credentials and after a crash during a prune.
-    restic restore --no-lock --verify --target /restore "$1"
+    download "$1" /restore
     sync -f "$2"
     ;;
   exchange)

@@ -34,8 +34,8 @@ class BackupTaskTest {
             backup
                 .withSpec(backup.spec().withRetention(Map.of("last", 1)))
                 .withHistory(queued.replace(queued.runs().getFirst().start(Instant.now())))
-                // The planner cannot prune a snapshot that has no node.
-                .withResults(List.of(new Result("data", null, "1234abcd", false, "")))));
+                // The planner cannot prune after a result that has no snapshot.
+                .withResults(List.of(new Result("data", null, true, false, "")))));
     leader.run(
         new BackupTask(
             _ -> {

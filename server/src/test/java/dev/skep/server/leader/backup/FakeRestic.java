@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Performs the commands of {@code restic.sh} on {@link FakeVolumeStore}s. All backups share one
@@ -30,12 +31,19 @@ public final class FakeRestic {
   private final Map<String, Interceptor> interceptors = new ConcurrentHashMap<>();
   private final Set<String> exchanged = ConcurrentHashMap.newKeySet();
 
-  private record Snapshot(String id, String host, String path, byte[] archive) {
+  private int nextId;
+
+  private record Snapshot(String id, String host, String path, List<String> tags, byte[] archive) {
     String json() {
       return """
-      {"short_id": "%s", "hostname": "%s", "paths": ["%s"], "tags": [], "time": "%s"}\
+      {"short_id": "%s", "hostname": "%s", "paths": ["%s"], "tags": ["%s"], "time": "%s"}\
       """
-          .formatted(id, host, path, Instant.EPOCH.plusSeconds(Long.parseLong(id)));
+          .formatted(
+              id,
+              host,
+              path,
+              String.join("\", \"", tags),
+              Instant.EPOCH.plusSeconds(Long.parseLong(id)));
     }
   }
 
@@ -108,18 +116,27 @@ public final class FakeRestic {
   private synchronized String perform(
       FakeVolumeStore volumes, Request request, List<String> arguments) {
     return switch (arguments.getFirst()) {
-      case "open", "prune" -> "";
+      case "open", "verify" -> "";
+      case "prune" -> {
+        snapshots.removeIf(snapshot -> arguments.contains(snapshot.id()));
+        yield "";
+      }
+      case "mark" -> {
+        arguments.stream().skip(1).forEach(id -> add(request, "/complete-" + id, new byte[0]));
+        yield "";
+      }
       case "snapshots" ->
           snapshots.stream().map(Snapshot::json).collect(Collectors.joining(",", "[", "]"));
       case "backup" -> {
-        String id = "%08d".formatted(snapshots.size());
-        String host = Objects.requireNonNull(request.environment().get("SNAPSHOT_HOST"));
         byte[] archive = volumes.get(request.mounts().getFirst().source());
-        snapshots.add(new Snapshot(id, host, arguments.get(1), archive));
-        yield "snapshot " + id + " saved\n";
+        yield "snapshot " + add(request, arguments.get(1), archive) + " saved\n";
       }
       case "restore" -> {
-        Snapshot snapshot = snapshots.get(Integer.parseInt(arguments.get(1)));
+        Snapshot snapshot =
+            snapshots.stream()
+                .filter(it -> it.id().equals(arguments.get(1)))
+                .findAny()
+                .orElseThrow();
         volumes.put(request.mounts().getFirst().source(), snapshot.archive());
         yield "";
       }
@@ -135,5 +152,19 @@ public final class FakeRestic {
       }
       default -> throw new AssertionError("unknown command " + arguments);
     };
+  }
+
+  private String add(Request request, String path, byte[] archive) {
+    String id = "%08d".formatted(nextId++);
+    String host = Objects.requireNonNull(request.environment().get("SNAPSHOT_HOST"));
+    List<String> tags =
+        Stream.concat(
+                Stream.of(request.environment().get("SNAPSHOT_TAG")),
+                request.command().stream()
+                    .filter(it -> it.startsWith("--tag="))
+                    .map(it -> it.replace("--tag=", "")))
+            .toList();
+    snapshots.add(new Snapshot(id, host, path, tags, archive));
+    return id;
   }
 }

@@ -25,7 +25,7 @@ class ResticOutputFuzzTest implements FuzzTarget {
     assertThat(ResticOutput.describeFailure(new ContainerRunner.Exit(1, "", text), List.of()))
         .doesNotContain("\n", "\033");
     try {
-      assertThat(ResticOutput.snapshots(text).toString()).doesNotContain("\n", "\033");
+      assertThat(ResticOutput.listing(text).toString()).doesNotContain("\n", "\033");
       return true;
     } catch (VolumeException e) {
       return false;

@@ -5,32 +5,51 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.api.wire.rest.BackupSnapshotView;
+import dev.skep.controllers.backup.SnapshotListing;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ResticOutputTest {
   @Test
-  void listsOnlySnapshotsOfSkepInOrderOfTime() {
+  void listsOnlySnapshotsOfSkepInOrderOfTimeAndRequiresAMarker() {
     String listing =
         """
-        [{"short_id":"aaaaaaaa","time":"2026-01-01T02:30:00Z","hostname":"skep-a","paths":["/volumes/db"],"tags":["incomplete"]},
+        [{"short_id":"aaaaaaaa","time":"2026-01-01T02:30:00Z","hostname":"skep-a","paths":["/volumes/db"],"tags":["cluster=c","instance=7","restored"]},
          {"short_id":"bbbbbbbb","time":"2026-01-01T03:00:00+01:00","hostname":"skep-b","paths":["/cluster.age"]},
-         {"short_id":"cccccccc","time":"2026-01-01T03:00:00Z","hostname":"laptop","paths":["/volumes/db"]}]
+         {"short_id":"cccccccc","time":"2026-01-01T03:00:00Z","hostname":"laptop","paths":["/volumes/db"]},
+         {"short_id":"dddddddd","time":"2026-01-01T03:00:00Z","hostname":"skep-b","paths":["/complete-bbbbbbbb"]}]
         """;
-
-    assertThat(ResticOutput.snapshots(listing))
-        .containsExactly(
-            new BackupSnapshotView(
-                "bbbbbbbb", Instant.parse("2026-01-01T02:00:00Z"), "(cluster)", "b", true),
-            new BackupSnapshotView(
-                "aaaaaaaa", Instant.parse("2026-01-01T02:30:00Z"), "db", "a", false));
+    assertThat(ResticOutput.listing(listing))
+        .isEqualTo(
+            new SnapshotListing(
+                List.of(
+                    new BackupSnapshotView(
+                        "bbbbbbbb",
+                        Instant.parse("2026-01-01T02:00:00Z"),
+                        "(cluster)",
+                        "b",
+                        "",
+                        "",
+                        false,
+                        true),
+                    new BackupSnapshotView(
+                        "aaaaaaaa",
+                        Instant.parse("2026-01-01T02:30:00Z"),
+                        "db",
+                        "a",
+                        "c",
+                        "7",
+                        true,
+                        false)),
+                Map.of("bbbbbbbb", List.of("dddddddd"))));
   }
 
   @Test
   void rejectsATruncatedListing() {
-    assertThatThrownBy(() -> ResticOutput.snapshots("[{")).isInstanceOf(VolumeException.class);
+    assertThatThrownBy(() -> ResticOutput.listing("[{")).isInstanceOf(VolumeException.class);
   }
 
   @Test

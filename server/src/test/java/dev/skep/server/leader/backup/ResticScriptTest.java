@@ -101,4 +101,38 @@ class ResticScriptTest {
     assertThat(result.stdout() + result.stderr())
         .isEqualTo(creates ? "init\nunlock\n" : error + "\n");
   }
+
+  @ParameterizedTest
+  @CsvSource({"--sparse, true", "--verify, false"})
+  void downloadKeepsHolesIfResticCan(String help, boolean sparse) {
+    String stubs =
+        "restic() { [ \"$2\" = --help ] && echo %s || echo \"$@\"; }; sync() { :; }\n"
+            .formatted(help);
+    ExecResult result =
+        Command.of(
+                "sh",
+                "-c",
+                stubs + ResticClient.SCRIPT,
+                "sh",
+                "restore",
+                "id",
+                root + "/volume/_data/previous")
+            .run();
+    assertThat(result.stdout().contains("--sparse")).isEqualTo(sparse);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"800000, 0", "950000, 28"})
+  void verificationLeavesATenthOfTheDiskFree(long size, int exitCode) {
+    String stubs =
+        """
+        restic() { [ "$1" = stats ] && echo '{"total_size":%d,"total_file_count":2}' || echo "$1"; }
+        stat() { echo "$3" | sed 's/%%[ab]/1000/; s/%%S/1000/'; }
+        """
+            .formatted(size);
+    ExecResult result =
+        Command.of("sh", "-c", stubs + ResticClient.SCRIPT, "sh", "verify", "id", "/scratch").run();
+    assertThat(result.exitCode()).as(result.stderr()).isEqualTo(exitCode);
+    assertThat(result.stdout()).isEqualTo(exitCode == 0 ? "restore\n" : "");
+  }
 }

@@ -24,11 +24,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RestoreSelectionTest {
   private static final List<BackupSnapshotView> SNAPSHOTS =
       List.of(
-          new BackupSnapshotView("11111111", Instant.EPOCH, "data", "nightly", true),
-          new BackupSnapshotView("22222222", Instant.EPOCH, "data", "nightly", true),
-          new BackupSnapshotView("33333333", Instant.EPOCH, "data", "nightly", false),
-          new BackupSnapshotView("44444444", Instant.EPOCH, "data", "other", true),
-          new BackupSnapshotView("55555555", Instant.EPOCH, "logs", "nightly", true));
+          new BackupSnapshotView("11111111", Instant.EPOCH, "data", "nightly", "", "", false, true),
+          new BackupSnapshotView("22222222", Instant.EPOCH, "data", "nightly", "", "", false, true),
+          new BackupSnapshotView(
+              "33333333", Instant.EPOCH, "data", "nightly", "", "", false, false),
+          new BackupSnapshotView("44444444", Instant.EPOCH, "data", "other", "", "", false, true),
+          new BackupSnapshotView(
+              "55555555", Instant.EPOCH, "logs", "nightly", "", "", false, true));
 
   @ParameterizedTest
   @CsvSource({"'', 22222222", "latest, 22222222", "33333333, 33333333", "44444444abcdef, 44444444"})

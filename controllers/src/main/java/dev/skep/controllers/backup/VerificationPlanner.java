@@ -1,0 +1,55 @@
+package dev.skep.controllers.backup;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.SavedSnapshot;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.state.BackupTargets;
+import dev.skep.api.state.ClusterState;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Chooses the next step of a verification from the cluster state alone. */
+public final class VerificationPlanner {
+  private VerificationPlanner() {}
+
+  /** The next step of a verification. */
+  public sealed interface Step {
+    /** Returns the snapshot whose verification fails if the step fails. */
+    SavedSnapshot snapshot();
+
+    /** Restores a snapshot into a scratch volume on a node, and compares the files. */
+    record Restore(SavedSnapshot snapshot, Id node) implements Step {}
+
+    /** Records a failure. */
+    record Fail(SavedSnapshot snapshot, String cause) implements Step {}
+  }
+
+  /** Returns the next step, or empty if every snapshot has a result. */
+  public static Optional<Step> next(ClusterState state, ScheduledBackup backup) {
+    return BackupTargets.unverified(state, backup).stream()
+        .findFirst()
+        .map(snapshot ->
+            readers(state, snapshot)
+                .filter(node -> !node.isDown())
+                .findFirst()
+                .<Step>map(node -> new Step.Restore(snapshot, node.id()))
+                .orElseGet(() ->
+                    new Step.Fail(
+                        snapshot,
+                        "no node that can read the snapshot is available; see 'skep node ls'")));
+  }
+
+  /**
+   * Returns the nodes that already receive the repository's credentials, in order of preference. A
+   * directory can be a different repository on each node, so the node that saved it comes first.
+   */
+  private static Stream<Node> readers(ClusterState state, SavedSnapshot snapshot) {
+    Stream<Node> others =
+        Stream.concat(
+            BackupTargets.locate(state, snapshot.target()).stream(),
+            state.nodesById().stream().filter(node -> node.role() == Node.Role.MANAGER));
+    return Stream.concat(
+        state.node(snapshot.node()).stream(), snapshot.onVolumeDisk() ? Stream.empty() : others);
+  }
+}

@@ -1,0 +1,75 @@
+package dev.skep.controllers.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Task;
+import dev.skep.api.state.BackupCoverage;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.ContainerId;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.ClusterFixture;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class BackupCoverageTest {
+  private final BackupFixture backups = BackupFixture.create();
+  private final ClusterFixture fixture = backups.fixture();
+
+  private List<String> warnings() {
+    return BackupCoverage.warnings(fixture.state(), backups.backup());
+  }
+
+  @Test
+  void savedVolumeHasNoWarning() {
+    backups.deploy();
+    assertThat(warnings()).isEmpty();
+  }
+
+  @Test
+  void namesAnUnboundVolumeUnlessAnotherBackupSavesIt() {
+    backups.cluster().hasVolumes("a", "data", "data-old");
+    backups.deploy();
+    backups.configure(spec -> spec.withVolumes(List.of("data*")));
+    assertThat(warnings())
+        .singleElement()
+        .asString()
+        .startsWith("volume data-old is not saved: no service has bound it");
+    fixture.put(Samples.backup("other", "data-old"));
+    assertThat(warnings()).isEmpty();
+  }
+
+  @Test
+  void reportsAVolumeOfTheImageThatTheServiceDoesNotMount() {
+    fixture.service("db", 1, SpecModifier.volume("data"));
+    backups.cluster().runControllers();
+    Task task = fixture.newestTask("db", 1);
+    String mounted =
+        fixture
+            .state()
+            .spec(task.service())
+            .orElseThrow()
+            .task()
+            .container()
+            .mounts()
+            .getFirst()
+            .target();
+    Task.ContainerStatus container =
+        new Task.ContainerStatus(
+            ContainerId.of("c"), 1, 0, null, List.of(mounted + "/", mounted + "/db"));
+    fixture.apply(
+        new Mutation.ReportTask(
+            task.id(),
+            Samples.id("a"),
+            Task.Status.of(TaskState.RUNNING, "started").withContainer(container)));
+
+    assertThat(warnings())
+        .singleElement()
+        .asString()
+        .startsWith(mounted + "/db of service db is not saved");
+    assertThat(fixture.state().events().filter(event -> event.reason().equals("UnmountedVolume")))
+        .singleElement()
+        .satisfies(event -> assertThat(event.message()).contains("VOLUME " + mounted + "/db,"));
+  }
+}
