@@ -552,7 +552,9 @@ paths:
       description: >-
         Atomically restores the stack's services and networks, and the content of its secrets and configs, from an
         earlier revision. The rollback creates a new revision. The request is rejected if the target revision is no
-        longer in the history. If the stack was removed, the request restores its last state, and `to` must be 0.
+        longer in the history, or if `to` is 0 and no earlier revision has converged. It requires `force` if the
+        self-healing of a Git source would undo it. If the stack was removed, the request restores its last state, and
+        `to` must be 0.
       parameters:
         - $ref: "#/components/parameters/StackName"
         - $ref: "#/components/parameters/Force"
@@ -3796,7 +3798,8 @@ components:
     StackViewRevision:
       description: A revision of a stack, which can be used as a rollback target.
       type: object
-      required: [number, current, appliedAt, appliedBy, files, services, changes]
+      required:
+        [number, current, running, runningServices, outcome, message, appliedAt, appliedBy, files, services, changes]
       properties:
         number:
           type: integer
@@ -3805,6 +3808,22 @@ components:
         current:
           type: boolean
           description: Whether this is the latest revision.
+        running:
+          type: boolean
+          description: >-
+            Whether all services of the stack run this revision. After an automatic rollback, or while an update is
+            paused, this can be an earlier revision, or none.
+        runningServices:
+          type: integer
+          format: int32
+          description: The number of services that run this revision.
+        outcome:
+          type: string
+          enum: [Progressing, Converged, Failed, RolledBack, Superseded]
+          description: The outcome, which no longer changes once the stack has a later revision.
+        message:
+          type: string
+          description: The reason why the revision failed or was superseded, otherwise empty.
         appliedAt:
           type: string
           format: date-time
@@ -3858,7 +3877,7 @@ components:
         to:
           type: integer
           format: int64
-          description: The target revision number, or 0 for the previous revision.
+          description: The target revision number, or 0 for the latest earlier revision that converged.
         dryRun:
           type: boolean
           description: Whether to report the changes without applying them.

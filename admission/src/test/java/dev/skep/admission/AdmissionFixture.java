@@ -18,6 +18,7 @@ import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -166,6 +167,17 @@ public final class AdmissionFixture {
 
   public Stack stack() {
     return state.idByName(Kind.STACK, STACK).flatMap(state::stack).orElseThrow();
+  }
+
+  /** Records an outcome for the stack's latest revision, as its controller does. */
+  public void recordOutcome(RolloutOutcome outcome, String message) {
+    Stack.RevisionStatus status = new Stack.RevisionStatus(outcome, message, null);
+    and(List.of(new Mutation.Put(stack().withCurrentStatus(status))));
+  }
+
+  /** Records that the stack's latest revision has converged. */
+  public void converge() {
+    recordOutcome(RolloutOutcome.CONVERGED, "");
   }
 
   public Event lastEvent() {

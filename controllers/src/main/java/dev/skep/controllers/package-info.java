@@ -5,9 +5,9 @@
  *
  * <p>The controllers are in the packages {@code service}, {@code task}, {@code nodeavailability},
  * {@code rollingupdate}, {@code rollback}, {@code network}, {@code certificate}, {@code gitsync},
- * {@code ingress}, {@code backup} and {@code gc}, which never import each other. They share the
- * rules in {@code slots}, {@code placement} and {@code health}. The driver in {@code runtime} runs
- * all controllers.
+ * {@code stack}, {@code ingress}, {@code backup} and {@code gc}, which never import each other.
+ * They share the rules in {@code slots}, {@code placement} and {@code health}. The driver in {@code
+ * runtime} runs all controllers.
  *
  * <p>A <em>planner</em> makes the decisions of a background task, which performs I/O on the leader.
  * Planners are as pure as controllers, but the driver does not run them. The packages {@code
@@ -40,9 +40,10 @@
  * {@code assigned} and binds its volumes. Admission writes the members of an apply set; controllers
  * only remove members that no longer exist. Admission also queues manual runs and suspends
  * schedules in a job's history. The backup task records holds, results and restores through
- * admission, and {@code BackupController} fails those that exceed a deadline. Any controller can
- * record events. The writer {@code Eviction} means the controllers that use that class, and {@code
- * gc} means the controllers in that package.
+ * admission, and {@code BackupController} fails those that exceed a deadline. Admission records the
+ * final outcome of a stack revision when it adds the next one. Any controller can record events.
+ * The writer {@code Eviction} means the controllers that use that class, and {@code gc} means the
+ * controllers in that package.
  *
  * <table>
  * <caption>Writers of system-managed state</caption>
@@ -100,6 +101,7 @@
  * <tr><td>Network.status</td><td>unallocated</td><td>AllocateNetwork</td><td>AllocationController</td></tr>
  * <tr><td>Network.status</td><td>node set changed</td><td>AllocateLoadBalancers</td><td>AllocationController</td></tr>
  * <tr><td>Network.waitingOn</td><td>always</td><td>SetWaitReason</td><td>AllocationController</td></tr>
+ * <tr><td>Stack</td><td>always</td><td>Put</td><td>StackRevisionController</td></tr>
  * <tr><td>GitSource</td><td>an applied commit has an outcome</td><td>Put</td><td>GitSyncController</td></tr>
  * <tr><td>Certificate</td><td>garbage-collected</td><td>Delete</td><td>CertificateGcController</td></tr>
  * <tr><td>Task</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>

@@ -55,6 +55,7 @@ class LayeringTest {
               "certificate",
               "autoscale",
               "gitsync",
+              "stack",
               "backup",
               "volume",
               "gc")
@@ -157,8 +158,12 @@ class LayeringTest {
   }
 
   @Test
-  void admissionDependsOnlyOnApiAndSlots() {
-    assertDependsOnlyOn("dev.skep.admission", "dev.skep.api..", "dev.skep.controllers.slots");
+  void admissionDependsOnlyOnApiSlotsAndHealth() {
+    assertDependsOnlyOn(
+        "dev.skep.admission",
+        "dev.skep.api..",
+        "dev.skep.controllers.slots",
+        "dev.skep.controllers.health");
   }
 
   @Test

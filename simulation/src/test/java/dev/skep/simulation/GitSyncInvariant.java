@@ -1,11 +1,16 @@
 package dev.skep.simulation;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.GitSync.Outcome;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
 import dev.skep.simulation.Invariant.Commit;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -17,6 +22,7 @@ import java.util.TreeSet;
 final class GitSyncInvariant implements Invariant {
   private final SimRepository repository;
   private final Set<String> observed = new TreeSet<>();
+  private final Set<Long> failedSyncs = new HashSet<>();
   private int position;
 
   GitSyncInvariant(SimRepository repository) {
@@ -28,6 +34,11 @@ final class GitSyncInvariant implements Invariant {
     return observed;
   }
 
+  /** Returns whether a failure has ever been recorded for a sync. */
+  boolean hasFailed(GitSync sync) {
+    return failedSyncs.contains(sync.number());
+  }
+
   @Override
   public void check(Commit commit) {
     List<Change> changes = commit.committed().changes();
@@ -36,6 +47,10 @@ final class GitSyncInvariant implements Invariant {
           && after.latest().isPresent()) {
         GitSync sync = after.latest().orElseThrow();
         observed.add(sync.outcome().wireName());
+        if (sync.outcome().isFailure()) {
+          failedSyncs.add(sync.number());
+        }
+        commit.planned().ifPresent(plan -> checkOutcome(plan.baseState(), before, after));
         // The controller changes the outcome of a sync, and a clock correction changes its time.
         if (commit.planned().isEmpty()
             && before.latest().filter(old -> old.withAt(sync.at()).equals(sync)).isEmpty()) {
@@ -44,6 +59,25 @@ final class GitSyncInvariant implements Invariant {
           before.latest().ifPresent(previous -> checkSuccessor(previous, sync, deploys));
         }
       }
+    }
+  }
+
+  private static void checkOutcome(ClusterState state, GitSource before, GitSource after) {
+    GitSync old = before.lastApplied().orElseThrow();
+    GitSync sync = after.lastApplied().orElseThrow();
+    boolean converged = sync.outcome() == Outcome.CONVERGED;
+    require(
+        !old.outcome().isFailure() || sync.outcome().isFailure() || converged,
+        "only convergence ends a failure",
+        old,
+        sync);
+    for (Id id : old.outcome().isFailure() && converged ? old.services() : List.<Id>of()) {
+      ServiceRevision applied = state.serviceRevision(id).orElseThrow();
+      ServiceSpec live = state.spec(applied.service()).orElseThrow();
+      require(
+          live.task().container().equals(applied.spec().task().container()),
+          "a failed commit converges only with its own specs",
+          old);
     }
   }
 

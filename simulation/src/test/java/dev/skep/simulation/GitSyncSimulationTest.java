@@ -3,10 +3,15 @@ package dev.skep.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.gitsync.GitSourceAdmission;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -25,6 +30,11 @@ class GitSyncSimulationTest implements FeatureSimulation {
   /** Time in milliseconds for several polls of an unchanged repository. */
   private static final long STEADY_STATE_DURATION = 30_000;
 
+  /** Time in milliseconds after which a client notices that it cannot use the web service. */
+  private static final long CRASH_DELAY = 1_000;
+
+  private static final String WEB = SimRepository.service(SimRepository.STACKS.getFirst());
+
   private static final GitSourceSpec SPEC =
       GitSourceSpec.of("https://git.example/prod.git", SimGitSyncTask.SOURCE)
           .withInterval(Duration.ofSeconds(5))
@@ -33,7 +43,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
 
   @Test
   void commitsAreAppliedOnceAndInOrderDespiteFaults() {
-    checkSeeds(0, 10, "Converged", "RolledBack", "Rejected", "self-heal");
+    checkSeeds(0, 10, "Converged", "Failed", "RolledBack", "Rejected", "self-heal");
   }
 
   /**
@@ -56,6 +66,9 @@ class GitSyncSimulationTest implements FeatureSimulation {
     private final SimRepository repository;
     private final GitSyncInvariant invariant;
 
+    /** Whether the clients crash while a task of the web service is being replaced. */
+    private boolean clientsNeedWeb;
+
     Scenario(SimWorld world) {
       this.world = world;
       repository = new SimRepository(world.random());
@@ -71,6 +84,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
           (state, request) -> GitSourceAdmission.create(state, request, desired, Map.of()));
       world.onEachTerm(leader -> new SimGitSyncTask(world, leader, repository).step());
       act();
+      runClients();
       world.runFor(FAULT_PHASE_DURATION);
       world.stopFaults();
       assertThat(settle().outcome()).isNotEqualTo(GitSync.Outcome.PROGRESSING);
@@ -78,9 +92,81 @@ class GitSyncSimulationTest implements FeatureSimulation {
       repository.pushWorkingCommit();
       assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.CONVERGED);
       assertThat(source().drift()).isEmpty();
+
+      breakClient();
+      retryPausedUpdate();
       long commits = world.commits();
       world.runFor(STEADY_STATE_DURATION);
       assertThat(world.commits()).as("commits while nothing changes").isEqualTo(commits);
+    }
+
+    private void breakClient() {
+      repository.pushImage(SimRepository.INCOMPATIBLE_IMAGE);
+      assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.FAILED);
+      repository.pushWorkingCommit();
+      assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.CONVERGED);
+
+      clientsNeedWeb = true;
+      repository.pushWorkingCommit();
+      GitSync sync = settle();
+      clientsNeedWeb = false;
+      assertThat(sync.outcome()).isEqualTo(GitSync.Outcome.CONVERGED);
+      assertThat(invariant.hasFailed(sync)).as("failure after a temporary crash loop").isFalse();
+    }
+
+    private void retryPausedUpdate() {
+      world.faultSettings().brokenImage = SimRepository.PAUSING_IMAGE;
+      repository.pushImage(SimRepository.PAUSING_IMAGE);
+      assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.FAILED);
+      world.faultSettings().brokenImage = "";
+      if (world.random().withProbability(0.5)) {
+        requestSync();
+      } else {
+        world.submit(
+            "resume the update",
+            (state, request) -> ServiceAdmission.update(state, request, WEB, spec -> spec));
+      }
+      assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.CONVERGED);
+    }
+
+    /** An incompatible web service makes the clients crash, but only just after its update. */
+    private void runClients() {
+      ClusterState state = world.consensus().state();
+      boolean crash =
+          state
+              .serviceByName(WEB)
+              .filter(web -> {
+                ServiceSpec spec = state.spec(web.id()).orElseThrow();
+                boolean updating = web.update() != null && web.update().isInProgress();
+                return spec.task().container().image().equals(SimRepository.INCOMPATIBLE_IMAGE)
+                    ? web.update() != null && web.update().isCompleted()
+                    : clientsNeedWeb && updating && hasStartingTask(state, web);
+              })
+              .isPresent();
+      if (crash) {
+        world
+            .eventQueue()
+            .schedule(
+                CRASH_DELAY,
+                () ->
+                    world
+                        .hosts()
+                        .forEach(host -> host.engine().failContainers(SimRepository.CLIENT_IMAGE)));
+      }
+      world.eventQueue().schedule(CRASH_DELAY, this::runClients);
+    }
+
+    private static boolean hasStartingTask(ClusterState state, Service service) {
+      return state
+          .tasksOfService(service.id())
+          .anyMatch(task -> task.shouldRun() && task.state() != TaskState.RUNNING);
+    }
+
+    private void requestSync() {
+      world.submit(
+          "request a sync",
+          (state, request) ->
+              GitSourceAdmission.sync(state, request, SimGitSyncTask.SOURCE, false));
     }
 
     /** Returns the sync of the branch's head after it has had time to finish. */
@@ -99,11 +185,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
       }
       SimRandom random = world.random();
       switch (random.below(8)) {
-        case 0 ->
-            world.submit(
-                "request a sync",
-                (state, request) ->
-                    GitSourceAdmission.sync(state, request, SimGitSyncTask.SOURCE, false));
+        case 0 -> requestSync();
         case 1, 2, 3 ->
             world.submit(
                 ServiceOperations.scale(

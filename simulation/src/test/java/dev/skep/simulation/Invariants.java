@@ -41,6 +41,7 @@ final class Invariants {
             new UpdateAvailabilityInvariant(),
             new ImagePullInvariant(),
             new RollbackInvariant(),
+            new StackRevisionInvariant(),
             new StalledRolloutInvariant(eventQueue),
             new PlacementInvariant(),
             new VolumeInvariant(),

@@ -352,6 +352,14 @@ final class SimEngine {
     }
   }
 
+  /** Makes the running containers of an image exit with an error. */
+  void failContainers(String image) {
+    containers.values().stream()
+        .filter(it -> it.phase == Phase.RUNNING && it.task.spec().container().image().equals(image))
+        .toList()
+        .forEach(container -> exit(container, 1));
+  }
+
   /** Kills a container immediately on behalf of the watchdog. */
   void kill(Id task) {
     container(task)

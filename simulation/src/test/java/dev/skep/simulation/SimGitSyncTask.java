@@ -23,6 +23,7 @@ import dev.skep.simulation.SimRepository.Content;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
@@ -117,7 +118,7 @@ final class SimGitSyncTask {
         (state, request) -> {
           AdmittedRequest manifests;
           try {
-            manifests = admit(state, request, content);
+            manifests = admit(state, request, content, attempt.isRequested());
           } catch (RejectedException e) {
             return sync.notApplied(
                 state, request, GitSync.Outcome.REJECTED, List.of(String.valueOf(e.getMessage())));
@@ -132,18 +133,20 @@ final class SimGitSyncTask {
                         expected, stack.name(), stack.services(), stack.manifest())));
   }
 
-  private static AdmittedRequest admit(ClusterState state, Request request, Content content) {
+  private static AdmittedRequest admit(
+      ClusterState state, Request request, Content content, boolean retry) {
     return ApplySetAdmission.apply(
         state,
         request,
         DesiredObjects.of().withStacks(content.stacks()),
         StagedPayloads.none(),
-        new ApplyOptions(Optional.of(SOURCE), true, List.of()));
+        new ApplyOptions(Optional.of(SOURCE), true, List.of(), Set.of(), retry));
   }
 
   private void checkDrift(ClusterState state, GitSource source) {
     Content content = repository.commit(source.latest().orElseThrow().commit().id());
-    AdmittedRequest dryRun = admit(state, new Request(world.random().id(), now(), "git"), content);
+    AdmittedRequest dryRun =
+        admit(state, new Request(world.random().id(), now(), "git"), content, false);
     List<GitSource.Difference> drift = new DriftReport(state, source).of(dryRun.changes());
     submit(
         source,

@@ -17,6 +17,15 @@ final class SimRepository {
   /** An image whose containers never start. */
   static final String CRASHING_IMAGE = "app:crashing";
 
+  /** An image that runs, but makes the service with {@link #CLIENT_IMAGE} crash. */
+  static final String INCOMPATIBLE_IMAGE = "app:incompatible";
+
+  /** An image whose failed update is paused instead of being rolled back. */
+  static final String PAUSING_IMAGE = "app:pausing";
+
+  /** The image of a second service in the first stack, which no commit changes. */
+  static final String CLIENT_IMAGE = "client:1";
+
   private final SimRandom random;
 
   /** Every commit that the branch has pointed to, oldest first. */
@@ -25,7 +34,7 @@ final class SimRepository {
   /**
    * The content of a commit.
    *
-   * @param images the image of the only service in each of the {@link #STACKS}
+   * @param images the image of the web service in each of the {@link #STACKS}
    * @param valid false if both stacks publish the same port, which admission rejects
    */
   record Content(String id, List<String> images, boolean valid) {
@@ -44,9 +53,19 @@ final class SimRepository {
               Samples.spec(service(name), 2),
               SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, name)),
               SpecModifier.image(images.get(index)),
-              SpecModifier.onFailure(UpdatePolicy.FailureAction.ROLLBACK, 0),
+              SpecModifier.onFailure(
+                  images.get(index).equals(PAUSING_IMAGE)
+                      ? UpdatePolicy.FailureAction.PAUSE
+                      : UpdatePolicy.FailureAction.ROLLBACK,
+                  0),
               valid ? SpecModifier.ports() : SpecModifier.ports(SpecModifier.ingressPort(80, 80)));
-      return new DesiredStack(name, digest(), List.of(spec), List.of(), List.of(), List.of());
+      ServiceSpec client =
+          SpecModifier.applyAll(
+              Samples.spec(name + "_client", 1),
+              SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, name)),
+              SpecModifier.image(CLIENT_IMAGE));
+      List<ServiceSpec> services = index == 0 ? List.of(spec, client) : List.of(spec);
+      return new DesiredStack(name, digest(), services, List.of(), List.of(), List.of());
     }
   }
 
@@ -72,20 +91,29 @@ final class SimRepository {
     return heads.stream().filter(commit -> commit.id().equals(id)).findFirst().orElseThrow();
   }
 
-  /** Pushes a crashing, invalid, empty or working commit, or force-pushes an earlier one. */
+  /**
+   * Pushes a crashing, incompatible, invalid, empty or working commit, or force-pushes an earlier
+   * one.
+   */
   void pushAnything() {
-    switch (random.below(7)) {
+    switch (random.below(8)) {
       case 0 -> push(List.of(newImage(), CRASHING_IMAGE), true);
       case 1 -> push(List.of(newImage(), newImage()), false);
       case 2 -> push(head().images(), head().valid());
       case 3 -> heads.add(random.pick(heads));
       case 4 -> push(List.of(newImage(), head().images().getLast()), true);
+      case 5 -> pushImage(INCOMPATIBLE_IMAGE);
       default -> pushWorkingCommit();
     }
   }
 
   void pushWorkingCommit() {
     push(List.of(newImage(), newImage()), true);
+  }
+
+  /** Pushes a commit that gives the web service of the first stack an image. */
+  void pushImage(String image) {
+    push(List.of(image, newImage()), true);
   }
 
   private String newImage() {

@@ -174,10 +174,32 @@ final class StackOperations {
   }
 
   /**
-   * Returns an operation that rolls a random stack back to its previous revision, or restores it.
+   * Returns an operation that rolls a random stack back to a revision that converged, or restores
+   * it.
    */
   private Optional<Operation> rollBack() {
-    return rollBack(anyStack());
+    return world.random().withProbability(0.5) ? rollBack(anyStack()) : rollBackToPrevious();
+  }
+
+  /** Returns an operation that selects the previous revision of a stack, whatever its outcome. */
+  private Optional<Operation> rollBackToPrevious() {
+    String name = anyStack();
+    return world
+        .consensus()
+        .state()
+        .stackByName(name)
+        .flatMap(Stack::current)
+        .map(latest -> latest.number() - 1)
+        .map(to ->
+            Operation.stateDependent(
+                "roll back stack " + name + " to " + to,
+                (state, request) ->
+                    StackAdmission.rollback(state, request, name, OptionalLong.of(to)),
+                (state, expected) -> {
+                  Stack stack = ObjectLookup.stack(state, name);
+                  Stack.Revision target = stack.revision(to).orElseThrow();
+                  expect(expected, name, services(state, target), stack.manifestOf(target));
+                }));
   }
 
   private Optional<Operation> rollBack(String name) {
@@ -193,7 +215,14 @@ final class StackOperations {
                 return;
               }
               Stack stack = ObjectLookup.stack(state, name);
-              Stack.Revision before = stack.revisions().get(stack.revisions().size() - 2);
+              Stack.Revision before =
+                  stack.revisions().reversed().stream()
+                      .skip(1)
+                      .filter(Stack.Revision::hasConverged)
+                      .findFirst()
+                      .orElseThrow(() ->
+                          new InvariantViolation(
+                              "a rollback restores a revision that converged", name));
               expect(expected, name, services(state, before), stack.manifestOf(before));
             }));
   }

@@ -16,9 +16,15 @@ import java.util.Set;
  * @param files the file names to record in the stack history
  * @param transferred the objects that move to or from another apply set. They are taken from the
  *     other set instead of being rejected, and released instead of being pruned.
+ * @param retry whether to resume paused updates, and to run failed jobs and services again, even if
+ *     their specs are unchanged
  */
 public record ApplyOptions(
-    Optional<String> set, boolean prune, List<String> files, Set<ObjectName> transferred) {
+    Optional<String> set,
+    boolean prune,
+    List<String> files,
+    Set<ObjectName> transferred,
+    boolean retry) {
   /** Maximum number of file names to record. Additional names are dropped. */
   private static final int MAX_FILES = 20;
 
@@ -37,9 +43,9 @@ public record ApplyOptions(
     transferred = Set.copyOf(transferred);
   }
 
-  /** Creates options that move no object between apply sets. */
+  /** Creates options that move no object between apply sets, and retry nothing. */
   public ApplyOptions(Optional<String> set, boolean prune, List<String> files) {
-    this(set, prune, files, Set.of());
+    this(set, prune, files, Set.of(), false);
   }
 
   /** Returns the default options: no apply set, no file names, and pruning enabled. */

@@ -81,7 +81,9 @@ public final class ApplySetAdmission {
         options.set().map(name -> new ApplySetAdmission(state, tx, name, options.transferred()));
     set.ifPresent(admission -> admission.applyObjects(desired, staged));
     for (DesiredStack stack : desired.stacks()) {
-      new StackTransition(state, tx, stack, options.prunesStacks(), options.files()).apply(staged);
+      new StackTransition(
+              state, tx, stack, options.prunesStacks(), options.retry(), options.files())
+          .apply(staged);
       set.ifPresent(admission -> admission.claimStack(stack.name()));
     }
     set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);

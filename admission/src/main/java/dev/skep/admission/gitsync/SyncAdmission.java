@@ -6,7 +6,6 @@ import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
-import dev.skep.api.Id;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.intent.SyncAttempt;
 import dev.skep.api.model.Event;
@@ -20,12 +19,13 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
+import dev.skep.controllers.health.ClusterHealth;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -59,56 +59,37 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
             .filter(change -> change.kind() != Kind.STACK)
             .map(ObjectChange::summary)
             .toList();
-    List<Id> services = servicesToAwait(state, source, manifests, written);
+    CommitServices services =
+        new CommitServices(
+            new ClusterHealth(state, request.receivedAt()), source, manifests.changes(), written);
+    boolean converged = services.awaited().isEmpty() && services.monitored().isEmpty();
     GitSync sync =
-        newSync(request, services.isEmpty() ? Outcome.CONVERGED : Outcome.PROGRESSING)
+        newSync(request, converged ? Outcome.CONVERGED : Outcome.PROGRESSING)
             .withDigest(digest)
             .withChanges(changes)
             .withProblems(
-                Stream.concat(
+                Stream.of(
                         warnings.stream(),
-                        manifests.warnings().stream().map(AdmissionWarning::message))
+                        manifests.warnings().stream().map(AdmissionWarning::message),
+                        services.warnings().stream())
+                    .flatMap(lines -> lines)
                     .toList())
-            .withServices(services);
+            .withServices(services.awaited())
+            .withMonitored(services.monitored())
+            .withMonitor(services.monitor());
     // The commit can contain the manifest of this source.
     GitSource updated = (GitSource) written.getOrDefault(ObjectName.of(source), source);
     List<Event> events = new ArrayList<>(List.of(appliedEvent(source, changes)));
-    if (services.isEmpty()) {
+    if (converged) {
       events.add(sync.toEvent(source));
     }
     return record(source, append(supersede(updated), sync).withDrift(List.of()), events, manifests);
   }
 
-  /**
-   * Returns the services that the commit changes, and those that the previous commit was still
-   * waiting for. A service that fails for an unrelated reason does not fail every commit, but a new
-   * generation reports on all services.
-   */
-  private static List<Id> servicesToAwait(
-      ClusterState state,
-      GitSource source,
-      AdmittedRequest manifests,
-      Map<ObjectName, Resource> written) {
-    Optional<GitSync> previous =
-        source.lastApplied().filter(sync -> sync.generation() == source.generation());
-    Set<Id> unresolved = Set.copyOf(previous.map(GitSync::services).orElse(List.of()));
-    List<Id> services = new ArrayList<>();
-    for (ObjectChange change : manifests.changes()) {
-      if (change.kind() == Kind.SERVICE && change.action() != ObjectChange.Action.REMOVED) {
-        Optional.ofNullable(written.get(new ObjectName(Kind.SERVICE, change.name())))
-            .or(() -> state.serviceByName(change.name()))
-            .map(Resource::id)
-            .filter(id -> change.isChange() || previous.isEmpty() || unresolved.contains(id))
-            .ifPresent(services::add);
-      }
-    }
-    return services;
-  }
-
   private GitSource supersede(GitSource source) {
     return source.withSyncs(
         source.syncs().stream()
-            .map(sync -> sync.withServices(List.of()))
+            .map(GitSync::withoutServices)
             .map(sync ->
                 sync.outcome() == Outcome.PROGRESSING
                     ? sync.withOutcome(Outcome.SUPERSEDED)
@@ -157,7 +138,7 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
             .withSelfHeal(false)
             .withAt(request.receivedAt())
             .withChanges(List.of());
-    GitSource emptied = source.updateSyncs(latest.revision(), old -> old.withServices(List.of()));
+    GitSource emptied = source.updateSyncs(latest.revision(), GitSync::withoutServices);
     return record(
         source, append(emptied, sync), List.of(appliedEvent(source, List.of())), nothing(request));
   }
@@ -201,7 +182,9 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
         "",
         List.of(),
         List.of(),
-        List.of());
+        List.of(),
+        List.of(),
+        Duration.ZERO);
   }
 
   /** Appends a sync. Repeated retries and self-healing replace each other in the history. */

@@ -50,8 +50,24 @@ public final class ServiceWriter {
       Service service,
       ServiceSpec spec,
       List<FieldChange> fields) {
+    return revise(state, tx, service, spec, fields, false);
+  }
+
+  /**
+   * Creates a new revision with the given spec and updates the service to use it.
+   *
+   * @param fields the changed fields
+   * @param resume whether to start a rollout even if the task template is unchanged
+   */
+  public static ServiceRevision revise(
+      ClusterState state,
+      TransactionBuilder tx,
+      Service service,
+      ServiceSpec spec,
+      List<FieldChange> fields,
+      boolean resume) {
     ServiceSpec current = state.spec(service.id()).orElseThrow();
-    boolean replacesTasks = !spec.hasSameTaskConfig(current);
+    boolean replacesTasks = resume || !spec.hasSameTaskConfig(current);
     ServiceRevision next = tx.createRevision(service, spec);
     List<String> known = VolumeWarnings.of(service.id(), current);
     warn(tx, VolumeWarnings.of(service.id(), spec).stream().filter(text -> !known.contains(text)));
@@ -76,9 +92,7 @@ public final class ServiceWriter {
    * task.
    */
   private static boolean resumesRollout(Service service, ServiceSpec current, ServiceSpec spec) {
-    @Nullable UpdateStatus update = service.update();
-    return update != null
-        && update.isPaused()
+    return service.hasPausedUpdate()
         && !(spec.update().equals(current.update()) && spec.rollback().equals(current.rollback()));
   }
 
@@ -91,7 +105,7 @@ public final class ServiceWriter {
    */
   private static boolean keepsRollbackTarget(
       ClusterState state, Service service, ServiceSpec current, ServiceSpec spec) {
-    ServiceSpec unforced = spec.withTask(spec.task().withForceUpdate(current.task().forceUpdate()));
+    ServiceSpec unforced = spec.withForceUpdateOf(current);
     return unforced.equals(current)
         || isAutoscaledCountChange(current, spec)
         || (spec.update().onFailure() == FailureAction.ROLLBACK && hasFailedUpdate(service))

@@ -1,8 +1,12 @@
 package dev.skep.admission.stack;
 
 import dev.skep.admission.decision.Rejection;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Stack;
+import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Collectors;
 
 /** Selects the target revision for a stack rollback. */
 final class RollbackTarget {
@@ -11,19 +15,50 @@ final class RollbackTarget {
   /**
    * Returns the revision with the given number.
    *
-   * @param number the revision number, or empty for the previous revision
+   * @param number the revision number, or empty for the latest earlier revision that converged
    */
   static Stack.Revision of(Stack stack, OptionalLong number) {
-    int retained = stack.revisions().size();
     if (number.isPresent()) {
       return stack
           .revision(number.getAsLong())
           .orElseThrow(() -> Rejection.notFound(unknownRevisionMessage(stack, number.getAsLong())));
     }
-    if (retained < 2) {
+    if (stack.revisions().size() < 2) {
       throw Rejection.failedPrecondition(noEarlierRevisionMessage(stack));
     }
-    return stack.revisions().get(retained - 2);
+    return earlier(stack).reversed().stream()
+        .filter(Stack.Revision::hasConverged)
+        .findFirst()
+        .orElseThrow(() ->
+            Rejection.failedPrecondition(
+                ("no earlier revision of stack %1$s has converged; apply a fix, or see the outcomes"
+                        + " in 'skep stack history %1$s' and select a revision with --to")
+                    .formatted(stack.meta().name())));
+  }
+
+  /** Returns a warning if the target did not converge, or if the default skips revisions. */
+  static Optional<String> warning(Stack stack, Stack.Revision target, OptionalLong number) {
+    if (number.isPresent()) {
+      Stack.RevisionStatus status = target.status();
+      return Optional.of("%s: %s".formatted(describe(target), status.message()))
+          .filter(_ -> !target.hasConverged() && status.outcome() != RolloutOutcome.PROGRESSING)
+          .map(outcome -> "the target did not converge; " + outcome);
+    }
+    String skipped =
+        earlier(stack).stream()
+            .filter(revision -> revision.number() > target.number())
+            .map(RollbackTarget::describe)
+            .collect(Collectors.joining(", "));
+    return Optional.of("the target is revision " + target.number() + ", because " + skipped)
+        .filter(_ -> !skipped.isEmpty());
+  }
+
+  private static List<Stack.Revision> earlier(Stack stack) {
+    return stack.revisions().subList(0, stack.revisions().size() - 1);
+  }
+
+  private static String describe(Stack.Revision revision) {
+    return "revision " + revision.number() + " " + revision.status().outcome().phrase();
   }
 
   private static String noEarlierRevisionMessage(Stack stack) {
@@ -35,14 +70,22 @@ final class RollbackTarget {
     if (stack.revisions().isEmpty()) {
       return noEarlierRevisionMessage(stack);
     }
-    long first = stack.revisions().getFirst().number();
-    long last = stack.revisions().getLast().number();
+    List<Long> numbers = stack.revisions().stream().map(Stack.Revision::number).toList();
+    long last = numbers.getLast();
     String retained =
-        "; the history contains %s (see 'skep stack history %s')"
-            .formatted(
-                first == last ? "revision " + first : "revisions " + first + " to " + last, name);
-    return number >= 1 && number < first
+        "; the history contains %s (see 'skep stack history %s')".formatted(range(numbers), name);
+    return number >= 1 && number < last
         ? "revision " + number + " of stack " + name + " is no longer available" + retained
         : "stack " + name + " has no revision " + number + retained;
+  }
+
+  /** Only the oldest revision can be followed by a gap. */
+  private static String range(List<Long> numbers) {
+    if (numbers.size() == 1) {
+      return "revision " + numbers.getFirst();
+    }
+    return numbers.get(1) == numbers.getFirst() + 1
+        ? "revisions " + numbers.getFirst() + " to " + numbers.getLast()
+        : "revision " + numbers.getFirst() + " and " + range(numbers.subList(1, numbers.size()));
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.admission.stack;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.ObjectLookup;
@@ -33,7 +34,8 @@ public final class StackAdmission {
    * Rolls a stack back to an earlier revision. The result is recorded as a new revision. A removed
    * stack is restored to its last state.
    *
-   * @param targetRevision the number of the target revision, or empty for the previous revision
+   * @param targetRevision the number of the target revision, or empty for the latest earlier
+   *     revision that converged
    */
   public static AdmittedRequest rollback(
       ClusterState state, Request request, String name, OptionalLong targetRevision) {
@@ -47,7 +49,10 @@ public final class StackAdmission {
                 .formatted(name));
       }
       Stack stack = ObjectLookup.stack(state, name);
-      new StackRollback(state, tx, stack, RollbackTarget.of(stack, targetRevision)).apply();
+      Stack.Revision target = RollbackTarget.of(stack, targetRevision);
+      RollbackTarget.warning(stack, target, targetRevision)
+          .ifPresent(message -> tx.warn(new AdmissionWarning(message, false)));
+      new StackRollback(state, tx, stack, target).apply();
     } else if (targetRevision.isEmpty()) {
       new StackRestore(state, tx, removed.get()).apply();
     } else {

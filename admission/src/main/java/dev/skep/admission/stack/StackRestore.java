@@ -35,7 +35,7 @@ record StackRestore(ClusterState state, TransactionBuilder tx, RemovedStack copy
                 .toList(),
             payloads(copy.secrets()),
             payloads(copy.configs()));
-    new StackTransition(state, tx, desired, true, List.of())
+    new StackTransition(state, tx, desired, true, false, List.of())
         .restore(new StagedPayloads(versions(copy.secrets()), versions(copy.configs())), copy);
   }
 

@@ -9,6 +9,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
@@ -18,6 +19,7 @@ import dev.skep.api.value.PayloadVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -53,21 +55,56 @@ record StackRollback(
                 .toList(),
             payloads(target.secrets()),
             payloads(target.configs()));
-    new StackTransition(state, tx, desired, true, target.files()).rollBackTo(target, contents);
-    target.services().values().stream()
-        .flatMap(id -> state.serviceRevision(id).stream())
-        .filter(this::wasRolledBack)
-        .map(failed ->
-            ("service %s failed in revision %s and was rolled back automatically;"
-                    + " use --to to select another revision")
-                .formatted(failed.spec().name(), target.number()))
+    new StackTransition(state, tx, desired, true, true, target.files())
+        .rollBackTo(target, contents);
+    warnAboutJobs();
+    if (!tx.changesNothing()) {
+      owner().ifPresent(this::warnAboutSource);
+    }
+  }
+
+  /**
+   * A job, such as a migration in a {@code pre_start} step, changes data that no revision holds.
+   */
+  private void warnAboutJobs() {
+    tx.written(ServiceRevision.class)
+        .filter(next -> next.spec().isJob() && !next.spec().isTriggeredJob())
+        .filter(next -> state.spec(next.service()).filter(next.spec()::hasSameTaskConfig).isEmpty())
+        .map(next ->
+            "job %s runs again as revision %d defines it; the effects of later runs are not undone"
+                .formatted(next.spec().name(), target.number()))
         .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
   }
 
-  private boolean wasRolledBack(ServiceRevision revision) {
+  /** Returns the Git source that manages the stack, unless it is suspended. */
+  private Optional<GitSource> owner() {
     return state
-        .revisionsOf(revision.service())
-        .anyMatch(next -> next.number() == revision.number() + 1 && next.cause().failure());
+        .gitSources()
+        .filter(source -> !source.spec().suspend())
+        .filter(source ->
+            state
+                .idByName(Kind.SET, source.spec().set())
+                .flatMap(state::applySet)
+                .flatMap(set -> set.member(Kind.STACK, stack.id()))
+                .isPresent())
+        .findFirst();
+  }
+
+  /** Self-healing would undo the rollback within seconds, unless the latest commit has failed. */
+  private void warnAboutSource(GitSource source) {
+    boolean heals =
+        source.spec().selfHeal()
+            && source.latest().filter(sync -> sync.outcome().isFailure()).isEmpty();
+    String effect =
+        heals
+            ? "its self-healing would undo the rollback; first run 'skep git suspend %s', or revert"
+                .formatted(source.meta().name())
+            : "its next commit replaces the rollback; also revert";
+    tx.warn(
+        new AdmissionWarning(
+            "stack %s is managed by Git source %s, and %s the commit"
+                .formatted(stack.meta().name(), source.meta().name(), effect),
+            heals));
   }
 
   private Map<String, PayloadVersion> versions(Kind kind, List<Stack.PayloadEntry> parts) {

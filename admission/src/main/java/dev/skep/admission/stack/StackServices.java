@@ -16,6 +16,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.controllers.health.ClusterHealth;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,6 +32,7 @@ final class StackServices {
   private final String stack;
   private final Map<String, Id> applied;
   private final boolean prune;
+  private final boolean retry;
   private final Map<String, Id> revisions = new LinkedHashMap<>();
 
   /**
@@ -38,18 +40,21 @@ final class StackServices {
    *
    * @param applied the revision IDs of the last apply, by service name
    * @param prune whether to remove services that are no longer in the files
+   * @param retry whether to retry the rollouts that have stopped
    */
   StackServices(
       ClusterState state,
       TransactionBuilder tx,
       String stack,
       Map<String, Id> applied,
-      boolean prune) {
+      boolean prune,
+      boolean retry) {
     this.state = state;
     this.tx = tx;
     this.stack = stack;
     this.applied = applied;
     this.prune = prune;
+    this.retry = retry;
   }
 
   /** Returns the resulting revision ID of each service, by service name. */
@@ -123,12 +128,25 @@ final class StackServices {
     }
     Service service = existing.get();
     ServiceSpec live = state.spec(service.id()).orElseThrow();
-    if (live.equals(spec)) {
+    ServiceSpec next = retry ? withRestartIfFailed(service, live, spec) : spec;
+    boolean resume = retry && service.hasPausedUpdate() && next.hasSameTaskConfig(live);
+    if (live.equals(next) && !resume) {
       tx.keepUnchanged(service);
       revisions.put(spec.name(), unchangedRevision(service, live));
-    } else {
-      List<FieldChange> fields = FieldDiff.changed(state, service, spec, applied.get(spec.name()));
-      revisions.put(spec.name(), ServiceWriter.revise(state, tx, service, spec, fields).id());
+      return;
     }
+    List<FieldChange> fields = FieldDiff.changed(state, service, next, applied.get(spec.name()));
+    revisions.put(spec.name(), ServiceWriter.revise(state, tx, service, next, fields, resume).id());
+    if (resume) {
+      tx.event(service, "UpdateResumed", "update resumed");
+    }
+  }
+
+  /** Forces an update of a job or service whose restart policy allows no further attempts. */
+  private ServiceSpec withRestartIfFailed(Service service, ServiceSpec live, ServiceSpec spec) {
+    return spec.hasSameTaskConfig(live)
+            && new ClusterHealth(state, tx.request().receivedAt()).hasExhaustedRestarts(service)
+        ? spec.withTask(spec.task().withForceUpdate(spec.task().forceUpdate() + 1))
+        : spec;
   }
 }

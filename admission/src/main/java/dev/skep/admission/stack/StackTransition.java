@@ -31,6 +31,7 @@ public final class StackTransition {
   private final ClusterState state;
   private final DesiredStack desired;
   private final boolean prune;
+  private final boolean retry;
   private final List<String> files;
   private final TransactionBuilder tx;
   private final StackNetworks networks;
@@ -43,6 +44,7 @@ public final class StackTransition {
    *
    * @param prune whether to delete objects that are no longer in the files; otherwise they remain
    *     part of the stack
+   * @param retry whether to retry the rollouts that have stopped
    * @param files the file names to record in the stack history
    */
   public StackTransition(
@@ -50,10 +52,12 @@ public final class StackTransition {
       TransactionBuilder tx,
       DesiredStack desired,
       boolean prune,
+      boolean retry,
       List<String> files) {
     this.state = state;
     this.desired = desired;
     this.prune = prune;
+    this.retry = retry;
     this.files = files;
     this.tx = tx;
     this.networks = new StackNetworks(state, tx);
@@ -104,7 +108,7 @@ public final class StackTransition {
     ServiceReferences references = new ServiceReferences(networks, secrets, configs);
     List<ServiceSpec> specs = desired.services().stream().map(references::resolve).toList();
     Map<String, Id> applied = stack.before().map(Stack.Revision::services).orElse(Map.of());
-    StackServices services = new StackServices(state, tx, desired.name(), applied, prune);
+    StackServices services = new StackServices(state, tx, desired.name(), applied, prune, retry);
     services.apply(specs);
     return services.revisions();
   }

@@ -5,14 +5,18 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.RolloutProgress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -126,7 +130,8 @@ final class StackWriter {
         tx.request().requester(),
         files,
         Strings.truncate(cause.prefix() + details(parts), MAX_SUMMARY_LENGTH),
-        "");
+        "",
+        Stack.RevisionStatus.INITIAL);
   }
 
   /**
@@ -148,27 +153,57 @@ final class StackWriter {
       return history;
     }
     if (!history.isEmpty()) {
-      history.add(history.removeLast().withManifest(existing.orElseThrow().manifest()));
+      Stack.Revision previous = history.removeLast();
+      history.add(
+          previous
+              .withManifest(existing.orElseThrow().manifest())
+              .withStatus(finalStatus(previous, next)));
     }
     history.add(next);
     return trimHistory(history);
   }
 
   /**
+   * Evaluates a revision for the last time, because it can converge or fail just before it is
+   * replaced, when the controller has not recorded that yet.
+   */
+  private Stack.RevisionStatus finalStatus(Stack.Revision previous, Stack.Revision next) {
+    Stack.RevisionStatus status =
+        RolloutProgress.statusOf(new ClusterHealth(state, tx.request().receivedAt()), previous);
+    return status.outcome() == RolloutOutcome.PROGRESSING
+        ? new Stack.RevisionStatus(
+            RolloutOutcome.SUPERSEDED,
+            "revision " + next.number() + " was applied before it converged",
+            null)
+        : status;
+  }
+
+  /**
    * Returns the newest revisions that fit within the history limits. The latest revision is always
-   * included.
+   * included. The latest one that converged comes next, so that failed attempts do not push out the
+   * rollback target.
    */
   private static List<Stack.Revision> trimHistory(List<Stack.Revision> history) {
-    int first = history.size() - 1;
-    long bytes = encodedBytes(history.getLast());
-    while (first > 0 && history.size() - first < Stack.MAX_REVISIONS) {
-      bytes += encodedBytes(history.get(first - 1));
-      if (bytes > MAX_HISTORY_BYTES) {
+    List<Stack.Revision> candidates = new ArrayList<>(history.reversed());
+    List<Stack.Revision> kept = new ArrayList<>(List.of(candidates.removeFirst()));
+    candidates.stream()
+        .filter(Stack.Revision::hasConverged)
+        .findFirst()
+        .filter(target -> encodedBytes(target) + encodedBytes(kept.getFirst()) <= MAX_HISTORY_BYTES)
+        .ifPresent(target -> {
+          candidates.remove(target);
+          candidates.addFirst(target);
+        });
+    long bytes = encodedBytes(kept.getFirst());
+    for (Stack.Revision revision : candidates) {
+      bytes += encodedBytes(revision);
+      if (bytes > MAX_HISTORY_BYTES || kept.size() == Stack.MAX_REVISIONS) {
         break;
       }
-      first--;
+      kept.add(revision);
     }
-    return history.subList(first, history.size());
+    kept.sort(Comparator.comparingLong(Stack.Revision::number));
+    return kept;
   }
 
   private static long encodedBytes(Stack.Revision revision) {

@@ -55,7 +55,7 @@ record SourceFixture(AdmissionFixture cluster) {
   }
 
   static Operation apply(String set, DesiredObjects objects, Set<ObjectName> transferred) {
-    ApplyOptions options = new ApplyOptions(Optional.of(set), true, List.of(), transferred);
+    ApplyOptions options = new ApplyOptions(Optional.of(set), true, List.of(), transferred, false);
     return (state, request) ->
         ApplySetAdmission.apply(state, request, objects, StagedPayloads.none(), options);
   }

@@ -164,6 +164,7 @@ class PolicyReviewTest {
   @Test
   void neverRejectsRollbackOrRemoval() {
     fixture.request(applyOperation(service("shop_web", "other/web:1")));
+    fixture.converge();
     fixture.request(applyOperation(service("shop_web", "ours/web:1")));
     applyPolicy(imagePolicy(Enforcement.REFUSE, Map.of()));
     assertAdmitted(

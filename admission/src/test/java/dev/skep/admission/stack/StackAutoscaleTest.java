@@ -93,6 +93,7 @@ class StackAutoscaleTest {
   @Test
   void stackRollbackRestoresThePreviousImageAndKeepsTheCount() {
     apply(web("a", 2, 8));
+    fixture.converge();
     apply(web("b", 2, 8));
     autoscale(7);
     apply(web("b", 2, 8));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.applyset.ApplyOptions;
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.Rejection;
@@ -20,17 +21,26 @@ import dev.skep.api.model.Config;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.TaskState;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests stack revision history and rollback. */
@@ -118,6 +128,7 @@ class StackHistoryTest {
     AdmissionFixture fixture = AdmissionFixture.empty();
     fixture.apply(stackWithConfig("web:1", 2), conf(fixture.stage("a")));
     ServiceSpec before = fixture.spec("shop_web");
+    fixture.converge();
     fixture.apply(stackWithConfig("web:2", 5), conf(fixture.stage("b")));
     AdmittedRequest admitted = fixture.request(rollbackOperation(OptionalLong.empty()));
     assertThat(fixture.spec("shop_web")).isEqualTo(before);
@@ -140,11 +151,123 @@ class StackHistoryTest {
         .allMatch(ObjectChange::rolls);
   }
 
+  private static void applyFailing(AdmissionFixture fixture, long replicas) {
+    fixture.apply(services(inStack("shop_web", replicas)));
+    fixture.recordOutcome(RolloutOutcome.FAILED, "service shop_web: tasks keep failing");
+  }
+
+  private static List<String> warnings(AdmittedRequest admitted) {
+    return admitted.warnings().stream().map(AdmissionWarning::message).toList();
+  }
+
+  @Test
+  void defaultTargetIsTheLatestEarlierRevisionThatConverged() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(services(inStack("shop_web", 1)));
+    fixture.converge();
+    applyFailing(fixture, 2);
+    fixture.apply(services(inStack("shop_web", 3)));
+    fixture.apply(services(inStack("shop_web", 4)));
+    fixture.converge();
+
+    assertThat(warnings(fixture.request(rollbackOperation(OptionalLong.empty()))))
+        .containsExactly(
+            "the target is revision 1, because revision 2 failed, revision 3 was superseded");
+    assertThat(fixture.spec("shop_web").replicas()).hasValue(1);
+  }
+
+  @Test
+  void revisionThatDidNotConvergeMustBeSelectedExplicitly() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    applyFailing(fixture, 1);
+    fixture.apply(services(inStack("shop_web", 2)));
+
+    assertThat(fixture.rejection(rollbackOperation(OptionalLong.empty())).toString())
+        .contains("no earlier revision of stack shop has converged", "--to");
+    assertThat(warnings(rollback(fixture, 1)))
+        .containsExactly(
+            "the target did not converge; revision 1 failed: service shop_web: tasks keep failing");
+  }
+
+  @Test
+  void revisionIsEvaluatedOnceMoreWhenItIsReplaced() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(services(inStack("shop_web", 0)));
+    fixture.apply(services(inStack("shop_web", 1)));
+    fixture.apply(services(inStack("shop_web", 2)));
+
+    assertThat(fixture.stack().revisions())
+        .extracting(revision -> revision.status().outcome())
+        .containsExactly(
+            RolloutOutcome.CONVERGED, RolloutOutcome.SUPERSEDED, RolloutOutcome.PROGRESSING);
+  }
+
+  @Test
+  void failedRevisionsDoNotPushTheRollbackTargetOutOfTheHistory() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(stackWithConfig("web:1", 1), conf(fixture.stage("a")));
+    fixture.converge();
+    for (int replicas = 2; replicas <= Stack.MAX_REVISIONS + 2; replicas++) {
+      applyFailing(fixture, replicas);
+    }
+
+    assertThat(fixture.rejection(rollbackOperation(OptionalLong.of(2))).toString())
+        .contains("no longer available; the history contains revision 1 and revisions 4 to 12");
+    fixture.request(rollbackOperation(OptionalLong.empty()));
+    assertThat(fixture.stack().manifest()).isEqualTo("image: web:1");
+  }
+
+  private static ServiceSpec migration(String image) {
+    return AdmissionFixture.withContainer(
+        inStack("shop_web-pre-start-1", 1).withMode(new Mode.ReplicatedJob(1, 1)),
+        ContainerSpec.of(image).build());
+  }
+
+  @Test
+  void rollbackNamesTheJobsThatRunAgain() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(services(migration("web:1"), inStack("shop_web", 1)));
+    fixture.converge();
+    fixture.apply(services(migration("web:1"), inStack("shop_web", 2)));
+    assertThat(warnings(fixture.evaluate(rollbackOperation(OptionalLong.empty())))).isEmpty();
+
+    fixture.apply(services(migration("web:2"), inStack("shop_web", 2)));
+    assertThat(warnings(rollback(fixture, 1)))
+        .singleElement()
+        .asString()
+        .startsWith("job shop_web-pre-start-1 runs again as revision 1 defines it");
+  }
+
+  @Test
+  void retryRunsAFailedJobAgainButAnOrdinaryApplyDoesNot() {
+    AdmissionFixture fixture = AdmissionFixture.with(new Mutation.Put(Samples.node("n1")));
+    ServiceSpec job = SpecModifier.restart(RestartPolicy.Condition.NONE).apply(migration("web:1"));
+    fixture.apply(services(job));
+    Service service = fixture.service(job.name());
+    Task task =
+        Task.pending(Samples.id("run"), service.id(), service.revision(), 0, TaskState.COMPLETE);
+    fixture.and(
+        List.of(
+            new Mutation.Put(task),
+            new Mutation.AssignTask(task.id(), Samples.id("n1"), "assigned"),
+            new Mutation.ReportTask(task.id(), null, Task.Status.of(TaskState.FAILED, "failed")),
+            new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN)));
+    assertThat(fixture.apply(services(job)).changesNothing()).isTrue();
+
+    ApplyOptions retry = new ApplyOptions(Optional.empty(), true, List.of(), Set.of(), true);
+    fixture.request(AdmissionFixture.applyOperation(services(job), StagedPayloads.none(), retry));
+
+    assertThat(fixture.spec(job.name()).hasSameTaskConfig(job)).isFalse();
+    assertThat(fixture.apply(services(job)).changesNothing()).as("no drift").isTrue();
+  }
+
   @Test
   void secondRollbackUndoesFirst() {
     AdmissionFixture fixture = AdmissionFixture.empty();
     fixture.apply(services(inStack("shop_web", 1)));
+    fixture.converge();
     fixture.apply(services(inStack("shop_web", 2)));
+    fixture.converge();
     fixture.request(rollbackOperation(OptionalLong.empty()));
     assertThat(fixture.spec("shop_web").replicas()).hasValue(1);
     fixture.request(rollbackOperation(OptionalLong.empty()));

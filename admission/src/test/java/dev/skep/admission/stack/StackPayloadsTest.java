@@ -206,6 +206,7 @@ class StackPayloadsTest {
     fixture = fixture.and(List.of(new Mutation.Put(created.withVersions(List.of(empty)))));
     assertThat(fixture.apply(withPassword(), password(fixture.stage(""))).changesNothing())
         .isTrue();
+    fixture.converge();
     fixture.apply(withPassword(), password(fixture.stage("a")));
     fixture.request(
         (state, request) -> StackAdmission.rollback(state, request, "shop", OptionalLong.empty()));

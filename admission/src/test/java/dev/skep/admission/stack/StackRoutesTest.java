@@ -79,6 +79,7 @@ class StackRoutesTest {
   void rollbackRestoresTheRouteAndTheVersionOfItsSecret() {
     apply(ROUTE, "a");
     List<Route> first = spec().routes();
+    fixture.converge();
     apply(ROUTE.withPort(81), "b");
 
     fixture.request(ROLLBACK);

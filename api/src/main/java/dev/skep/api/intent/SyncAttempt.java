@@ -24,10 +24,17 @@ public record SyncAttempt(GitSource source, String commit, boolean selfHeal) {
         && current.latest().map(GitSync::number).orElse(0L) + 1 == number();
   }
 
+  /**
+   * Returns whether this is the first attempt since a user requested a sync or changed the source.
+   * Such an attempt also retries the rollouts that have stopped.
+   */
+  public boolean isRequested() {
+    return !selfHeal
+        && source.latest().filter(sync -> sync.generation() == source.generation()).isEmpty();
+  }
+
   /** Returns whether a user has confirmed harmful changes for this attempt. */
   public boolean isForced() {
-    return !selfHeal
-        && source.forcedGeneration() == source.generation()
-        && source.latest().filter(sync -> sync.generation() == source.generation()).isEmpty();
+    return isRequested() && source.forcedGeneration() == source.generation();
   }
 }

@@ -97,10 +97,7 @@ public record ChangeOutcome(
     if (replacesTasks && later.pauseReason() != null) {
       return failure(State.FAILED, later.pauseReason(), true);
     }
-    String causeSuffix =
-        later.cause().message().isEmpty() ? "" : " (" + later.cause().message() + ")";
-    String message = "superseded by revision " + later.revision() + causeSuffix;
-    return new ChangeOutcome(State.SUPERSEDED, message, replacesTasks);
+    return new ChangeOutcome(State.SUPERSEDED, later.describeAsSuccessor(), replacesTasks);
   }
 
   /**

@@ -4,8 +4,10 @@ import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -23,8 +25,11 @@ import java.util.stream.Stream;
  * @param message the reason for an outcome other than {@code CONVERGED}, otherwise empty
  * @param changes summaries of the changed objects, without confidential values
  * @param problems the errors and warnings, each as {@code file:line:column: message}
- * @param services the services that must become healthy; empty once they are, or once a later sync
- *     has taken them over
+ * @param services the applied {@linkplain ServiceRevision revisions} of the services that must
+ *     become healthy; empty once they are, or once a later sync has taken them over
+ * @param monitored the revisions of the source's other services that were healthy before the
+ *     commit, and must remain so; emptied like {@code services}
+ * @param monitor how long the monitored services must remain healthy after the rollout
  */
 @Withers
 public record GitSync(
@@ -39,7 +44,9 @@ public record GitSync(
     String message,
     List<String> changes,
     List<String> problems,
-    List<Id> services)
+    List<Id> services,
+    List<Id> monitored,
+    Duration monitor)
     implements GitSyncBuilder.With {
   /** Maximum number of changes, and of problems. A last line counts the omitted ones. */
   public static final int MAX_LINES = 20;
@@ -53,6 +60,13 @@ public record GitSync(
     changes = bounded(Immutable.list(changes));
     problems = bounded(Immutable.list(problems));
     services = Immutable.list(services);
+    monitored = Immutable.list(monitored);
+    monitor = Objects.requireNonNullElse(monitor, Duration.ZERO);
+  }
+
+  /** Returns a copy that no longer follows any service. */
+  public GitSync withoutServices() {
+    return withServices(List.of()).withMonitored(List.of());
   }
 
   private static List<String> bounded(List<String> lines) {
@@ -97,6 +111,17 @@ public record GitSync(
       this.phrase = phrase;
     }
 
+    /** Returns the outcome of a commit whose rollout has the given outcome. */
+    public static Outcome of(RolloutOutcome rollout) {
+      return switch (rollout) {
+        case PROGRESSING -> PROGRESSING;
+        case CONVERGED -> CONVERGED;
+        case ROLLED_BACK -> ROLLED_BACK;
+        case FAILED -> FAILED;
+        case SUPERSEDED -> SUPERSEDED;
+      };
+    }
+
     /** Returns the CamelCase name that the API and health conditions use. */
     public String wireName() {
       return wireName;
@@ -114,7 +139,12 @@ public record GitSync(
 
     /** Returns whether the outcome still follows the health of the commit's services. */
     public boolean isOpen() {
-      return this == PROGRESSING || this == FAILED;
+      return this == PROGRESSING || this == FAILED || this == ROLLED_BACK;
+    }
+
+    /** Returns whether the commit failed, was rolled back, or was not applied. */
+    public boolean isFailure() {
+      return this == FAILED || this == ROLLED_BACK || !isApplied();
     }
   }
 }

@@ -116,6 +116,11 @@ public record Service(
     return jobHistory == null ? JobHistory.EMPTY : jobHistory;
   }
 
+  /** Returns whether an update or a rollback is paused because of failures. */
+  public boolean hasPausedUpdate() {
+    return update != null && update.isPaused();
+  }
+
   /** Returns whether the service is being removed. */
   public boolean isRemoving() {
     return removingSince != null;

@@ -171,6 +171,11 @@ public record ServiceSpec(
     return hasSameTaskConfigExceptConstraints(other) && (isJob() || hasSameConstraints(other));
   }
 
+  /** Returns a copy with the force-update counter of another spec, to compare the two. */
+  public ServiceSpec withForceUpdateOf(ServiceSpec other) {
+    return withTask(task.withForceUpdate(other.task.forceUpdate()));
+  }
+
   /** Returns whether both specs have the same placement constraints. */
   public boolean hasSameConstraints(ServiceSpec other) {
     return task.placement().constraints().equals(other.task.placement().constraints());

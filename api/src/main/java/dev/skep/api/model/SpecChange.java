@@ -33,6 +33,13 @@ public record SpecChange(
    */
   public static final int MAX_HISTORY = 10;
 
+  /** Returns a message for an earlier change that this one superseded. */
+  public String describeAsSuccessor() {
+    return "superseded by revision "
+        + revision
+        + (cause.message().isEmpty() ? "" : " (" + cause.message() + ")");
+  }
+
   /** Returns whether this spec change overrides any part of the given earlier change. */
   boolean supersedes(SpecChange earlier) {
     return (replacesTasks && earlier.replacesTasks) || (changesCount && earlier.changesCount);

@@ -4,9 +4,12 @@ import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.Strings;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +44,7 @@ public record Stack(
 
   /**
    * Maximum number of retained revisions. Older revisions are dropped to limit the size of the
-   * stack resource.
+   * stack resource, except for the latest one that converged.
    */
   public static final int MAX_REVISIONS = 10;
 
@@ -82,6 +85,13 @@ public record Stack(
     return revisions.isEmpty() ? Optional.empty() : Optional.of(revisions.getLast());
   }
 
+  /** Returns a copy in which the latest revision, which must exist, has another status. */
+  public Stack withCurrentStatus(RevisionStatus status) {
+    List<Revision> updated = new ArrayList<>(revisions);
+    updated.add(updated.removeLast().withStatus(status));
+    return withRevisions(updated);
+  }
+
   /**
    * Returns the revision with the given number, or empty if it does not exist or is no longer
    * retained.
@@ -112,6 +122,7 @@ public record Stack(
    * @param summary a human-readable summary of the changes
    * @param manifest the manifest; empty for the latest revision, whose manifest is stored on the
    *     stack itself
+   * @param status the outcome, which no longer changes once the stack has a later revision
    */
   @Withers
   public record Revision(
@@ -124,7 +135,8 @@ public record Stack(
       String appliedBy,
       List<String> files,
       String summary,
-      String manifest)
+      String manifest,
+      RevisionStatus status)
       implements StackRevisionBuilder.With {
     public Revision {
       services = Immutable.map(services);
@@ -135,6 +147,12 @@ public record Stack(
       files = Immutable.list(files);
       summary = Immutable.string(summary);
       manifest = Immutable.string(manifest);
+      status = Objects.requireNonNullElse(status, RevisionStatus.INITIAL);
+    }
+
+    /** Returns whether the recorded outcome is that the revision converged. */
+    public boolean hasConverged() {
+      return status.outcome() == RolloutOutcome.CONVERGED;
     }
 
     /** Returns the revision's secrets and configs. */
@@ -151,6 +169,26 @@ public record Stack(
           && networks.equals(other.networks)
           && secrets.equals(other.secrets)
           && configs.equals(other.configs);
+    }
+  }
+
+  /**
+   * The recorded outcome of a revision.
+   *
+   * @param outcome the outcome so far
+   * @param message the reason why the revision failed or was superseded, otherwise empty
+   * @param convergedAt the time at which the revision first converged, or null if it never has
+   */
+  public record RevisionStatus(
+      RolloutOutcome outcome, String message, @Nullable Instant convergedAt) {
+    /** The status of a revision that has just been applied. */
+    public static final RevisionStatus INITIAL =
+        new RevisionStatus(RolloutOutcome.PROGRESSING, "", null);
+
+    private static final int MAX_MESSAGE_LENGTH = 500;
+
+    public RevisionStatus {
+      message = Strings.storedLine(Immutable.string(message), MAX_MESSAGE_LENGTH);
     }
   }
 

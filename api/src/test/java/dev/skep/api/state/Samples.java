@@ -24,6 +24,7 @@ import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -142,7 +143,9 @@ public final class Samples {
         "",
         List.of(),
         List.of(),
-        List.of());
+        List.of(),
+        List.of(),
+        Duration.ZERO);
   }
 
   /** Returns a backup of the given volumes that runs only on request. */

@@ -14,6 +14,10 @@ class HistoryTableTest {
     return new StackView.Revision(
         number,
         current,
+        current,
+        current ? 2 : 0,
+        "Converged",
+        "",
         NOW.minusSeconds(300 - 100 * number),
         "root",
         List.of("a.yml", "b.yml"),
@@ -30,11 +34,21 @@ class HistoryTableTest {
     assertThat(HistoryTable.of(revisions, NOW, false).toString())
         .isEqualTo(
             """
-            REVISION   APPLIED              BY        FILES          CHANGES
-            1          3 minutes ago        root      a.yml, b.yml   service shop_web created
-            2 *        About a minute ago   root      a.yml, b.yml   service shop_web updated (deploy.replicas: 1 → 3)
+            REVISION   OUTCOME     APPLIED              BY        FILES          CHANGES
+            1          Converged   3 minutes ago        root      a.yml, b.yml   service shop_web created
+            2 *        Converged   About a minute ago   root      a.yml, b.yml   service shop_web updated (deploy.replicas: 1 → 3)
             """
                 .replace("About a minute", "about a minute"));
+  }
+
+  @Test
+  void countsTheServicesOfARevisionThatRunsOnlyInPart() {
+    StackView.Revision mixed =
+        new StackView.Revision(
+            2, true, false, 1, "RolledBack", "it crashed", NOW, "root", List.of(), 2, "");
+
+    assertThat(HistoryTable.of(List.of(mixed), NOW, true).toString())
+        .contains("2 (1/2 services)   RolledBack: it crashed");
   }
 
   @Test

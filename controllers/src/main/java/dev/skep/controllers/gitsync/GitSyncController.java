@@ -3,6 +3,8 @@ package dev.skep.controllers.gitsync;
 import dev.skep.api.Id;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
+import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.Service;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -11,13 +13,14 @@ import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.health.ClusterHealth;
-import dev.skep.controllers.health.SyncProgress;
+import dev.skep.controllers.health.RolloutProgress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Records whether the last applied commit of a Git source converged, failed or was rolled back. */
@@ -26,7 +29,7 @@ public final class GitSyncController implements Controller<Id, GitSyncController
   private static final Duration PROGRESSING_INTERVAL = Duration.ofMillis(500);
 
   /** A failed commit rarely recovers, so it is evaluated less often. */
-  private static final Duration FAILED_INTERVAL = Duration.ofSeconds(10);
+  private static final Duration FAILED_INTERVAL = Duration.ofSeconds(5);
 
   /**
    * A source whose last applied commit has no final outcome.
@@ -42,39 +45,59 @@ public final class GitSyncController implements Controller<Id, GitSyncController
 
   @Override
   public Set<Id> affectedKeys(Change change, ClusterState state) {
-    return change.resource() instanceof GitSource source ? Set.of(source.id()) : Set.of();
+    return switch (change) {
+      // A user may have repaired a service of a failed commit.
+      case Change.Updated(Service _, Service _) ->
+          state
+              .gitSources()
+              .filter(source -> openSync(source).isPresent())
+              .map(GitSource::id)
+              .collect(Collectors.toSet());
+      default -> change.resource() instanceof GitSource source ? Set.of(source.id()) : Set.of();
+    };
+  }
+
+  private static Optional<GitSync> openSync(GitSource source) {
+    return source.lastApplied().filter(sync -> sync.outcome().isOpen());
   }
 
   @Override
   public Optional<View> observe(ClusterState state, Observations observations, Id key) {
     return state
         .gitSource(key)
-        .flatMap(source ->
-            source
-                .lastApplied()
-                .filter(sync -> sync.outcome().isOpen())
-                .map(sync -> new View(state, source, sync)));
+        .flatMap(source -> openSync(source).map(sync -> new View(state, source, sync)));
   }
 
   @Override
   public Plan plan(View view, Instant now) {
     GitSource source = view.source();
     GitSync sync = view.sync();
-    SyncProgress progress = SyncProgress.of(new ClusterHealth(view.state(), now), source, sync);
-    GitSync.Outcome outcome = progress.outcome();
-    if (outcome == sync.outcome()) {
-      return Plan.requeueAt(
-          now.plus(outcome == GitSync.Outcome.FAILED ? FAILED_INTERVAL : PROGRESSING_INTERVAL));
+    RolloutProgress progress =
+        RolloutProgress.of(new ClusterHealth(view.state(), now), source, sync);
+    GitSync.Outcome outcome = GitSync.Outcome.of(progress.outcome());
+    if (outcome == sync.outcome() && progress.broken().isEmpty()) {
+      return Plan.requeueAt(now.plus(outcome.isFailure() ? FAILED_INTERVAL : PROGRESSING_INTERVAL));
     }
-    UnaryOperator<GitSync> update =
-        old ->
-            old.withOutcome(outcome)
-                .withMessage(progress.message())
-                .withServices(outcome == GitSync.Outcome.CONVERGED ? List.of() : old.services());
+    UnaryOperator<GitSync> update = old -> record(old, progress);
     return Plan.of(
         List.of(Precondition.unchanged(source)),
         List.of(
             new Mutation.Put(source.updateSyncs(sync.revision(), update)),
             new Mutation.EmitEvent(update.apply(sync).toEvent(source))));
+  }
+
+  /** A broken service must become healthy again, like one that the commit changed. */
+  private static GitSync record(GitSync sync, RolloutProgress progress) {
+    GitSync recorded =
+        sync.withOutcome(GitSync.Outcome.of(progress.outcome())).withMessage(progress.message());
+    if (progress.outcome() == RolloutOutcome.CONVERGED) {
+      return recorded.withoutServices();
+    }
+    return progress.broken().isEmpty() || sync.monitored().isEmpty()
+        ? recorded
+        : recorded
+            .withoutServices()
+            .withServices(
+                Stream.concat(sync.services().stream(), progress.broken().stream()).toList());
   }
 }

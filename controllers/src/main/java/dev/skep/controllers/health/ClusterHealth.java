@@ -64,6 +64,14 @@ public final class ClusterHealth {
     return health;
   }
 
+  /**
+   * Returns whether a job or service has failed, and its restart policy allows no more attempts.
+   */
+  public boolean hasExhaustedRestarts(Service service) {
+    return service.jobHistory() == null
+        && List.of("JobFailed", "TaskFailed").contains(of(service).reason());
+  }
+
   /** Returns the condition of a stack, which is that of its least healthy service. */
   public HealthView of(Stack stack) {
     List<Service> members = servicesOf(stack);

@@ -15,16 +15,25 @@ final class SourceHealth {
     GitSource.@Nullable FetchError error = source.error();
     @Nullable GitSync sync = source.latest().orElse(null);
     if (source.spec().suspend()) {
-      return HealthView.healthy("Suspended", "syncing is suspended", updated);
+      // Suspending a source does not resolve the outcome of its last commit.
+      return sync != null && (sync.outcome().isFailure() || sync.outcome().isOpen())
+          ? ofSync(health, source, sync).withPrefix("syncing is suspended; ")
+          : HealthView.healthy("Suspended", "syncing is suspended", updated);
     } else if (error != null && error.generation() == source.generation()) {
       return HealthView.degraded(error.reason(), error.message(), error.since());
     } else if (sync == null || error != null || sync.generation() != source.generation()) {
       return HealthView.progressing("Syncing", "fetching the repository", updated);
     }
+    return ofSync(health, source, sync);
+  }
+
+  private static HealthView ofSync(ClusterHealth health, GitSource source, GitSync sync) {
     String reason = sync.outcome().wireName();
     String summary = "commit " + sync.commit().shortId() + " " + sync.outcome().phrase();
     String cause =
-        sync.outcome().isOpen() ? SyncProgress.of(health, source, sync).message() : sync.message();
+        sync.outcome().isOpen()
+            ? RolloutProgress.of(health, source, sync).message()
+            : sync.message();
     String message = cause.isEmpty() ? summary : summary + ": " + cause;
     return switch (sync.outcome()) {
       case PROGRESSING -> HealthView.progressing(reason, message, sync.at());

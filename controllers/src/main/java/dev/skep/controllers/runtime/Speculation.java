@@ -51,8 +51,9 @@ public final class Speculation {
    */
   private static final Duration MAX_IDLE_TIME = Duration.ofDays(1);
 
-  /** Node failures cannot be predicted, and garbage collection does not start or stop tasks. */
-  private static final Set<String> SKIPPED_PACKAGES = Set.of("nodeavailability", "gc");
+  /** Node failures cannot be predicted, and the other controllers do not start or stop tasks. */
+  private static final Set<String> SKIPPED_PACKAGES =
+      Set.of("nodeavailability", "gc", "gitsync", "stack");
 
   private static final List<Controller<?, ?>> CONTROLLERS =
       StandardControllers.all().stream()

@@ -23,6 +23,7 @@ import dev.skep.controllers.service.GlobalServiceController;
 import dev.skep.controllers.service.JobController;
 import dev.skep.controllers.service.ReplicatedServiceController;
 import dev.skep.controllers.service.TriggeredJobController;
+import dev.skep.controllers.stack.StackRevisionController;
 import dev.skep.controllers.task.ConstraintEnforcementController;
 import dev.skep.controllers.task.RebalanceController;
 import dev.skep.controllers.task.RestartController;
@@ -53,6 +54,7 @@ public final class StandardControllers {
         new TriggeredJobController(),
         new RollingUpdateController(),
         new RollbackController(),
+        new StackRevisionController(),
         new GitSyncController(),
         new ProxyController(),
         new AllocationController(),

@@ -54,7 +54,8 @@ class PruneControllerTest {
             "",
             List.of(),
             "",
-            "");
+            "",
+            Stack.RevisionStatus.INITIAL);
     return new Stack(Metadata.of(SHOP, "shop", Map.of()), "", List.of(revision), null, pruned);
   }
 

@@ -6,8 +6,12 @@ import dev.skep.api.Id;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.GitSync.Outcome;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -15,9 +19,13 @@ import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.health.RegressionCheck;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class GitSyncControllerTest {
   private static final Id SOURCE = Samples.id("prod");
@@ -29,7 +37,7 @@ class GitSyncControllerTest {
     GitSync sync =
         Samples.sync(Outcome.PROGRESSING)
             .withAt(cluster.now())
-            .withServices(List.of(cluster.service("web").id()));
+            .withServices(List.of(cluster.service("web").revision()));
     cluster.put(Samples.source("prod").withSyncs(List.of(sync)));
   }
 
@@ -72,6 +80,124 @@ class GitSyncControllerTest {
 
     cluster.placeTask(task, "n1", TaskState.RUNNING).advanceTime(Duration.ofMinutes(1));
     assertThat(reconcile().outcome()).isEqualTo(Outcome.CONVERGED);
+  }
+
+  /** Rolls out the commit next to a healthy service that it does not change. */
+  private void monitorClient() {
+    Network.Spec overlay = new Network.Spec("overlay", false, false, false, Map.of(), List.of());
+    cluster
+        .put(Samples.node("n2"))
+        .put(new Network(Metadata.of(Samples.id("back"), "back", Map.of()), overlay, null));
+    cluster.service("client", 1, SpecModifier.networks("back")).tasks("client", "1 running@n1");
+    cluster.service("db", 1, SpecModifier.networks("back")).tasks("db", "1 running@n2");
+    cluster.advanceTime(Duration.ofMinutes(2));
+    GitSync sync =
+        reconcile()
+            .withAt(cluster.now())
+            .withMonitored(List.of(cluster.service("client").revision()))
+            .withMonitor(Duration.ofSeconds(20));
+    cluster.put(Samples.source("prod").withSyncs(List.of(sync)));
+  }
+
+  private void finishRollout() {
+    cluster.tasks("web", "1 running@n1").advanceTime(Duration.ofSeconds(6));
+  }
+
+  private void crashClient() {
+    Task task = cluster.newestTask("client", 1);
+    cluster
+        .advanceTime(Duration.ofSeconds(1))
+        .reportTask(task, TaskState.FAILED)
+        .apply(new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN))
+        .tasks("client", "1 running@n1");
+  }
+
+  private Outcome outcomeAfter(Duration time) {
+    cluster.advanceTime(time);
+    return reconcile().outcome();
+  }
+
+  @Test
+  void convergesOnlyAfterTheOtherServicesHaveRemainedHealthy() {
+    monitorClient();
+    finishRollout();
+    assertThat(outcomeAfter(Duration.ofSeconds(15))).isEqualTo(Outcome.PROGRESSING);
+    assertThat(outcomeAfter(Duration.ofSeconds(5))).isEqualTo(Outcome.CONVERGED);
+    assertThat(reconcile().monitored()).isEmpty();
+  }
+
+  @Test
+  void failsWhileAServiceThatWasHealthyKeepsCrashing() {
+    monitorClient();
+    finishRollout();
+    crashClient();
+    assertThat(reconcile().outcome()).as("after one crash").isEqualTo(Outcome.PROGRESSING);
+    crashClient();
+    assertThat(reconcile().outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(reconcile().message()).startsWith("service client is no longer healthy: tasks keep");
+    assertThat(outcomeAfter(Duration.ofMinutes(1))).isEqualTo(Outcome.CONVERGED);
+  }
+
+  @Test
+  void crashesThatEndWithTheRolloutDoNotFailIt() {
+    monitorClient();
+    crashClient();
+    crashClient();
+    finishRollout();
+    assertThat(reconcile().outcome()).isEqualTo(Outcome.PROGRESSING);
+    assertThat(outcomeAfter(Duration.ofMinutes(1))).isEqualTo(Outcome.CONVERGED);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DOWN", "DISCONNECTED"})
+  void crashesAfterTheNodeOfANeighborFailedDoNotFailIt(Node.State state) {
+    monitorClient();
+    finishRollout();
+    cluster.node("n2", state);
+    crashClient();
+    crashClient();
+    assertThat(reconcile().outcome()).isEqualTo(Outcome.PROGRESSING);
+    cluster.advanceTime(Duration.ofMinutes(5));
+    crashClient();
+    crashClient();
+    assertThat(reconcile().outcome()).isEqualTo(Outcome.CONVERGED);
+  }
+
+  @Test
+  void nodeFailureIsNoExcuseOnceItsServicesHaveRecovered() {
+    monitorClient();
+    finishRollout();
+    cluster.node("n2", Node.State.DOWN);
+    cluster
+        .apply(new Mutation.SetDesiredState(cluster.newestTask("db", 1).id(), TaskState.SHUTDOWN))
+        .tasks("db", "1 running@n1");
+    crashClient();
+    crashClient();
+    assertThat(outcomeAfter(Duration.ofSeconds(4))).isEqualTo(Outcome.PROGRESSING);
+    crashClient();
+    assertThat(reconcile().outcome()).isEqualTo(Outcome.FAILED);
+  }
+
+  @Test
+  void manualRevertDoesNotMakeAFailedCommitConverge() {
+    monitorClient();
+    finishRollout();
+    crashClient();
+    crashClient();
+    assertThat(reconcile().outcome()).isEqualTo(Outcome.FAILED);
+
+    cluster.updateService("web", SpecModifier.image("web:0"));
+    assertThat(outcomeAfter(Duration.ofMinutes(1))).isEqualTo(Outcome.FAILED);
+  }
+
+  @Test
+  void healthCheckExtendsTheMonitorPeriodOfAChangedServicesNeighbor() {
+    ServiceSpec api = SpecModifier.networks("back").apply(Samples.spec("api", 1));
+    ServiceSpec client = SpecModifier.startPeriod(Duration.ofSeconds(1)).apply(api);
+
+    assertThat(RegressionCheck.monitorPeriod(client, List.of(api))).hasSeconds(95);
+    assertThat(RegressionCheck.monitorPeriod(client, List.of(Samples.spec("other", 1))))
+        .hasSeconds(5);
   }
 
   @Test

@@ -86,16 +86,18 @@ record ApplyOperation(
    * Creates an operation with the settings of a Git source.
    *
    * @param transferred the objects that move to or from another source
+   * @param retry whether to retry the rollouts that have stopped
    */
   static ApplyOperation ofSource(
       ChangeRequest change,
       ImageLookup images,
       GitSourceSpec spec,
       Set<ObjectName> transferred,
+      boolean retry,
       boolean dryRun) {
     List<String> files = List.of(spec.path().isEmpty() ? "." : spec.path());
     ApplyOptions options =
-        new ApplyOptions(Optional.of(spec.set()), spec.prune(), files, transferred);
+        new ApplyOptions(Optional.of(spec.set()), spec.prune(), files, transferred, retry);
     return new ApplyOperation(
         change,
         images,

@@ -236,7 +236,7 @@ public final class GitSourceOperations {
                       cluster.store().state(), source, Set.copyOf(accepted.state().names())));
       return GitSourceViews.redact(
           Futures.await(
-              ApplyOperation.ofSource(change, images, spec, transferred, true)
+              ApplyOperation.ofSource(change, images, spec, transferred, false, true)
                   .apply(accepted, _ -> UnaryOperator.identity())),
           authorizer.redaction());
     });

@@ -156,7 +156,8 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
                   sync.applied(state, request, admission.evaluate(state, request), digest, lines);
         };
     Futures.await(
-        ApplyOperation.ofSource(change, images, source.spec(), transferred, false)
+        ApplyOperation.ofSource(
+                change, images, source.spec(), transferred, sync.attempt().isRequested(), false)
             .apply(accepted, bookkeeping)
             // This thread is interrupted when the term ends, which must not lose the record.
             .thenRunAsync(() -> audit(change, sync.commit())));
@@ -252,7 +253,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
       ReadResult.Accepted accepted = ApplyOperation.prepare(change, parsed.manifests());
       return new DriftReport(state, source)
           .of(
-              ApplyOperation.ofSource(change, images, source.spec(), Set.of(), true)
+              ApplyOperation.ofSource(change, images, source.spec(), Set.of(), false, true)
                   .compare(state, accepted));
     } catch (OperationException | RejectedException e) {
       String problem =

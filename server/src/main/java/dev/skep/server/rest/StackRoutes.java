@@ -52,7 +52,7 @@ final class StackRoutes {
             context -> context.ops().stacks().remove(context.name(), context.isSet("purge"))),
         new Read(
             "/stacks/{name}/revisions",
-            (state, context) -> StackViews.revisions(stack(state, context))),
+            (state, context) -> StackViews.revisions(context.health(state), stack(state, context))),
         new Command(
             POST,
             "/stacks/{name}/rollback",

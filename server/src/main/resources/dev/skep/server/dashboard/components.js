@@ -173,3 +173,9 @@ export function Dialog({ title, close, children }) {
     ${children}
   </dialog>`;
 }
+
+/** The CSS class of each outcome. Superseded has none, because it is neither a success nor a failure. */
+const OUTCOME_CLASSES = { Converged: 'ok', Progressing: 'pending', RolledBack: 'error', Failed: 'error', Rejected: 'error', Blocked: 'error' };
+
+/** The outcome of a commit or a stack revision. */
+export const Outcome = ({ outcome }) => html`<span class=${`state ${OUTCOME_CLASSES[outcome] ?? ''}`}>${outcome}</span>`;

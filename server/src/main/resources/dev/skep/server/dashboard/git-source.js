@@ -3,7 +3,7 @@
 
 import { get, path, post } from './api.js';
 import { ActionButtons, command, DialogButton, ErrorMessage } from './actions.js';
-import { Age, Health, HealthNotice, Link, NotFound, Properties, usePolling } from './components.js';
+import { Age, Health, HealthNotice, Link, NotFound, Outcome, Properties, usePolling } from './components.js';
 import { Timeline } from './events.js';
 import { isAdmin } from './identity.js';
 import { HEALTH } from './lists.js';
@@ -11,9 +11,6 @@ import { html, useState } from './preact.js';
 import { Table } from './table.js';
 
 const SHORT_COMMIT_LENGTH = 7;
-
-/** The CSS class of each outcome. A superseded sync has none, because it neither succeeded nor failed. */
-const OUTCOME_CLASSES = { Converged: 'ok', Progressing: 'pending', RolledBack: 'error', Failed: 'error', Rejected: 'error', Blocked: 'error' };
 
 /** Polls the sources, and polls early after an event about one of them and after a call of `reload`. */
 function useSources(feed) {
@@ -151,7 +148,7 @@ const codeLines = (lines) => lines.map((line) => html`<code class="line">${line}
 
 const Sync = ({ sync }) => html`<li>
   <p class="title">
-    <span class=${`state ${OUTCOME_CLASSES[sync.outcome] ?? ''}`}>${sync.outcome}</span>
+    <${Outcome} outcome=${sync.outcome} />
     <${CommitId} id=${sync.commit} />
     <bdi>${sync.subject}</bdi>
     ${sync.selfHeal && html`<span class="chip">Self-heal</span>`}

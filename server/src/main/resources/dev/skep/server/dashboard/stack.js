@@ -4,7 +4,7 @@ import { Diff } from './diff.js';
 import { Timeline } from './events.js';
 import { manages } from './identity.js';
 import { hue, severity, statusClass, tasksOf } from './model.js';
-import { Age, Health, HealthNotice, NotFound, Ports, useRequest } from './components.js';
+import { Age, Health, HealthNotice, NotFound, Outcome, Ports, usePolling, useRequest } from './components.js';
 import { html } from './preact.js';
 import { RouteLinks } from './routes.js';
 import { shortName } from './format.js';
@@ -24,7 +24,7 @@ export function StackView({ feed, cluster, name }) {
     <${HealthNotice} health=${stack.health} />
     <${RouteLinks} cluster=${cluster} kind="stack" name=${name} version=${stack.revision} />
     <${Topology} key=${stack.revision} cluster=${cluster} services=${services} />
-    <${Revisions} name=${name} revision=${stack.revision} editable=${editable} />
+    <${Revisions} name=${name} revision=${stack.revision} health=${stack.health} editable=${editable} />
     ${editable && html`<${Manifest} name=${name} revision=${stack.revision} />`}
     <${Timeline} feed=${feed} kind="stack" objectRef=${name} names=${[name, ...services.map((service) => service.name)]} />
   `;
@@ -61,20 +61,21 @@ const networksOf = ({ addresses, swarm }) =>
     ? addresses.map((address) => address.network).filter((network) => network !== 'ingress')
     : (swarm.Spec?.TaskTemplate?.Networks ?? []).map((network) => network.Target);
 
-function Revisions({ name, revision, editable }) {
-  const { value } = useRequest(() => get(path`/stacks/${name}/revisions`), revision);
+function Revisions({ name, revision, health, editable }) {
+  const { value } = usePolling(() => get(path`/stacks/${name}/revisions`), `${name} ${revision} ${health.reason}`);
   return value && html`<section aria-label="Revisions">
     <h2>Revisions</h2>
     <table class="list">
-      <thead><tr><th>Revision</th><th>Applied</th><th>Applied by</th><th>Changes</th><th><span class="sr-only">Actions</span></th></tr></thead>
+      <thead><tr><th>Revision</th><th>Outcome</th><th>Applied</th><th>Applied by</th><th>Changes</th><th><span class="sr-only">Actions</span></th></tr></thead>
       <tbody>
         ${[...value].reverse().map(
           (each) => html`<tr key=${each.number}>
-            <th scope="row">${each.number}</th>
+            <th scope="row">${each.number} ${runningChip(each)}</th>
+            <td><${Outcome} outcome=${each.outcome} />${each.message && html`<p class="reason">${each.message}</p>`}</td>
             <td><${Age} time=${each.appliedAt} /> ago</td>
             <td>${each.appliedBy}</td>
             <td class="reason">${each.changes}</td>
-            <td>${each.current ? html`<span class="muted">Current</span>` : editable && html`<${RollbackButton} name=${name} to=${each.number} />`}</td>
+            <td>${each.current ? html`<span class="muted">Latest</span>` : editable && html`<${RollbackButton} name=${name} to=${each.number} converged=${each.outcome === 'Converged'} />`}</td>
           </tr>`,
         )}
       </tbody>
@@ -82,7 +83,10 @@ function Revisions({ name, revision, editable }) {
   </section>`;
 }
 
-const RollbackButton = ({ name, to }) => html`<${DialogButton} label="Roll back" title=${`Roll back ${name} to revision ${to}`}>
+const runningChip = ({ running, runningServices, services }) =>
+  (running || runningServices > 0) && html`<span class="chip">${running ? 'Running' : `${runningServices} of ${services} services`}</span>`;
+
+const RollbackButton = ({ name, to, converged }) => html`<${DialogButton} label=${converged ? 'Roll back' : 'Deploy anyway'} title=${`Roll back ${name} to revision ${to}`}>
   ${(close) => html`<${RollbackPreview} name=${name} to=${to} close=${close} />`}
 <//>`;
 

@@ -339,9 +339,9 @@ class DeployerLimitsTest {
     cluster.apply("shop-b", rollsBack);
     long version = cluster.state().serviceByName("shop-b_web").orElseThrow().meta().version();
 
+    assertDenied(SHOP_DEPLOYER, "POST /skep/v1/stacks/shop-b/rollback", "{\"to\":1}", "privileged");
     for (String request :
         List.of(
-            "POST /skep/v1/stacks/shop-b/rollback",
             "POST /skep/v1/services/shop-b_web/rollback",
             "POST /services/shop-b_web/update?rollback=previous&version=" + version)) {
       assertDenied(SHOP_DEPLOYER, request, "", "privileged");

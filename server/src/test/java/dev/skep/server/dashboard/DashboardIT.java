@@ -545,7 +545,9 @@ class DashboardIT {
             "",
             List.of("service shop_cart created"),
             List.of(),
-            List.of());
+            List.of(),
+            List.of(),
+            Duration.ZERO);
     GitSync rejected =
         converged
             .withNumber(2)

@@ -198,7 +198,7 @@ class DashboardScreenshotsTest {
   private void captureStack() throws IOException {
     show("stack/shop", 900);
     browser.await("the networks", "document.querySelectorAll('.attachment').length === 6");
-    browser.awaitText("Current");
+    browser.awaitText("Latest");
     browser.await("the events", "document.querySelector('.timeline li')");
     capture("stack");
   }

@@ -19,6 +19,7 @@ import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.controllers.health.ClusterHealth;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +65,9 @@ class ClusterMetricsTest {
             "",
             List.of(),
             List.of(),
-            List.of());
+            List.of(),
+            List.of(),
+            Duration.ZERO);
     GitSource source =
         GitSource.of(
                 Metadata.of(Samples.id("prod"), "prod", Map.of()),

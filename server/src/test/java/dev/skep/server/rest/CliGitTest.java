@@ -32,6 +32,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -39,6 +40,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Syncs from a real {@code git http-backend} with the CLI and an in-memory manager. */
 class CliGitTest {
@@ -130,6 +134,111 @@ class CliGitTest {
 
     assertThat(waitFor("prod", push("shop", "web:2")).out())
         .contains("image: web:1 → web:2", "converged");
+  }
+
+  /** Pushes a commit whose image fails, and repairs the image after the commit has failed. */
+  private String pushBeforeItsImage(String failureAction) {
+    push("shop", "web:1");
+    follow("prod", "--interval=1s");
+    cli.manager().breakImage("web:2");
+    String stack = STACK.formatted("web:2").replace("action: rollback", "action: " + failureAction);
+    String commit = repository.write("shop/stack.yml", stack).push("Deploy too early");
+    assertThat(waitFor("prod", commit).code()).isEqualTo(3);
+    cli.manager().repairImage("web:2");
+    return commit;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pause", "rollback"})
+  void syncRetriesAnUpdateThatFailedForAnotherCause(String failureAction) {
+    pushBeforeItsImage(failureAction);
+
+    assertThat(cli.runOk("git", "sync", "prod")).contains("converged");
+    assertThat(cli.runOk("stack", "history", "shop")).containsPattern("3 \\* +Converged");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"pause, --detach", "rollback, --image=web:2"})
+  void sourceRecoversWhenAUserRepeatsTheUpdate(String failureAction, String option) {
+    String commit = pushBeforeItsImage(failureAction);
+
+    cli.runOk("service", "update", option, "shop_web");
+
+    await().atMost(Duration.ofSeconds(60)).until(() -> waitFor("prod", commit).code() == 0);
+    assertThat(cli.runOk("stack", "history", "shop")).containsPattern("2 \\* +Converged");
+  }
+
+  @Test
+  void suspendingASourceDoesNotHideItsFailure() {
+    pushBeforeItsImage("pause");
+
+    cli.runOk("git", "suspend", "prod");
+
+    assertThat(cli.runOk("git", "ls")).contains("Degraded (Failed)", "syncing is suspended");
+  }
+
+  private static final String CLIENT =
+      """
+      services:
+        app:
+          image: client:1
+          deploy: {update_config: {monitor: 10ms}, restart_policy: {delay: 10ms}}
+      """;
+
+  @Test
+  void commitFailsIfItBreaksAnUnchangedService() {
+    repository.write("client/stack.yml", CLIENT);
+    push("shop", "web:1");
+    follow("prod", "--interval=1h");
+    String slow = STACK.formatted("web:2").replace("monitor: 10ms,", "monitor: 1m,");
+    String commit = repository.write("shop/stack.yml", slow).push("Change the port");
+    CompletableFuture<CliResult> sync =
+        CompletableFuture.supplyAsync(
+            () -> cli.skep("git", "sync", "prod"), Thread::startVirtualThread);
+    awaitStatus("prod", "web:1 → web:2");
+
+    cli.manager().crashImage("client:1");
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> {
+          cli.manager().skipTime(Duration.ofSeconds(2));
+          return sync.isDone();
+        });
+
+    assertThat(sync.join().code()).isEqualTo(3);
+    assertThat(sync.join().err()).contains("failed: service client_app is no longer healthy");
+    assertThat(waitFor("prod", commit).code()).isEqualTo(3);
+  }
+
+  @Test
+  void commitIsNotBlamedForAServiceThatWasAlreadyBroken() {
+    repository.write("client/stack.yml", CLIENT);
+    push("shop", "web:1");
+    follow("prod", "--interval=1h");
+    cli.manager().crashImage("client:1");
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> cli.runOk("stack", "ls").contains("CrashLoop"));
+
+    push("shop", "web:2");
+
+    assertThat(cli.runOk("git", "sync", "prod"))
+        .contains("service client_app was already degraded", "converged");
+  }
+
+  @Test
+  void rollbackThatSelfHealingWouldUndoIsRefused() {
+    push("shop", "web:1");
+    follow("prod", "--interval=1s", "--self-heal");
+    assertThat(waitFor("prod", push("shop", "web:2")).code()).isZero();
+
+    CliResult refused = cli.skep("rollback", "stack", "shop");
+    assertThat(refused.code()).isEqualTo(1);
+    assertThat(refused.err()).contains("first run 'skep git suspend prod'", "--force");
+
+    cli.runOk("git", "suspend", "prod");
+    cli.runOk("rollback", "stack", "shop", "--wait");
+    assertThat(cli.runOk("service", "ls")).contains("web:1");
   }
 
   @Test

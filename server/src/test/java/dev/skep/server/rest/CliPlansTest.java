@@ -158,7 +158,7 @@ class CliPlansTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "rollback stack shop",
+        "rollback stack shop --to 1",
         "service rollback -d shop_db",
         "service update -d shop_db --rollback"
       })

@@ -8,10 +8,13 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Backup;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
@@ -19,6 +22,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.store.Store;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.value.UnlockKey;
@@ -97,6 +101,9 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   /** Delays the controllers after each commit, to find tests that do not wait for them. */
   private static final long CONTROLLER_DELAY_MILLIS = Long.getLong("skep.test.controllerDelay", 0);
+
+  /** Longer than the default monitor period of an update. */
+  private static final int MAX_SETTLE_SECONDS = 10;
 
   private final AtomicBoolean reconcileQueued = new AtomicBoolean();
   private volatile Duration skipped = Duration.ZERO;
@@ -211,10 +218,24 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     } while (!before.equals(store.state().revision()));
   }
 
-  /** Returns the state's revision after the controllers have done the work that is due. */
+  /**
+   * Returns the state's revision after the controllers have done the work that is due, and have
+   * recorded the outcomes of the stack revisions that only wait for their monitor period.
+   */
   public long settledRevision() {
     skipTime(Duration.ZERO);
+    for (int i = 0; i < MAX_SETTLE_SECONDS && hasProgressingStack(); i++) {
+      skipTime(Duration.ofSeconds(1));
+    }
     return store.state().revision().value();
+  }
+
+  private boolean hasProgressingStack() {
+    return store
+        .state()
+        .resources(Kind.STACK)
+        .flatMap(stack -> ((Stack) stack).current().stream())
+        .anyMatch(latest -> latest.status().outcome() == RolloutOutcome.PROGRESSING);
   }
 
   private void scheduleReconcile() {
@@ -352,6 +373,26 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   /** Makes new containers of an image fail immediately. */
   public void breakImage(String image) {
     brokenImages.add(image);
+  }
+
+  /** Makes new containers of an image start again. */
+  void repairImage(String image) {
+    brokenImages.remove(image);
+  }
+
+  /** Makes the running containers of an image fail, as well as new ones. */
+  void crashImage(String image) {
+    breakImage(image);
+    ClusterState state = store.state();
+    commit(
+        state
+            .services()
+            .filter(
+                it -> state.spec(it.id()).orElseThrow().task().container().image().equals(image))
+            .flatMap(service -> state.tasksOfService(service.id()))
+            .filter(task -> task.state() == TaskState.RUNNING)
+            .map(task -> report(task, TaskState.FAILED, "started", "task: non-zero exit (1)"))
+            .toArray(Mutation[]::new));
   }
 
   /** Simulates a power failure: the node's lease expires and it sends no more reports. */

@@ -155,8 +155,8 @@ class PushedImagesApiTest {
 
     assertThat(skep("service", "rollback", "shop_web").stderr())
         .contains("shop_web would use image " + OLD.displayName(), "use --force");
-    assertThat(skep("rollback", "stack", "shop").stderr()).contains("use --force");
-    assertThat(skep("rollback", "stack", "shop", "--dry-run").stderr())
+    assertThat(skep("rollback", "stack", "shop", "--to=1").stderr()).contains("use --force");
+    assertThat(skep("rollback", "stack", "shop", "--to=1", "--dry-run").stderr())
         .contains("no reachable node has", "requires --force");
     assertThat(currentImage()).isEqualTo(NEW.toString());
     assertThat(freshStatus()).doesNotContain("ImageLost");

@@ -20,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests diffing, applying, pruning and rolling back stacks, from the CLI to the store. */
 class StackPlanTest {
@@ -210,11 +212,61 @@ class StackPlanTest {
     assertThat(cli.skep("apply", "-f", "stack.yml", "--prune", "--no-prune").code()).isEqualTo(2);
   }
 
+  private int applyAndWait(String web, String db, String failureAction) throws IOException {
+    String policy = "{monitor: 100ms, failure_action: " + failureAction + "}";
+    cli.write(
+        "stack.yml",
+        SHOP.replace("web:1", web)
+            .replace("db:1", db)
+            .replace("{monitor: 100ms}\n", policy + "\n      rollback_config: {monitor: 100ms}\n"));
+    return cli.skep("apply", "-f", "stack.yml", "-s", "shop", "--wait").code();
+  }
+
+  /** Returns the first two columns of the history. */
+  private List<String> outcomes() {
+    return cli.runOk("stack", "history", "shop")
+        .lines()
+        .skip(1)
+        .map(line -> line.replaceFirst("^(.+?)  +(\\w+) .*", "$1 $2"))
+        .toList();
+  }
+
+  @Test
+  void rollbackSkipsARevisionThatWasRolledBack() throws IOException {
+    assertThat(applyAndWait("web:1", "db:1", "rollback")).isZero();
+    assertThat(outcomes()).containsExactly("1 * Converged");
+    assertThat(applyAndWait(InMemoryManager.BROKEN_IMAGE, "db:1", "rollback")).isEqualTo(3);
+    Polling.until(() -> outcomes().equals(List.of("1 * Converged", "2 RolledBack")));
+    assertThat(applyAndWait("web:3", "db:1", "rollback")).isZero();
+
+    CliResult rollback = cli.skep("rollback", "stack", "shop", "--wait");
+
+    assertThat(rollback.code()).isZero();
+    assertThat(rollback.err()).contains("revision 1, because revision 2 was rolled back");
+    assertThat(cli.runOk("service", "ls")).contains("web:1");
+    assertThat(outcomes())
+        .containsExactly("1 Converged", "2 RolledBack", "3 Converged", "4 * Converged");
+    assertThat(cli.skep("rollback", "stack", "shop", "--to=2", "--dry-run").err())
+        .contains("did not converge; revision 2 was rolled back: service shop_web");
+    assertThat(cli.runOk("stack", "history", "shop", "-o", "json"))
+        .contains("\"outcome\": \"RolledBack\"", "\"running\": true");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"rollback, 2 (1/2 services) RolledBack", "pause, 2 (1/2 services) Failed"})
+  void historyShowsThatServicesRunDifferentRevisions(String failureAction, String second)
+      throws IOException {
+    applyAndWait("web:1", "db:1", failureAction);
+    applyAndWait(InMemoryManager.BROKEN_IMAGE, "db:2", failureAction);
+
+    Polling.until(() -> outcomes().equals(List.of("1 (1/2 services) Converged", second)));
+  }
+
   @Test
   void stackKeepsHistoryAndRollsBack() throws IOException {
-    apply(SHOP);
+    apply(SHOP, "--wait");
     cli.write("key.txt", "hunter3");
-    apply(SHOP.replace("replicas: 2", "replicas: 4").replace("  db:", "  cache:"));
+    apply(SHOP.replace("replicas: 2", "replicas: 4").replace("  db:", "  cache:"), "--wait");
     assertThat(cli.runOk("stack", "history", "shop").lines())
         .hasSize(3)
         .anyMatch(line -> line.startsWith("1          ") && line.contains("stack.yml"))

@@ -57,6 +57,12 @@ public record StackView(
    *
    * @param number the revision number, starting at 1
    * @param current whether this is the latest revision
+   * @param running whether all services of the stack run this revision. After an automatic
+   *     rollback, or while an update is paused, this can be an earlier revision, or none.
+   * @param runningServices the number of services that run this revision
+   * @param outcome {@code Progressing}, {@code Converged}, {@code Failed}, {@code RolledBack} or
+   *     {@code Superseded}
+   * @param message the reason why the revision failed or was superseded, otherwise empty
    * @param appliedAt the time at which the revision was applied
    * @param appliedBy the caller that applied the revision, or empty if unknown
    * @param files the names of the applied files, or empty if unknown
@@ -66,6 +72,10 @@ public record StackView(
   public record Revision(
       long number,
       boolean current,
+      boolean running,
+      int runningServices,
+      String outcome,
+      String message,
       Instant appliedAt,
       String appliedBy,
       List<String> files,
@@ -79,7 +89,7 @@ public record StackView(
   /**
    * A request to roll a stack back to an earlier revision.
    *
-   * @param to the target revision number, or 0 for the previous revision
+   * @param to the target revision number, or 0 for the latest earlier revision that converged
    * @param dryRun whether to report the changes without applying them
    */
   public record RollbackRequest(long to, boolean dryRun) {}

@@ -482,7 +482,9 @@ class StoreCodecTest {
             .withMessage("it crashed")
             .withChanges(List.of("updated"))
             .withProblems(List.of("a warning"))
-            .withServices(List.of(Samples.id("web")));
+            .withServices(List.of(Samples.id("web")))
+            .withMonitored(List.of(Samples.id("db")))
+            .withMonitor(Duration.ofSeconds(5));
     GitSource full =
         Samples.source("full")
             .reconfigure(

@@ -54,7 +54,7 @@ public final class GitCommands extends CommandGroup {
 
   @Command(
       name = "sync",
-      description = "Apply a source's current commit now, even if it failed before")
+      description = "Apply a source's current commit now, and retry its failed updates and jobs")
   static final class Sync extends ClientCommand {
     @Mixin private SyncOptions options = new SyncOptions();
 

@@ -34,8 +34,8 @@ public final class RollbackCommands extends CommandGroup {
         names = "--to",
         paramLabel = "REVISION",
         description =
-            "Revision to roll back to, as listed by 'skep stack history' (default: the previous"
-                + " revision)")
+            "Revision to roll back to, as listed by 'skep stack history' (default: the latest"
+                + " earlier revision that converged)")
     private long to;
 
     @Option(names = "--dry-run", description = "Show what would change without applying it")

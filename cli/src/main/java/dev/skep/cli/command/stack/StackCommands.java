@@ -106,7 +106,8 @@ public final class StackCommands extends CommandGroup {
 
   @Command(
       name = "history",
-      description = "List the revisions of a stack (restore one with 'skep rollback stack')")
+      description =
+          "List the revisions of a stack and their outcomes (restore one with 'skep rollback stack')")
   static final class History extends ListCommand {
     @Parameters(paramLabel = "STACK", description = "Stack name")
     private String stack = "";

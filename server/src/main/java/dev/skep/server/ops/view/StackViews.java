@@ -13,6 +13,8 @@ import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.RolloutProgress;
+import dev.skep.controllers.health.RunningRevisions;
 import dev.skep.manifests.StoredManifest;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.nio.charset.StandardCharsets;
@@ -116,17 +118,27 @@ public final class StackViews {
   }
 
   /** Returns a stack's revision history, oldest first. */
-  public static List<StackView.Revision> revisions(Stack stack) {
+  public static List<StackView.Revision> revisions(ClusterHealth health, Stack stack) {
+    RunningRevisions running = RunningRevisions.of(health, stack);
     return stack.revisions().stream()
-        .map(revision ->
-            new StackView.Revision(
-                revision.number(),
-                stack.current().filter(revision::equals).isPresent(),
-                revision.appliedAt(),
-                revision.appliedBy(),
-                revision.files(),
-                revision.services().size(),
-                revision.summary()))
+        .map(revision -> {
+          boolean current = revision.number() == stack.revisions().getLast().number();
+          // A client that has waited for the services must not see the controller's delay.
+          Stack.RevisionStatus status =
+              current ? RolloutProgress.statusOf(health, revision) : revision.status();
+          return new StackView.Revision(
+              revision.number(),
+              current,
+              running.whole() == revision.number(),
+              running.services().getOrDefault(revision.number(), 0),
+              status.outcome().wireName(),
+              status.message(),
+              revision.appliedAt(),
+              revision.appliedBy(),
+              revision.files(),
+              revision.services().size(),
+              revision.summary());
+        })
         .toList();
   }
 

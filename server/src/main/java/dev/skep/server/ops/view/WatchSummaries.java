@@ -58,7 +58,8 @@ final class WatchSummaries {
       case Node node when before instanceof Node previous -> describeNode(previous, node, parts);
       case Service service when before instanceof Service previous ->
           describeService(state, previous, service, parts);
-      case Stack stack -> parts.add(stack.isRemoving() ? "is being removed" : "applied");
+      case Stack stack when before instanceof Stack previous ->
+          parts.add(describeStack(previous, stack));
       case ApplySet set when before instanceof ApplySet previous ->
           describeSet(previous, set, parts);
       case Cluster cluster when before instanceof Cluster previous -> {
@@ -93,6 +94,18 @@ final class WatchSummaries {
       return node.status().message();
     }
     return "";
+  }
+
+  private static String describeStack(Stack before, Stack after) {
+    if (after.isRemoving()) {
+      return "is being removed";
+    }
+    return after
+        .current()
+        .filter(
+            latest -> before.revision(latest.number()).filter(it -> !it.equals(latest)).isPresent())
+        .map(latest -> "revision " + latest.number() + " " + latest.status().outcome().phrase())
+        .orElse("applied");
   }
 
   private static void describeTask(

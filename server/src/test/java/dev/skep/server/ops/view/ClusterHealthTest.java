@@ -319,7 +319,18 @@ class ClusterHealthTest {
 
     Map<String, Id> applied = Map.of("web", id("web:1"));
     Stack.Revision reverted =
-        new Stack.Revision(3, now, applied, List.of(), List.of(), List.of(), "", List.of(), "", "");
+        new Stack.Revision(
+            3,
+            now,
+            applied,
+            List.of(),
+            List.of(),
+            List.of(),
+            "",
+            List.of(),
+            "",
+            "",
+            Stack.RevisionStatus.INITIAL);
     Metadata shop = Metadata.of(id("shop"), "shop", Map.of());
     List<Change> changes = commit(new Mutation.Put(Stack.of(shop, "{}", List.of(reverted))));
     assertService("web", "Healthy Running");

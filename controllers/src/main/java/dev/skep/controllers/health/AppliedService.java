@@ -1,0 +1,108 @@
+package dev.skep.controllers.health;
+
+import static dev.skep.api.model.RolloutOutcome.FAILED;
+import static dev.skep.api.model.RolloutOutcome.PROGRESSING;
+import static dev.skep.api.model.RolloutOutcome.ROLLED_BACK;
+import static dev.skep.api.model.RolloutOutcome.SUPERSEDED;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ChangeOutcome;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.SpecChange;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.HealthView;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A service, and the revision of it that a stack revision or a commit applied. A later rollout of
+ * the same task template, such as a resumed update, is a retry of that revision.
+ */
+record AppliedService(ClusterHealth health, ServiceRevision applied, Service service) {
+  /** The reasons of degraded services that last until someone changes the service. */
+  private static final Set<String> FINAL_REASONS =
+      Set.of("UpdatePaused", "RollbackPaused", "JobFailed", "TaskFailed");
+
+  /** Finds the service of a revision. Returns empty if it has been removed. */
+  static Optional<AppliedService> of(ClusterHealth health, Id revision) {
+    ClusterState state = health.state();
+    return state
+        .serviceRevision(revision)
+        .flatMap(applied ->
+            state
+                .service(applied.service())
+                .filter(service -> !service.isRemoving())
+                .map(service -> new AppliedService(health, applied, service)));
+  }
+
+  HealthView condition() {
+    return health.of(service);
+  }
+
+  /** Returns whether a later change gave the service another task template or replica count. */
+  boolean isOverridden() {
+    return hasOtherTemplate() || hasOtherCount();
+  }
+
+  private boolean hasOtherTemplate() {
+    return !liveSpec().withForceUpdateOf(applied.spec()).hasSameTaskConfig(applied.spec());
+  }
+
+  private boolean hasOtherCount() {
+    return liveSpec().autoscale() == null && !liveSpec().mode().equals(applied.spec().mode());
+  }
+
+  private ServiceSpec liveSpec() {
+    return health.state().spec(service.id()).orElseThrow();
+  }
+
+  /**
+   * Returns the outcome of the applied revision.
+   *
+   * @param failedBefore whether a failure has been recorded. It is then not enough that the service
+   *     had converged before a later change, which may have been the repair.
+   * @param overdue whether every degraded condition is a failure, and not only a final one
+   */
+  RolloutProgress progress(boolean failedBefore, boolean overdue) {
+    List<SpecChange> rollouts =
+        service.changes().stream()
+            .filter(change -> change.revision() > applied.number() && change.replacesTasks())
+            .toList();
+    if (!rollouts.isEmpty() && (hasOtherTemplate() || rollouts.getLast().cause().failure())) {
+      return endedBy(rollouts.getFirst(), failedBefore);
+    }
+    ChangeOutcome change = ChangeOutcome.of(service, applied.meta().version());
+    if (change.state() == ChangeOutcome.State.SUPERSEDED && hasOtherCount()) {
+      return outcome(SUPERSEDED, change.message());
+    }
+    HealthView view = condition();
+    boolean failed =
+        view.is(HealthView.DEGRADED) && (overdue || FINAL_REASONS.contains(view.reason()));
+    // The runs of a triggered job are not part of a rollout.
+    return view.is(HealthView.HEALTHY) || service.jobHistory() != null
+        ? RolloutProgress.DONE
+        : outcome(failed ? FAILED : PROGRESSING, view.message());
+  }
+
+  private RolloutProgress endedBy(SpecChange later, boolean failedBefore) {
+    @Nullable Reason pause = later.pauseReason();
+    if (later.cause().failure()) {
+      return outcome(ROLLED_BACK, later.cause().message());
+    } else if (later.afterConvergence() && !failedBefore) {
+      return RolloutProgress.DONE;
+    }
+    return pause != null
+        ? outcome(FAILED, pause.message())
+        : outcome(SUPERSEDED, later.describeAsSuccessor());
+  }
+
+  private RolloutProgress outcome(RolloutOutcome outcome, String message) {
+    return new RolloutProgress(outcome, "service " + service.meta().name() + ": " + message);
+  }
+}

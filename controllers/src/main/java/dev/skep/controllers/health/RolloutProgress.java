@@ -1,0 +1,144 @@
+package dev.skep.controllers.health;
+
+import static dev.skep.api.model.RolloutOutcome.CONVERGED;
+import static dev.skep.api.model.RolloutOutcome.FAILED;
+import static dev.skep.api.model.RolloutOutcome.PROGRESSING;
+import static dev.skep.api.model.RolloutOutcome.ROLLED_BACK;
+import static dev.skep.api.model.RolloutOutcome.SUPERSEDED;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSync;
+import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.Stack;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The outcome of a commit or a stack revision, as the health of its services currently shows it. A
+ * recorded failure ends only when the services are healthy with the specs that were applied.
+ *
+ * @param outcome the outcome to record
+ * @param message the condition of the service that determines the outcome, or empty if converged
+ * @param broken the applied revisions of the services that were healthy and that the rollout broke
+ */
+public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> broken) {
+  static final RolloutProgress DONE = new RolloutProgress(CONVERGED, "");
+
+  /** Time after the convergence of a stack revision in which a failing service still fails it. */
+  private static final Duration PROBATION = ClusterHealth.MAX_SETTLE_TIME;
+
+  private static final List<RolloutOutcome> WORST_FIRST =
+      List.of(ROLLED_BACK, FAILED, PROGRESSING, SUPERSEDED, CONVERGED);
+
+  public RolloutProgress {
+    broken = List.copyOf(broken);
+  }
+
+  RolloutProgress(RolloutOutcome outcome, String message) {
+    this(outcome, message, List.of());
+  }
+
+  /**
+   * Evaluates a sync whose outcome is open. A degraded service that can recover by itself fails the
+   * commit only after the source's timeout.
+   */
+  public static RolloutProgress of(ClusterHealth health, GitSource source, GitSync sync) {
+    RolloutOutcome recorded =
+        switch (sync.outcome()) {
+          case FAILED -> FAILED;
+          case ROLLED_BACK -> ROLLED_BACK;
+          default -> PROGRESSING;
+        };
+    Duration timeout = source.spec().timeout();
+    boolean overdue = !health.now().isBefore(sync.at().plus(timeout));
+    RolloutProgress progress = worst(health, sync.services(), recorded, overdue);
+    if (progress.outcome == CONVERGED && !sync.monitored().isEmpty()) {
+      Instant rolledOutAt = RegressionCheck.healthySince(find(health, sync.services()), sync.at());
+      progress =
+          new RegressionCheck(health, sync.at(), rolledOutAt, timeout)
+              .of(find(health, sync.monitored()), sync.monitor());
+    }
+    return progress.after(recorded, sync.message());
+  }
+
+  /** Returns whether the status of a stack's latest revision can still change. */
+  public static boolean isOpen(Stack.RevisionStatus status, Instant now) {
+    @Nullable Instant convergedAt = status.convergedAt();
+    return status.outcome().isOpen()
+        || (convergedAt != null && now.isBefore(convergedAt.plus(PROBATION)));
+  }
+
+  /**
+   * Returns the status that a stack's latest revision has now, which differs from the recorded one
+   * only if the outcome does. Every service of the revision counts, and a degraded one is a
+   * failure.
+   */
+  public static Stack.RevisionStatus statusOf(ClusterHealth health, Stack.Revision latest) {
+    Stack.RevisionStatus recorded = latest.status();
+    if (!isOpen(recorded, health.now())) {
+      return recorded;
+    }
+    // The map's order is not stored.
+    List<Id> services = latest.services().values().stream().sorted().toList();
+    @Nullable Instant convergedAt = recorded.convergedAt();
+    RolloutProgress progress =
+        latest.hasConverged() && convergedAt != null
+            ? duringProbation(health, services, convergedAt)
+            : worst(health, services, recorded.outcome(), true)
+                .after(recorded.outcome(), recorded.message());
+    return progress.outcome == recorded.outcome()
+        ? recorded
+        : new Stack.RevisionStatus(
+            progress.outcome,
+            progress.message,
+            convergedAt == null && progress.outcome == CONVERGED ? health.now() : convergedAt);
+  }
+
+  /** After a manual change to one of its services, a failure is not attributed to the revision. */
+  private static RolloutProgress duringProbation(
+      ClusterHealth health, List<Id> revisions, Instant convergedAt) {
+    List<AppliedService> services = find(health, revisions);
+    if (services.size() < revisions.size()
+        || services.stream().anyMatch(AppliedService::isOverridden)) {
+      return DONE;
+    }
+    RolloutProgress progress =
+        new RegressionCheck(health, convergedAt, convergedAt, PROBATION)
+            .of(services, Duration.ZERO);
+    return progress.outcome == FAILED ? progress : DONE;
+  }
+
+  private static List<AppliedService> find(ClusterHealth health, Collection<Id> revisions) {
+    return revisions.stream()
+        .map(revision -> AppliedService.of(health, revision))
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  private static RolloutProgress worst(
+      ClusterHealth health, List<Id> revisions, RolloutOutcome recorded, boolean overdue) {
+    return revisions.stream()
+        .map(revision ->
+            AppliedService.of(health, revision)
+                .map(service -> service.progress(recorded.isFailure(), overdue))
+                .orElse(new RolloutProgress(SUPERSEDED, "one of its services was removed")))
+        .min(Comparator.comparingInt(progress -> WORST_FIRST.indexOf(progress.outcome)))
+        .orElse(DONE);
+  }
+
+  /**
+   * Keeps a recorded failure until the rollout converges. A crash loop alternates between degraded
+   * and starting, and a manual change to another spec does not show that the applied one works.
+   */
+  private RolloutProgress after(RolloutOutcome recorded, String recordedMessage) {
+    return recorded.isFailure() && (outcome == PROGRESSING || outcome == SUPERSEDED)
+        ? new RolloutProgress(recorded, outcome == PROGRESSING ? message : recordedMessage)
+        : this;
+  }
+}
