@@ -49,11 +49,14 @@ final class NodeHealth {
             .reduce(node.meta().updatedAt(), NodeHealth::latest);
     return switch (status.state()) {
       case DOWN ->
-          degraded("Down", status.message(), Objects.requireNonNullElse(status.downSince(), since));
+          degraded(
+              "Down",
+              status.message() + unlockHint(node),
+              Objects.requireNonNullElse(status.downSince(), since));
       case DISCONNECTED ->
           node.isShuttingDown()
               ? progressing("ShuttingDown", status.message(), since)
-              : degraded("Disconnected", status.message(), since);
+              : degraded("Disconnected", status.message() + unlockHint(node), since);
       case UNKNOWN -> {
         String message =
             status.reconnectBy() == null
@@ -77,10 +80,7 @@ final class NodeHealth {
         && Objects.equals(manager.reachable(), false)
         && !state.leader().equals(Optional.of(node.id()))) {
       String message = "the leader cannot replicate the Raft log to " + manager.raftAddress();
-      if (state.cluster().map(Cluster::unlockKey).isPresent()) {
-        message += "; if it has restarted, run 'skep swarm unlock' on it";
-      }
-      return Optional.of(degraded("ManagerUnreachable", message, since));
+      return Optional.of(degraded("ManagerUnreachable", message + unlockHint(node), since));
     } else if (status.heldUntil() != null) {
       return Optional.of(degraded("Flapping", status.message(), since));
     } else if (!node.networkConditions().isEmpty()) {
@@ -96,6 +96,13 @@ final class NodeHealth {
     return status.clockSkewed()
         ? Optional.of(degraded("ClockSkew", status.message(), since))
         : Optional.empty();
+  }
+
+  /** Returns a message suffix for a node that may be silent because it is locked. */
+  private String unlockHint(Node node) {
+    return node.manager() != null && state.cluster().map(Cluster::unlockKey).isPresent()
+        ? "; if it has restarted, run 'skep swarm unlock' on it"
+        : "";
   }
 
   /** Draining and pausing are deliberate, so neither degrades a node. */

@@ -49,7 +49,7 @@ final class EncryptedNetwork {
   private static final int KEY_BYTES = 32;
   private static final Pattern PUBLIC_KEY = Pattern.compile("[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=");
   private static final String UNSUPPORTED =
-      "the kernel does not support WireGuard; run 'modprobe wireguard' or install wireguard-go on this node";
+      "the kernel does not support WireGuard; run 'modprobe wireguard' or install wireguard-go on this node, which needs /dev/net/tun";
 
   private final NamespaceDirectory directory;
   private final Supplier<LocalKernel> kernels;

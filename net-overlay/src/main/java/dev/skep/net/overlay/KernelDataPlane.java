@@ -254,10 +254,13 @@ public final class KernelDataPlane implements DataPlane, Bridges {
     Request next = takePending();
     // A request without a change is the agent's periodic check.
     boolean changed = !next.desired().overlays().equals(lastDesired.overlays());
+    // The probes repeat the previous revision at any time, also while the engine creates a network.
+    if (next.desired().revision() != lastDesired.revision()) {
+      reconciler.releaseBridges();
+    }
     lastDesired = next.desired();
     try {
       checkPort();
-      reconciler.releaseBridges();
       Drift drift = apply(changed ? Scope.DESIRED_STATE : Scope.EVERYTHING).plus(unreported);
       unreported = new Drift(0, 0, 0);
       next.result().complete(drift);

@@ -50,17 +50,20 @@ import javax.crypto.KeyAgreement;
  */
 record UserspaceWireGuard(Path program) implements WireGuard {
   private static final Path SOCKETS = Path.of("/var/run/wireguard");
+  private static final Path TUN = Path.of("/dev/net/tun");
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
   /** The u-coordinate of the base point of Curve25519 (RFC 7748). */
   private static final BigInteger BASE_POINT = BigInteger.valueOf(9);
 
-  /** Returns the implementation, or empty if the program is not on the PATH. */
+  /**
+   * Returns the implementation, or empty if the program is not on the PATH or has no TUN device.
+   */
   static Optional<WireGuard> detect() {
     return Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
         .map(directory -> Path.of(directory, "wireguard-go"))
-        .filter(path -> path.isAbsolute() && Files.isExecutable(path))
+        .filter(path -> path.isAbsolute() && Files.isExecutable(path) && Files.exists(TUN))
         .findFirst()
         .map(UserspaceWireGuard::new);
   }
@@ -101,7 +104,8 @@ record UserspaceWireGuard(Path program) implements WireGuard {
         throw failure("did not start within " + TIMEOUT.toSeconds() + " s; check the CPU load");
       }
       if (launcher.exitValue() != 0) {
-        throw failure("failed to start; check that /dev/net/tun exists");
+        throw failure(
+            "failed to start; if /dev/net/tun was created after skepd started, restart skepd");
       }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot run " + program + ": " + e.getMessage(), e);

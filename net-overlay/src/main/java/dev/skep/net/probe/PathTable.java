@@ -1,5 +1,6 @@
 package dev.skep.net.probe;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.util.TunnelNames;
 import dev.skep.api.value.Ipv4;
@@ -63,6 +64,11 @@ record PathTable(List<PeerPath> paths) {
         paths.stream()
             .map(path -> replies.containsKey(path) ? path.next(replies.get(path)) : path)
             .toList());
+  }
+
+  /** Returns the table without the paths to the given peers. */
+  PathTable without(Set<Id> peers) {
+    return new PathTable(paths.stream().filter(path -> !peers.contains(path.peer().id())).toList());
   }
 
   Set<PeerPath.Key> broken() {

@@ -10,6 +10,7 @@ import dev.skep.net.TunnelPath;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,6 +38,9 @@ public final class PeerProbingDataPlane implements DataPlane {
   /** The maximum number of rounds in a {@link #check}. */
   private static final int MAX_CHECK_ROUNDS = 12;
 
+  /** The number of rounds that a peer gets to configure its tunnels after it has been down. */
+  static final int RETURN_ROUNDS = 40;
+
   private final DataPlane delegate;
   private final Supplier<List<TunnelPath>> tunnels;
   private final Prober prober;
@@ -46,6 +50,10 @@ public final class PeerProbingDataPlane implements DataPlane {
   private volatile List<Condition> conditions = List.of();
   private volatile Set<Id> laggingNodes = Set.of();
   private long round;
+
+  /** The rounds that are left for each peer that has returned. Its paths are not reported yet. */
+  private final Map<Id, Integer> returning = new HashMap<>();
+
   private @Nullable CompletableFuture<NetworkProbeView> lastCheck;
 
   /**
@@ -72,6 +80,10 @@ public final class PeerProbingDataPlane implements DataPlane {
 
   @Override
   public synchronized CompletionStage<Drift> reconcile(NodeNetworks desired) {
+    // This update can be the one in which a peer that was down returns.
+    desiredNetworks.members().stream()
+        .filter(member -> member.state() == Member.State.DOWN)
+        .forEach(member -> returning.put(member.id(), RETURN_ROUNDS));
     desiredNetworks = desired;
     notifyAll();
     return scheduleReconcile();
@@ -138,7 +150,9 @@ public final class PeerProbingDataPlane implements DataPlane {
   private synchronized void apply(PathTable next) {
     boolean changed = !next.broken().equals(table.broken());
     table = next;
-    updateConditions(next.conditions(lag()));
+    returning.replaceAll((_, rounds) -> rounds - 1);
+    returning.values().removeIf(rounds -> rounds <= 0);
+    updateConditions(next.without(returning.keySet()).conditions(lag()));
     if (changed) {
       scheduleReconcile()
           .exceptionally(failure -> {

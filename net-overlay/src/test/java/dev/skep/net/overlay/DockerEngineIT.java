@@ -214,6 +214,30 @@ class DockerEngineIT {
   }
 
   @Test
+  void keepsPreparedBridgeUntilTheNextRevision() throws Exception {
+    Host host = testBed.host(1);
+    KernelDataPlane dataPlane = DATA_PLANES.getFirst();
+    NodeNetworks current = networks(host);
+    String[] showBridge = {"ip", "link", "show", DeviceNames.bridge(VNI + 1)};
+    dataPlane.create(Overlays.overlay(VNI + 1, balancer(host), List.of(), List.of()));
+
+    reconcile();
+    assertThat(host.exec(showBridge).stdout()).isNotEmpty();
+
+    dataPlane
+        .reconcile(
+            new NodeNetworks(
+                current.revision() + 1,
+                current.port(),
+                current.encryptionPort(),
+                current.members(),
+                current.overlays()))
+        .toCompletableFuture()
+        .get(30, TimeUnit.SECONDS);
+    assertThat(host.exec(showBridge).stdout()).isEmpty();
+  }
+
+  @Test
   void convergesAfterEngineRestart() throws Exception {
     testBed.host(2).restartEngine();
     testBed.host(2).docker("restart", "web").orThrow();

@@ -248,6 +248,21 @@ class PeerProbingDataPlaneTest {
   }
 
   @Test
+  void avoidsButDoesNotReportAPeerThatIsStillBooting() throws Exception {
+    setPeers(List.of(peer(2).withState(Member.State.DOWN), peer(3)));
+    rounds(PeerProbingDataPlane.RETURN_ROUNDS);
+    limit(VXLAN, 2, 0);
+    setPeers(List.of(peer(2), peer(3)));
+
+    rounds(PeerProbingDataPlane.RETURN_ROUNDS - 1);
+    assertThat(draining()).containsExactly("plain on-2");
+    assertThat(probing.conditions()).isEmpty();
+
+    rounds(1);
+    assertThat(probing.conditions().getFirst().message()).contains("open UDP port");
+  }
+
+  @Test
   void probesOnlySizesThatPeerSupports() throws Exception {
     setPeers(List.of(peer(2).withMtu(1400), peer(3)));
     limit(VXLAN, 2, 1400);

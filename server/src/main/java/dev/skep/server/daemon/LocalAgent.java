@@ -131,7 +131,7 @@ final class LocalAgent implements NodeAgent {
         new NetworkStatusReporter(
             this::currentNetworkStatus,
             dataPlane::conditions,
-            assignments.resolveSibling("problems.json"),
+            new PreviousProblems(assignments.resolveSibling("problems.json"), runtime.epoch()),
             System::nanoTime);
     this.dataPath = dataPath;
     this.runtime = runtime;

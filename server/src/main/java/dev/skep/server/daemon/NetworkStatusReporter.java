@@ -4,7 +4,6 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.wire.agent.SessionMessage.NetworkReport;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -39,14 +38,14 @@ final class NetworkStatusReporter {
    *
    * @param source returns the current status, or empty if the node has none; must not block
    * @param pathConditions returns the problems that the probes have already confirmed and logged
-   * @param file the file that keeps the reported problems across a restart
+   * @param previous keeps the reported problems across a restart
    */
   NetworkStatusReporter(
       Supplier<Optional<NodeNetworkStatus>> source,
       Supplier<List<Condition>> pathConditions,
-      Path file,
+      PreviousProblems previous,
       LongSupplier nanoTime) {
-    this.previous = new PreviousProblems(file);
+    this.previous = previous;
     this.pathConditions = pathConditions;
     this.source = source;
     this.nanoTime = nanoTime;

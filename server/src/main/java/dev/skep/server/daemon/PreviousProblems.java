@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -21,7 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the problems in a node's network status across a restart of skepd. A new process needs
  * several seconds to detect them again, during which the node would be shown as healthy. The file
- * exists only while the node has a problem. Not thread-safe.
+ * exists only while the node has a problem, and is ignored after a reboot, which resets the
+ * kernel's configuration. Not thread-safe.
  */
 final class PreviousProblems {
   /** The time that the slowest check, which is the search for a path's MTU, needs at most. */
@@ -31,11 +33,19 @@ final class PreviousProblems {
   private static final Logger LOG = LoggerFactory.getLogger(PreviousProblems.class);
 
   private final Path file;
+  private final String boot;
   private Problems previous;
   private Problems saved;
   private OptionalLong detectingSinceNanos = OptionalLong.empty();
 
   /** The content of the file. */
+  record Saved(String boot, Problems problems) {
+    Saved {
+      Objects.requireNonNull(boot);
+      Objects.requireNonNull(problems);
+    }
+  }
+
   record Problems(
       List<Condition> conditions, List<ClosedPort> closedPorts, List<Node.Port> conflictingPorts) {
     Problems {
@@ -45,16 +55,29 @@ final class PreviousProblems {
     }
   }
 
-  /** Reads the problems of the previous process. A missing or damaged file has none. */
-  PreviousProblems(Path file) {
+  /**
+   * Reads the problems of the previous process. A missing or damaged file has none.
+   *
+   * @param boot identifies the current boot of the host
+   */
+  PreviousProblems(Path file, String boot) {
     this.file = file;
-    this.previous = read(file);
+    this.boot = boot;
+    this.previous = read(file, boot);
     this.saved = previous;
   }
 
-  private static Problems read(Path file) {
+  private static Problems read(Path file, String boot) {
     try {
-      return Files.exists(file) ? ApiCodec.decode(AtomicFile.read(file), Problems.class) : NONE;
+      if (!Files.exists(file)) {
+        return NONE;
+      }
+      Saved found = ApiCodec.decode(AtomicFile.read(file), Saved.class);
+      if (found.boot().equals(boot)) {
+        return found.problems();
+      }
+      Files.delete(file);
+      return NONE;
     } catch (IOException | IllegalArgumentException e) {
       LOG.warn("ignoring {}: {}", file, e.getMessage());
       return NONE;
@@ -111,7 +134,7 @@ final class PreviousProblems {
         Files.deleteIfExists(file);
       } else {
         AtomicFile.writeWithoutSync(
-            file, ApiCodec.encode(current).getBytes(StandardCharsets.UTF_8));
+            file, ApiCodec.encode(new Saved(boot, current)).getBytes(StandardCharsets.UTF_8));
       }
     } catch (IOException e) {
       LOG.warn("cannot update {}: {}", file, e.toString());

@@ -23,11 +23,15 @@ class NetworkStatusReporterTest {
 
   private NodeNetworkStatus status = HEALTHY;
   private long nanos;
+  private String boot = "first";
   @TempDir Path directory;
 
   private NetworkStatusReporter start() {
     return new NetworkStatusReporter(
-        () -> Optional.of(status), List::of, directory.resolve("problems"), () -> nanos);
+        () -> Optional.of(status),
+        List::of,
+        new PreviousProblems(directory.resolve("problems"), boot),
+        () -> nanos);
   }
 
   private void reportBeforeRestart(NodeNetworkStatus reported) {
@@ -77,6 +81,16 @@ class NetworkStatusReporterTest {
     nanos += PreviousProblems.DETECTION_TIME.toNanos();
     restarted.poll();
     assertThat(restarted.conflictingPorts(List.of())).isEmpty();
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void dropsProblemsOfThePreviousBoot() {
+    reportBeforeRestart(BROKEN);
+    status = HEALTHY;
+    boot = "second";
+
+    assertThat(start().poll()).contains(new NetworkReport(HEALTHY));
     assertThat(directory).isEmptyDirectory();
   }
 

@@ -512,6 +512,18 @@ class ClusterHealthTest {
     assertNode("Degraded Down");
   }
 
+  @Test
+  void silentManagerOfAnAutolockedClusterMayNeedTheKey() {
+    commit(new Mutation.ReportNode(NODE, new Node.Status(Node.State.DOWN, "", "")));
+    assertThat(health().of(node(), List.of()).message()).doesNotContain("unlock");
+
+    commit(new Mutation.Put(Samples.cluster().withUnlockKey(Samples.encrypted("key"))));
+    for (Node.State state : List.of(Node.State.DOWN, Node.State.DISCONNECTED)) {
+      commit(new Mutation.ReportNode(NODE, new Node.Status(state, "", "")));
+      assertThat(health().of(node(), List.of()).message()).contains("'skep swarm unlock'");
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
     "failed to bind host port 0.0.0.0:8080/tcp: address already in use",
