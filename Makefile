@@ -9,6 +9,9 @@ FEATURE_SEEDS ?= $(if $(TEST),$(SEEDS),$(shell echo $$(( ($(SEEDS) + 19) / 20 ))
 BUGS ?=
 ROUNDS ?= 200
 FUZZ_SECONDS ?= 90
+SEED ?= $$RANDOM$$RANDOM
+MINUTES ?= 10
+DIST ?=
 MVN ?= mvn
 MVN_FLAGS ?= --batch-mode
 
@@ -29,9 +32,9 @@ ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario,release,guest -Dskep.soak=tr
 LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
 
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
-  soak-scenarios soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
+  soak-scenarios soak-chaos soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
 
-.PHONY: help build test lint e2e test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
+.PHONY: help build test lint e2e chaos test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
 
 help: ## List the available targets
@@ -48,6 +51,11 @@ lint: ## Check the formatting, and run Error Prone and NullAway
 
 e2e: require-root ## Run the integration tests with real hosts, Docker Engines, and disks (needs root)
 	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2
+
+chaos: require-root $(if $(DIST),build,dist) ## Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; DIST=DIR tests another build)
+	@$(JDK) && "$$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED \
+	  --sun-misc-unsafe-memory-access=allow -cp "server/target/test-classes:$$(cat server/target/test.classpath)" \
+	  dev.skep.server.e2e.chaos.Chaos '$(or $(DIST),target/dist/skep)' "$(SEED)" '$(MINUTES)' target
 
 test-one: ## Run one test class or method (TEST=RestartControllerTest, TEST=NetworksIT)
 	@[ -n '$(TEST)' ] || { echo 'specify a test, as in: make test-one TEST=RestartControllerTest' >&2; exit 2; }
@@ -117,6 +125,9 @@ soak-engine-newest: require-root ## Run the same tests on the latest Docker Engi
 
 soak-scenarios: require-root ## Run PostgreSQL, Traefik, node failure, and network scenarios, and compare placement with Swarm
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=scenario
+
+soak-chaos: ## Run the chaos test for 35 minutes with a new seed
+	@$(MAKE) chaos MINUTES=35
 
 soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IPVS
 	@$(INTEGRATION_TESTS) -pl net-overlay -am -Dit.test=GuestIT -Dskep.guest.all=true

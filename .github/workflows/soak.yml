@@ -39,4 +39,6 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.target }}-reports
-          path: "*/target/*-reports/"
+          path: |
+            */target/*-reports/
+            target/chaos-reports/

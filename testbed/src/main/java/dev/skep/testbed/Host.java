@@ -222,6 +222,11 @@ public final class Host {
     new Engine(this).kill();
   }
 
+  /** Stops the engine gracefully. Its containers stop too, unless live restore is enabled. */
+  public void stopEngine() {
+    new Engine(this).stop();
+  }
+
   /** Stops the engine gracefully if it is running, starts it again and waits until it responds. */
   public void restartEngine() {
     Engine engine = new Engine(this);

@@ -197,9 +197,14 @@ public final class TestBed implements AutoCloseable {
     bridge.drop(List.of(new VirtualSwitch.PortPair(from.name(), to.name())));
   }
 
+  /** Removes all partitions. Unlike {@link #healAll}, it is safe while a host boots or fails. */
+  public void healPartitions() {
+    bridge.clearDropRules();
+  }
+
   /** Removes all partitions and reconnects all running hosts. */
   public void healAll() {
-    bridge.clearDropRules();
+    healPartitions();
     allHosts()
         .filter(Host::isUp)
         .filter(candidate -> !candidate.isLinked())

@@ -68,6 +68,7 @@ public final class GitServer implements AutoCloseable {
 
   private final Path directory;
   private final Path root;
+  private final InetAddress httpAddress;
   private final ExecutorService handlers = Executors.newCachedThreadPool();
   private final AtomicInteger requests = new AtomicInteger();
   private volatile String authorization = "";
@@ -79,6 +80,12 @@ public final class GitServer implements AutoCloseable {
 
   /** Creates a server that keeps its files in a directory. */
   public GitServer(Path directory) {
+    this(directory, LOOPBACK);
+  }
+
+  /** Creates a server whose HTTP port is on another local address, such as a test bed's gateway. */
+  public GitServer(Path directory, InetAddress httpAddress) {
+    this.httpAddress = httpAddress;
     this.directory = directory.toAbsolutePath();
     this.root = this.directory.resolve("served");
     run("mkdir", "-p", root.toString());
@@ -181,7 +188,7 @@ public final class GitServer implements AutoCloseable {
 
     /** Returns the HTTP URL. */
     public String httpUrl() {
-      return "http://127.0.0.1:" + httpPort() + "/" + name;
+      return "http://" + httpAddress.getHostAddress() + ":" + httpPort() + "/" + name;
     }
 
     /** Returns the HTTPS URL. Clients must trust {@link GitServer#certificate}. */
@@ -254,7 +261,7 @@ public final class GitServer implements AutoCloseable {
   private int httpPort() {
     try {
       if (http == null) {
-        http = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
+        http = HttpServer.create(new InetSocketAddress(httpAddress, 0), 0);
         start(http);
       }
       return http.getAddress().getPort();

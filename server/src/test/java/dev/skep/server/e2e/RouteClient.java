@@ -29,13 +29,13 @@ import javax.net.ssl.SSLPeerUnverifiedException;
  * An HTTPS client that sends its requests to one node, whatever the host of the URL is. It verifies
  * certificates, keeps connections alive, and never retries a request.
  */
-final class RouteClient implements AutoCloseable {
+public final class RouteClient implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 20;
   private static final int MAX_CONNECTIONS = 64;
   private static final int HTTPS_PORT = 443;
 
   /** A complete response, and the certificate of its connection. */
-  record RouteReply(
+  public record RouteReply(
       int status,
       HttpVersion version,
       String body,
@@ -47,7 +47,7 @@ final class RouteClient implements AutoCloseable {
   private final Queue<HttpConnection> connections = new ConcurrentLinkedQueue<>();
 
   /** Creates a client that trusts the given PEM certificates. */
-  RouteClient(Vertx vertx, Host node, HttpVersion version, String roots) {
+  public RouteClient(Vertx vertx, Host node, HttpVersion version, String roots) {
     this.node = node;
     PemTrustOptions trust = new PemTrustOptions().addCertValue(Buffer.buffer(roots));
     this.http =
@@ -65,7 +65,7 @@ final class RouteClient implements AutoCloseable {
   }
 
   /** Sends a GET request. The future fails if there is no complete response. */
-  Future<RouteReply> send(String url, Map<String, String> headers) {
+  public Future<RouteReply> send(String url, Map<String, String> headers) {
     RequestOptions options = new RequestOptions().setAbsoluteURI(url).setServer(server(url));
     headers.forEach(options::putHeader);
     return http.request(options)

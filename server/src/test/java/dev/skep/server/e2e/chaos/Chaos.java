@@ -1,0 +1,213 @@
+package dev.skep.server.e2e.chaos;
+
+import static dev.skep.server.e2e.chaos.ChaosCluster.await;
+import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
+import static dev.skep.server.e2e.chaos.ChaosCluster.write;
+
+import com.google.common.base.Throwables;
+import dev.skep.server.e2e.chaos.Check.Violation;
+import dev.skep.server.e2e.chaos.Event.Disturbance;
+import dev.skep.server.e2e.chaos.Event.Request;
+import dev.skep.server.e2e.chaos.Event.Snapshot;
+import dev.skep.server.e2e.chaos.Event.Write;
+import dev.skep.server.e2e.chaos.Schedule.Step;
+import dev.skep.server.e2e.chaos.Schedule.Target;
+import dev.skep.testbed.Engines;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.TestBed;
+import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.Prerequisites;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The entry point of {@code make chaos}. It runs rounds of faults and actions, each followed by a
+ * recovery, and then checks the history. It exits with code 1 if the run fails.
+ */
+public final class Chaos {
+  /** Long enough for {@link HealthyMeansServingCheck} to apply to some requests of each round. */
+  private static final Duration QUIET_PERIOD = Duration.ofSeconds(40);
+
+  private final Workload workload;
+  private final ChaosCluster cluster;
+  private final Recorder recorder;
+  private final Map<String, Lock> resources = new ConcurrentHashMap<>();
+
+  private Chaos(Workload workload) {
+    this.workload = workload;
+    this.cluster = workload.cluster();
+    this.recorder = workload.recorder();
+  }
+
+  /**
+   * Runs the test.
+   *
+   * @param arguments the directory of the distribution, the seed, the minutes after which no
+   *     further round starts, and the directory for cached packages and for the report
+   */
+  public static void main(String[] arguments) throws IOException {
+    if (arguments.length != 4
+        || !(arguments[1] + " " + arguments[2]).matches("\\d{1,18} \\d{1,5}")) {
+      System.err.println(
+          "usage: Chaos DISTRIBUTION SEED MINUTES TARGET_DIRECTORY; SEED and MINUTES are whole numbers");
+      System.exit(2);
+    }
+    Prerequisites.requireRoot("the chaos test");
+    Path distribution = Path.of(arguments[0]).toAbsolutePath();
+    long seed = Long.parseLong(arguments[1]);
+    int minutes = Integer.parseInt(arguments[2]);
+    Path target = Path.of(arguments[3]).toAbsolutePath();
+    Path report = target.resolve("chaos-reports/seed-" + seed);
+    Recorder recorder = new Recorder();
+    recorder.note("seed %d, %d minutes, distribution %s".formatted(seed, minutes, distribution));
+
+    List<Violation> violations = new ArrayList<>();
+    Path directory = Files.createTempDirectory("chaos");
+    TestBed bed =
+        TestBed.builder(directory.resolve("bed"))
+            .engines(Engines.configuredOr(Engines.MIXED))
+            .registry(true)
+            .liveRestore(false)
+            .start();
+    try (ChaosCluster cluster = new ChaosCluster(bed, distribution, recorder);
+        Workload workload = new Workload(cluster, recorder)) {
+      try {
+        new Chaos(workload)
+            .run(new Schedule(seed), Duration.ofMinutes(minutes), target.resolve("packages"));
+      } catch (RuntimeException | AssertionError e) {
+        violations.add(
+            new Violation(
+                Instant.now(), "the run was aborted: " + Throwables.getStackTraceAsString(e)));
+      }
+      saveLogs(cluster, report);
+    } finally {
+      Command.of("rm", "-rf", directory.toString()).run();
+    }
+
+    History history = recorder.history();
+    violations.addAll(Check.runAll(history));
+    String timeline = Timeline.format(history, violations);
+    write(report.resolve("timeline.txt"), timeline);
+    if (!violations.isEmpty()) {
+      System.out.println("\nTimeline:\n" + timeline + "\nViolations:");
+      violations.forEach(each -> System.out.println(Timeline.line(each.time(), each.message())));
+    }
+    System.out.printf(
+        "%nSeed %d %s: %d faults, actions and remedies, %d requests, %d acknowledged rows, %d tested snapshots.%n"
+            + "The timeline and the logs are in %s.%nTo repeat the schedule, run: make chaos SEED=%1$d MINUTES=%d%n",
+        seed,
+        violations.isEmpty() ? "passed" : "FAILED",
+        history.all(Disturbance.class).size(),
+        history.all(Request.class).size(),
+        history.all(Write.class).size(),
+        history.all(Snapshot.class).size(),
+        report,
+        minutes);
+    System.exit(violations.isEmpty() ? 0 : 1);
+  }
+
+  private void run(Schedule schedule, Duration duration, Path packages) {
+    CompletableFuture<Void> images =
+        CompletableFuture.runAsync(() -> workload.publishImages(packages));
+    cluster.form();
+    images.join();
+    recorder.note("deploying the workload");
+    workload.deploy();
+    try (Clients _ = new Clients(cluster, recorder)) {
+      await("the first row", () -> !recorder.history().all(Write.class).isEmpty());
+      recorder.disturb("the first backup", workload::startBackups);
+      Instant end = Instant.now().plus(duration);
+      boolean recovered = new Recovery(workload).await(Duration.ZERO);
+      for (int round = 1; recovered && (round == 1 || Instant.now().isBefore(end)); round++) {
+        recorder.note("round " + round);
+        runConcurrently(schedule.nextRound());
+        recovered = recover();
+        workload.collectRuns();
+        recorder.note("violations so far: " + Check.runAll(recorder.history()).size());
+      }
+    }
+  }
+
+  private boolean recover() {
+    recorder.note("waiting for the cluster to recover");
+    if (!new Recovery(workload).await(Duration.ZERO)) {
+      return false;
+    }
+    recorder.note("the cluster has recovered");
+    workload.backups().testNewSnapshots();
+    return new Recovery(workload).await(QUIET_PERIOD);
+  }
+
+  private void runConcurrently(List<Step> steps) {
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+      CompletableFuture.allOf(
+              steps.stream()
+                  .map(step -> CompletableFuture.runAsync(() -> run(step), threads))
+                  .toArray(CompletableFuture[]::new))
+          .join();
+    }
+  }
+
+  private void run(Step step) {
+    sleep(step.offset());
+    Host host = resolve(step.target());
+    Operation operation = step.operation();
+    // The common order prevents deadlocks.
+    List<Lock> locks =
+        operation.needs().stream()
+            .sorted()
+            .map(resource ->
+                resources.computeIfAbsent(resource.key(host), _ -> new ReentrantLock(true)))
+            .toList();
+    locks.forEach(Lock::lock);
+    try {
+      recorder.disturb(
+          "%s (%s, %d s)".formatted(operation.name(), host, step.duration().toSeconds()),
+          () -> operation.body().run(workload, host, step));
+    } finally {
+      locks.forEach(Lock::unlock);
+    }
+  }
+
+  private Host resolve(Target target) {
+    return switch (target) {
+      case DATABASE -> workload.databaseHost();
+      case LEADER ->
+          cluster.hostOrFirst(
+              cluster
+                  .getFromAny("/status")
+                  .map(status -> status.path("quorum").path("leader").asString(""))
+                  .orElse(""));
+      case NODE_1 -> cluster.bed().host(1);
+      case NODE_2 -> cluster.bed().host(2);
+      case NODE_3 -> cluster.bed().host(3);
+    };
+  }
+
+  /** Saves the logs of all hosts, and the final state of the cluster. */
+  private static void saveLogs(ChaosCluster cluster, Path report) {
+    Command.of("rm", "-rf", report.toString()).run().orThrow();
+    for (String resource :
+        List.of("status", "services", "tasks", "volumes", "backups", "jobs", "gitsources")) {
+      write(
+          report.resolve(resource + ".json"),
+          cluster.getFromAny("/" + resource).map(JsonNode::toPrettyString).orElse(""));
+    }
+    for (Host host : cluster.hosts()) {
+      Command.of("cp", "-r", host.logs().toString(), report.resolve(host.name()).toString()).run();
+    }
+  }
+}

@@ -1,0 +1,282 @@
+package dev.skep.server.e2e.chaos;
+
+import dev.skep.server.e2e.RealCluster;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.HostProcess;
+import dev.skep.testbed.TestBed;
+import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.ExecResult;
+import dev.skep.testbed.process.ProcessSpec;
+import dev.skep.testbed.process.TestBedException;
+import dev.skep.testbed.process.Wait;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpResponseExpectation;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.SocketAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Three managers that run a built distribution on a test bed, and the ways to reach them from
+ * outside: the distribution's CLI, the REST API, and the engines' sockets.
+ */
+final class ChaosCluster implements AutoCloseable {
+  /** The limit of each wait. Only a real failure exceeds it, however busy the machine is. */
+  static final Duration TIMEOUT = Duration.ofMinutes(4);
+
+  /** The exit code of a command that could not be started or did not exit. */
+  private static final int NO_RESULT = -1;
+
+  private static final Duration API_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
+  private static final int MAX_NOTED_LINES = 6;
+
+  /** The file in a host's /run directory that the substitute for systemctl prints. */
+  private static final String SYSTEMD_JOBS = "systemd-jobs";
+
+  private final TestBed bed;
+  private final Path distribution;
+  private final Recorder recorder;
+  private final Path tools;
+  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+  private final HttpClientAgent api =
+      vertx.createHttpClient(new HttpClientOptions().setKeepAlive(false));
+
+  /** Takes over a test bed on which no daemon runs yet. */
+  ChaosCluster(TestBed bed, Path distribution, Recorder recorder) {
+    this.bed = bed;
+    this.distribution = distribution;
+    this.recorder = recorder;
+    this.tools = bed.directory().resolve("tools");
+  }
+
+  /** Starts the daemons, and waits until every host is a manager. */
+  void form() {
+    Path systemctl =
+        write(
+            tools.resolve("systemctl"),
+            "#!/bin/sh\ncat /run/%s 2>/dev/null || true\n".formatted(SYSTEMD_JOBS));
+    Command.of("chmod", "+x", systemctl.toString()).run().orThrow();
+    hosts().parallelStream().forEach(this::startDaemon);
+    Host first = bed.host(1);
+    skep(first, "swarm", "init").orThrow();
+    String token = skep(first, "swarm", "join-token", "--quiet", "manager").orThrow().text();
+    for (Host host : otherThan(first)) {
+      // On a busy machine, the command can time out while the join continues.
+      skep(host, "swarm", "join", "--token", token, first.address() + ":2377");
+      await(
+          host + " to join",
+          () -> get(host, "/status").filter(ChaosCluster::hasQuorum).isPresent());
+    }
+  }
+
+  private static boolean hasQuorum(JsonNode status) {
+    return status.path("quorum").path("available").asBoolean();
+  }
+
+  TestBed bed() {
+    return bed;
+  }
+
+  Vertx vertx() {
+    return vertx;
+  }
+
+  List<Host> hosts() {
+    return bed.hosts();
+  }
+
+  List<Host> otherThan(Host host) {
+    return hosts().stream().filter(other -> !other.equals(host)).toList();
+  }
+
+  /** Returns the host with the given name, or the first host if the name is empty. */
+  Host hostOrFirst(String name) {
+    return name.isEmpty() ? bed.host(1) : bed.host(name);
+  }
+
+  HostProcess daemon(Host host) {
+    return host.process("skepd").orElseThrow();
+  }
+
+  /** Starts skepd as its systemd unit does, and waits until it accepts requests. */
+  void startDaemon(Host host) {
+    HostProcess daemon =
+        host.start(
+            ProcessSpec.of(
+                    "skepd",
+                    distribution.resolve("bin/skepd").toString(),
+                    "--data-dir=" + host.directory().resolve("skep"),
+                    "--socket=" + RealCluster.socket(host),
+                    "--engine=unix://" + host.dockerSocket())
+                .env("NOTIFY_SOCKET", "/run/systemd-notify")
+                .env(
+                    "PATH",
+                    tools
+                        + ":"
+                        + Command.searchPath().stream()
+                            .map(Path::toString)
+                            .collect(Collectors.joining(":"))));
+    await("skepd on " + host, () -> !daemon.isAlive() || get(host, "/info").isPresent());
+    if (!daemon.isAlive()) {
+      throw new AssertionError("skepd on %s exited:%n%s".formatted(host, daemon.logTail(20)));
+    }
+  }
+
+  /**
+   * Stops a host in systemd's order: skepd, the engine with its containers, and then the rest.
+   *
+   * @param announced whether skepd finds the shutdown in systemd's job queue
+   */
+  void shutDown(Host host, boolean announced) {
+    if (announced) {
+      write(host.runDirectory().resolve(SYSTEMD_JOBS), "1 shutdown.target start waiting\n");
+    }
+    daemon(host).terminate();
+    daemon(host).waitFor(TIMEOUT);
+    host.stopEngine();
+    host.killHard();
+  }
+
+  /** Boots a host. Its /run directory is empty, which is how the agent detects the boot. */
+  void boot(Host host) {
+    host.boot();
+    startDaemon(host);
+  }
+
+  /** Runs the distribution's CLI against a host's daemon. */
+  ExecResult skep(Host host, String... arguments) {
+    Command command =
+        Command.of(List.of(distribution.resolve("bin/skep").toString()), arguments)
+            .withEnvironment(
+                Map.of(
+                    "SKEP_SOCKET", RealCluster.socket(host).toString(),
+                    "DOCKER_HOST", "unix://" + host.dockerSocket(),
+                    "HOME", tools.toString()));
+    return orNoResult(() -> command.run(TIMEOUT));
+  }
+
+  /** Runs the CLI against a manager that has a quorum, if there is one. */
+  ExecResult skep(String... arguments) {
+    return skep(
+        hosts().stream()
+            .filter(host -> get(host, "/nodes").isPresent())
+            .findFirst()
+            .orElse(bed.host(1)),
+        arguments);
+  }
+
+  /** Runs the CLI like {@link #skep(String...)}, and adds the end of its output to the timeline. */
+  ExecResult operate(String... arguments) {
+    ExecResult result = skep(arguments);
+    List<String> lines = (result.stdout() + result.stderr()).lines().toList();
+    recorder.note(
+        "skep %s: exit code %d\n%s"
+            .formatted(
+                String.join(" ", arguments),
+                result.exitCode(),
+                String.join(
+                    "\n",
+                    lines.subList(Math.max(0, lines.size() - MAX_NOTED_LINES), lines.size()))));
+    return result;
+  }
+
+  /** Repeats a command until it succeeds, for example after the quorum has returned. */
+  void operateUntilAccepted(String... arguments) {
+    await(
+        "'skep %s' to succeed".formatted(String.join(" ", arguments)),
+        () -> operate(arguments).succeeded() || retryLater());
+  }
+
+  /** Delays the next attempt of an expensive condition, and returns false. */
+  static boolean retryLater() {
+    sleep(RETRY_DELAY);
+    return false;
+  }
+
+  /** Runs the Docker CLI against a host's own engine, which may be down. */
+  static ExecResult docker(Host host, String... arguments) {
+    return orNoResult(() -> host.docker(arguments));
+  }
+
+  private static ExecResult orNoResult(Supplier<ExecResult> command) {
+    try {
+      return command.get();
+    } catch (TestBedException e) {
+      return new ExecResult(List.of(), NO_RESULT, "", String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Returns a resource of a daemon's REST API, or empty if the request fails or times out. */
+  Optional<JsonNode> get(Host host, String path) {
+    RequestOptions options =
+        new RequestOptions()
+            .setServer(SocketAddress.domainSocketAddress(RealCluster.socket(host).toString()))
+            .setHost("localhost")
+            .setPort(80)
+            .setURI("/skep/v1" + path)
+            .setTimeout(API_TIMEOUT.toMillis());
+    return api.request(options)
+        .compose(request ->
+            request
+                .send()
+                .expecting(HttpResponseExpectation.SC_OK)
+                .compose(HttpClientResponse::body))
+        .map(body -> Optional.of(JsonMapper.shared().readTree(body.toString())))
+        .otherwise(Optional.empty())
+        .await();
+  }
+
+  /** Returns a resource from the first manager that provides it. */
+  Optional<JsonNode> getFromAny(String path) {
+    return hosts().stream().flatMap(host -> get(host, path).stream()).findFirst();
+  }
+
+  static void await(String description, BooleanSupplier condition) {
+    if (!Wait.until(TIMEOUT, condition)) {
+      throw new AssertionError(
+          "timed out after %d s waiting for %s".formatted(TIMEOUT.toSeconds(), description));
+    }
+  }
+
+  /** Lets time pass, for the duration of a fault or between two samples. */
+  static void sleep(Duration duration) {
+    try {
+      Thread.sleep(duration);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new TestBedException("interrupted", e);
+    }
+  }
+
+  /** Writes a file, and creates its parent directories. */
+  static Path write(Path file, String content) {
+    try {
+      Files.createDirectories(file.resolveSibling(""));
+      return Files.writeString(file, content);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    vertx.close().await();
+    bed.close();
+  }
+}

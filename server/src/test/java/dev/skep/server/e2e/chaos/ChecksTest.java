@@ -1,0 +1,302 @@
+package dev.skep.server.e2e.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.server.e2e.chaos.Check.Violation;
+import dev.skep.server.e2e.chaos.Event.Deployment;
+import dev.skep.server.e2e.chaos.Event.Disturbance;
+import dev.skep.server.e2e.chaos.Event.JobLogEntry;
+import dev.skep.server.e2e.chaos.Event.Note;
+import dev.skep.server.e2e.chaos.Event.Read;
+import dev.skep.server.e2e.chaos.Event.RecoveryWait;
+import dev.skep.server.e2e.chaos.Event.Request;
+import dev.skep.server.e2e.chaos.Event.Restore;
+import dev.skep.server.e2e.chaos.Event.ScheduledRun;
+import dev.skep.server.e2e.chaos.Event.Snapshot;
+import dev.skep.server.e2e.chaos.Event.Status;
+import dev.skep.server.e2e.chaos.Event.VolumeDeleted;
+import dev.skep.server.e2e.chaos.Event.Write;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Gives each check histories that it must accept, and histories that it must reject. */
+class ChecksTest {
+  private static final Problem NODE_DOWN = new Problem("node node-2: Degraded (Down)", "is down");
+
+  private final List<Event> events = new ArrayList<>();
+
+  private static Instant at(int second) {
+    return Instant.EPOCH.plusSeconds(second);
+  }
+
+  private static Rows rows(String ranges) {
+    return Rows.parse("rows={" + ranges + "}").orElseThrow();
+  }
+
+  /** Runs the whole list, so that a check that is missing from it fails its tests. */
+  private List<String> violations() {
+    return Check.runAll(new History(events)).stream().map(Violation::message).toList();
+  }
+
+  private void assertViolation(String... parts) {
+    assertThat(violations()).singleElement().asString().contains(parts);
+  }
+
+  /** Acknowledges row 1 at second 10, row 2 at second 20, and so on. */
+  private void writeRows(int count) {
+    for (int row = 1; row <= count; row++) {
+      events.add(new Write(at(row * 10 - 1), at(row * 10), row));
+    }
+  }
+
+  private void read(int second, String ranges) {
+    events.add(new Read(at(second), at(second + 1), rows(ranges)));
+  }
+
+  private void sampleStatus(int from, int to, Problem... problems) {
+    for (int second = from; second <= to; second += 2) {
+      events.add(new Status(at(second), at(second), "node-1", List.of(problems)));
+    }
+  }
+
+  private void sendRequests(int from, int to, Request.Outcome outcome) {
+    for (int second = from; second <= to; second += 2) {
+      events.add(new Request(at(second), at(second + 1), "web", outcome, "503"));
+    }
+  }
+
+  @Test
+  void lostRowIsReportedOnce() {
+    writeRows(3);
+    read(40, "[1,2),[3,4)");
+    read(50, "[1,2),[3,4)");
+    assertViolation("LedgerCheck", "1 rows", "(row 2)");
+  }
+
+  @Test
+  void emptyDatabaseLosesAllRows() {
+    writeRows(3);
+    read(40, "");
+    assertViolation("3 rows");
+  }
+
+  @Test
+  void concurrentAndUnacknowledgedWritesMayBePresentOrAbsent() {
+    writeRows(2);
+    read(19, "[1,2)");
+    read(30, "[1,3),[7,8)");
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void requestedRestoreMayDiscardOnlyTheRowsBetweenItsSnapshotAndItsEnd() {
+    writeRows(4);
+    events.add(new Restore(at(25), at(35), at(15), Restore.Consent.REQUESTED));
+    read(50, "[1,2),[4,5)");
+    assertThat(violations()).isEmpty();
+
+    read(60, "");
+    assertViolation("2 rows", "(row 1)", "(row 4)");
+  }
+
+  @Test
+  void restoreDoesNotExcuseAnEarlierLoss() {
+    writeRows(2);
+    read(21, "[1,2)");
+    events.add(new Restore(at(25), at(35), at(15), Restore.Consent.REQUESTED));
+    assertViolation("(row 2)");
+  }
+
+  @Test
+  void forcedRestoreMayDiscardTheRowsOfASecondWriterUntilTheRecovery() {
+    writeRows(5);
+    events.add(new Restore(at(22), at(25), at(15), Restore.Consent.FORCED));
+    events.add(new RecoveryWait(at(35), at(45), true, ""));
+    read(60, "[1,2)");
+    assertViolation("1 rows", "(row 5)");
+  }
+
+  @Test
+  void remedyMayDiscardRowsOnlyIfTheVolumeWasDeletedSinceTheLastRecovery() {
+    writeRows(2);
+    events.add(new Restore(at(30), at(35), at(15), Restore.Consent.NONE));
+    read(40, "[1,2)");
+    events.add(new VolumeDeleted(at(2)));
+    events.add(new RecoveryWait(at(3), at(5), true, ""));
+    assertViolation("(row 2)");
+
+    events.add(new VolumeDeleted(at(25)));
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void snapshotMustHaveTheRowsOfItsTime() {
+    writeRows(3);
+    events.add(new Snapshot(at(25), "good", Optional.of(rows("[1,3)")), ""));
+    events.add(new Snapshot(at(35), "old", Optional.of(rows("[1,3)")), ""));
+    assertViolation("SnapshotCheck", "old", "(row 3)");
+  }
+
+  @Test
+  void snapshotMustBeReadable() {
+    events.add(new Snapshot(at(5), "torn", Optional.empty(), "no checkpoint"));
+    assertViolation("torn", "no checkpoint");
+  }
+
+  @Test
+  void failureAfterThirtyHealthySecondsIsAViolationUnlessAFaultExplainsIt() {
+    sampleStatus(0, 60);
+    sendRequests(28, 28, Request.Outcome.FAILED);
+    sendRequests(30, 38, Request.Outcome.SUCCEEDED);
+    assertThat(violations()).isEmpty();
+
+    sendRequests(40, 40, Request.Outcome.FAILED);
+    events.add(new Disturbance(at(1), at(9), "too early"));
+    assertViolation("HealthyMeansServingCheck");
+
+    events.add(new Disturbance(at(1), at(11), "recent"));
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void failureThatTheStatusThenReportsIsNoViolation() {
+    sampleStatus(0, 42);
+    sampleStatus(44, 44, NODE_DOWN);
+    sampleStatus(46, 60);
+    sendRequests(40, 40, Request.Outcome.FAILED);
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void healthIsNotAssumedBetweenDistantSamples() {
+    sampleStatus(0, 20);
+    sampleStatus(30, 60);
+    sendRequests(40, 40, Request.Outcome.FAILED);
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void singleTimeoutIsIndeterminate() {
+    sampleStatus(0, 60);
+    sendRequests(40, 40, Request.Outcome.TIMED_OUT);
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void outageOfThirtySecondsMustBeReportedEvenDuringAFault() {
+    events.add(new Disturbance(at(0), at(60), "pause"));
+    sendRequests(0, 50, Request.Outcome.TIMED_OUT);
+    sampleStatus(0, 30);
+    sampleStatus(32, 38, NODE_DOWN);
+    sampleStatus(52, 60);
+    assertThat(violations()).isEmpty();
+
+    sampleStatus(40, 44);
+    assertViolation("OutageIsReportedCheck", "web");
+  }
+
+  @Test
+  void successEndsAnOutage() {
+    sampleStatus(0, 60);
+    sendRequests(0, 24, Request.Outcome.TIMED_OUT);
+    sendRequests(26, 26, Request.Outcome.SUCCEEDED);
+    sendRequests(28, 52, Request.Outcome.TIMED_OUT);
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void dueTimeMustHaveOneRun() {
+    events.add(new ScheduledRun(at(60), Workload.BACKUP, 1, false));
+    events.add(new ScheduledRun(at(60), Workload.BACKUP, 1, true));
+    events.add(new ScheduledRun(at(60), Workload.JOB, 7, false));
+    assertThat(violations()).isEmpty();
+
+    events.add(new ScheduledRun(at(60), Workload.BACKUP, 2, true));
+    assertViolation("runs 1 and 2");
+  }
+
+  @Test
+  void runMustStartItsCommandOnce() {
+    events.add(new JobLogEntry(at(60), 1, false));
+    events.add(new JobLogEntry(at(80), 1, true));
+    assertThat(violations()).isEmpty();
+
+    events.add(new JobLogEntry(at(90), 1, false));
+    assertViolation("started 2 times");
+  }
+
+  @Test
+  void runSucceedsOnlyIfItsCommandFinished() {
+    events.add(new ScheduledRun(at(60), Workload.JOB, 1, true));
+    events.add(new JobLogEntry(at(61), 1, false));
+    assertViolation("did not finish");
+
+    events.add(new JobLogEntry(at(81), 1, true));
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void firstRemedyMustBeTheSafeOne() {
+    String restore = "'skep volume restore shop_data'";
+    String release = "'skep volume release shop_data'";
+    sampleStatus(0, 4, new Problem("db", "run " + restore + ", or " + release));
+    assertThat(violations()).isEmpty();
+
+    sampleStatus(6, 10, new Problem("db", "run " + release + ", or " + restore));
+    assertViolation("SafeRemedyCheck");
+  }
+
+  @Test
+  void brokenVersionMustNotSucceed() {
+    events.add(new Deployment(at(1), "skep git sync", true, false));
+    events.add(new Deployment(at(2), "skep apply", false, true));
+    events.add(new Deployment(at(3), "skep rollback stack", true, true));
+    assertViolation("skep rollback stack");
+  }
+
+  @Test
+  void clusterMustRecover() {
+    events.add(new RecoveryWait(at(0), at(10), true, ""));
+    events.add(new RecoveryWait(at(20), at(400), false, "shop_db: Degraded"));
+    assertViolation("RecoveryCheck", "shop_db: Degraded");
+  }
+
+  @Test
+  void remediesAreReadFromDegradedProblemsOnly() {
+    String status =
+        """
+        Cluster:        Degraded
+
+        service shop_db: Degraded (VolumeUnavailable) since 2 minutes ago
+          its volume is missing; run 'skep volume restore shop_data', or 'skep volume ls'
+        service shop_web: Progressing (Updating) since 2 seconds ago
+          see 'skep service ps shop_web'
+
+        Quorum:         3 of 3 managers reachable
+        """;
+    assertThat(Problem.parseDegraded(status))
+        .extracting(Problem::remedy)
+        .containsExactly(Optional.of("skep volume restore shop_data"));
+  }
+
+  @Test
+  void timelineShowsChangesAndViolationsInOrder() {
+    events.add(new Note(at(1), "begin power loss"));
+    sampleStatus(0, 2);
+    sampleStatus(4, 8, NODE_DOWN);
+    sendRequests(3, 9, Request.Outcome.FAILED);
+    assertThat(Timeline.format(new History(events), List.of(new Violation(at(5), "lost"))))
+        .isEqualTo(
+            """
+            00:00:00.0  status on node-1: healthy
+            00:00:01.0  begin power loss
+            00:00:03.0  web fails: 503
+            00:00:04.0  status on node-1:
+                          node node-2: Degraded (Down): is down
+            00:00:05.0  VIOLATION lost
+            """);
+  }
+}

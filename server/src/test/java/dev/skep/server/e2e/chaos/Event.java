@@ -1,0 +1,121 @@
+package dev.skep.server.e2e.chaos;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** An entry of the {@link History}. All hosts share one clock, so times are comparable. */
+sealed interface Event {
+  /** Returns the time at which the event began. */
+  Instant start();
+
+  /** A fault, an operator action, or a remedy, including the time that it took to undo it. */
+  record Disturbance(Instant start, Instant end, String description) implements Event {}
+
+  /** A line of the timeline that no check reads. */
+  record Note(Instant start, String text) implements Event {}
+
+  /**
+   * A request to a route through one node.
+   *
+   * @param target the route and the node
+   * @param detail the cause of a failure, or empty
+   */
+  record Request(Instant start, Instant end, String target, Outcome outcome, String detail)
+      implements Event {
+    enum Outcome {
+      SUCCEEDED,
+      /** The request was refused, or was answered with an error. */
+      FAILED,
+      /** The request got no response in time, which an overloaded machine can also cause. */
+      TIMED_OUT
+    }
+
+    boolean succeeded() {
+      return outcome == Outcome.SUCCEEDED;
+    }
+  }
+
+  /**
+   * An acknowledged insert. An insert without an acknowledgment may or may not have taken effect,
+   * so it is not recorded.
+   */
+  record Write(Instant start, Instant end, int row) implements Event {}
+
+  /** A successful read of the whole ledger. */
+  record Read(Instant start, Instant end, Rows rows) implements Event {}
+
+  /**
+   * The cluster's status, as one manager reported it.
+   *
+   * @param problems the problems, or an empty list if the cluster is healthy
+   */
+  record Status(Instant start, Instant end, String node, List<Problem> problems) implements Event {
+    boolean healthy() {
+      return problems.isEmpty();
+    }
+  }
+
+  /**
+   * A restore of the ledger's volume that succeeded, or whose outcome is unknown.
+   *
+   * @param snapshotTime the time of the restored snapshot
+   */
+  record Restore(Instant start, Instant end, Instant snapshotTime, Consent consent)
+      implements Event {
+    /** How the operator agreed to the loss of the rows that are newer than the snapshot. */
+    enum Consent {
+      /** The operator only followed the advice of {@code skep status}. */
+      NONE,
+      /** The operator chose to go back to the snapshot. */
+      REQUESTED,
+      /** The command refused, and the operator repeated it with {@code --force}. */
+      FORCED
+    }
+  }
+
+  /** The deliberate deletion of the ledger's volume, after which only a backup has its rows. */
+  record VolumeDeleted(Instant start) implements Event {}
+
+  /**
+   * The test restore of a snapshot that is listed as complete.
+   *
+   * @param start the time of the snapshot
+   * @param rows the rows of the restored database, or empty if it could not be read
+   * @param detail why it could not be read, or empty
+   */
+  record Snapshot(Instant start, String id, Optional<Rows> rows, String detail) implements Event {}
+
+  /**
+   * A scheduled run, as the cluster lists it.
+   *
+   * @param start the due time
+   * @param owner the name of the job or backup
+   */
+  record ScheduledRun(Instant start, String owner, int number, boolean succeeded)
+      implements Event {}
+
+  /**
+   * A line that the job's command logged.
+   *
+   * @param finished whether the command has reached its end, instead of having started
+   */
+  record JobLogEntry(Instant start, int run, boolean finished) implements Event {}
+
+  /**
+   * A command that deploys a version.
+   *
+   * @param broken whether the tasks of that version cannot start
+   * @param endorsed whether skep reported that the version works, or chose it for a rollback
+   */
+  record Deployment(Instant start, String command, boolean broken, boolean endorsed)
+      implements Event {}
+
+  /**
+   * The wait for the cluster to recover after all faults have ended.
+   *
+   * @param detail the state of the cluster if it did not recover, or empty
+   */
+  record RecoveryWait(Instant start, Instant end, boolean recovered, String detail)
+      implements Event {}
+}

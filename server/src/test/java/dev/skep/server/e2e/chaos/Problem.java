@@ -1,0 +1,30 @@
+package dev.skep.server.e2e.chaos;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * A problem that {@code skep status} reports.
+ *
+ * @param subject the kind and name of the object, and the reason
+ */
+record Problem(String subject, String message) {
+  private static final Pattern QUOTED_COMMAND = Pattern.compile("'(skep [^']+)'");
+  private static final Pattern PRINTED =
+      Pattern.compile("(?m)^(\\S.*: Degraded.*) since .*\\n((?: +.*\\n)+)");
+
+  /** Returns the degraded objects in the text output of {@code skep status}. */
+  static List<Problem> parseDegraded(String output) {
+    return PRINTED
+        .matcher(output)
+        .results()
+        .map(match -> new Problem(match.group(1), match.group(2).strip().replaceAll("\\s+", " ")))
+        .toList();
+  }
+
+  /** Returns the first command that the message quotes. */
+  Optional<String> remedy() {
+    return QUOTED_COMMAND.matcher(message).results().map(match -> match.group(1)).findFirst();
+  }
+}

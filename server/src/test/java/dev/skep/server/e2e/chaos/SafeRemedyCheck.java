@@ -1,0 +1,32 @@
+package dev.skep.server.e2e.chaos;
+
+import dev.skep.server.e2e.chaos.Event.Status;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** The first remedy of a problem does not give up data. The ledger always has a backup. */
+final class SafeRemedyCheck implements Check {
+  private static final Pattern UNSAFE =
+      Pattern.compile(
+          "skep volume (release|rm) .*%s\\b.*|skep volume .*--force.*".formatted(Workload.VOLUME));
+
+  @Override
+  public List<Violation> violations(History history) {
+    Map<String, Violation> byRemedy = new LinkedHashMap<>();
+    for (Status status : history.all(Status.class)) {
+      for (Problem problem : status.problems()) {
+        problem
+            .remedy()
+            .filter(UNSAFE.asMatchPredicate())
+            .ifPresent(remedy ->
+                byRemedy.putIfAbsent(
+                    remedy,
+                    new Violation(
+                        status.end(), "the first remedy gives up data: " + problem.message())));
+      }
+    }
+    return List.copyOf(byRemedy.values());
+  }
+}

@@ -1,0 +1,45 @@
+package dev.skep.server.e2e.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.server.e2e.chaos.Schedule.Step;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ScheduleTest {
+  private static List<Step> rounds(long seed, int count) {
+    Schedule schedule = new Schedule(seed);
+    return Stream.generate(schedule::nextRound).limit(count).flatMap(List::stream).toList();
+  }
+
+  @Test
+  void seedDeterminesTheSchedule() {
+    assertThat(rounds(7, 5)).isEqualTo(rounds(7, 5)).isNotEqualTo(rounds(8, 5));
+  }
+
+  @Test
+  void fewRoundsCoverEveryFaultAndAction() {
+    for (long seed = 0; seed < 20; seed++) {
+      assertThat(rounds(seed, 4))
+          .extracting(Step::operation)
+          .containsAll(Faults.ALL)
+          .containsAll(Actions.ALL);
+    }
+  }
+
+  @Test
+  void faultsOverlap() {
+    for (long seed = 0; seed < 20; seed++) {
+      List<Step> faults =
+          rounds(seed, 1).stream().filter(step -> Faults.ALL.contains(step.operation())).toList();
+      assertThat(IntStream.range(1, faults.size()))
+          .anyMatch(i -> {
+            Step previous = faults.get(i - 1);
+            return faults.get(i).offset().compareTo(previous.offset().plus(previous.duration()))
+                < 0;
+          });
+    }
+  }
+}

@@ -1,0 +1,9 @@
+apiVersion: skep.dev/v1
+kind: Backup
+metadata: {name: ledger}
+spec:
+  schedule: "*/2 * * * *"
+  repository: {url: "@SHARED@/repository", secrets: {password: restic}}
+  volumes: [shop_data]
+  retention: {last: 5}
+  image: "@RESTIC_IMAGE@"
