@@ -12,6 +12,7 @@ import dev.skep.manifests.tree.PathTrie;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -29,7 +30,7 @@ public final class Interpolation {
    * file.
    */
   private static final Set<String> SECTIONS =
-      Set.of("services", "networks", "volumes", "secrets", "configs", "name", "include");
+      Set.of("services", "jobs", "networks", "volumes", "secrets", "configs", "name", "include");
 
   private final Dialect dialect;
   private final Problems problems;
@@ -64,8 +65,10 @@ public final class Interpolation {
    */
   private static Set<Position> buildPositions(Mapping file) {
     Set<Position> found = new HashSet<>();
-    for (Tree service : file.at("services").fields().values()) {
-      addScalarPositions(service.at("build"), found);
+    for (String section : List.of("services", "jobs")) {
+      for (Tree service : file.at(section).fields().values()) {
+        addScalarPositions(service.at("build"), found);
+      }
     }
     return found;
   }
