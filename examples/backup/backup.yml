@@ -13,3 +13,4 @@ spec:
       secretAccessKey: s3-key
   volumes: ["notes_*"]
   retention: {last: 3, daily: 7, weekly: 4}
+  verify: {schedule: "0 5 * * 0"}

@@ -52,8 +52,9 @@ public final class BackupFormatter {
 
   /** Describes a snapshot by its ID, target and time. */
   public static String line(BackupSnapshotView snapshot, Instant now) {
-    return "snapshot %s of %s, taken at %s (%s)"
+    return "%ssnapshot %s of %s, taken at %s (%s)"
         .formatted(
+            snapshot.complete() ? "" : "incomplete ",
             snapshot.id(),
             snapshot.target(),
             time(snapshot),

@@ -16,6 +16,7 @@ import dev.skep.server.cluster.store.SubmitResult;
 import dev.skep.server.leader.backup.ResticClient;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.ops.volumes.RestoreSelection;
+import dev.skep.server.ops.volumes.SnapshotSelection;
 import dev.skep.server.ops.volumes.VolumeImpact;
 import java.util.List;
 import java.util.UUID;
@@ -91,8 +92,8 @@ public final class BackupOperations {
       Node node = RestoreSelection.node(state, volume, options.node());
       VolumeRestoreAdmission.check(state, volume, node);
       BackupSnapshotView snapshot =
-          RestoreSelection.snapshot(
-              list(change.cluster(), backup, node), name, source, options.snapshot());
+          SnapshotSelection.select(
+              state, name, volume, options, list(change.cluster(), backup, node));
       if (abandoned.getAsBoolean()) {
         throw Rejection.failedPrecondition("the client disconnected before the restore started");
       }

@@ -15,8 +15,8 @@ class ClusterTutorialIT {
     try (SshTestBed hosts = new SshTestBed(directory, 3)) {
       hosts.publishNextRelease();
       String setup =
-          "mkdir -p visits; cd visits; LOGIN=ann HOST1=node-1 HOST2=node-2 HOST3=node-3 REPOSITORY=%s\n"
-              .formatted(hosts.prepareTutorial());
+          "mkdir -p visits; cd visits; LOGIN=ann HOST1=node-1 HOST2=node-2 HOST3=node-3 STORAGE=%s REPOSITORY=%s\n"
+              .formatted(hosts.bed().hosts().getLast().name(), hosts.prepareTutorial());
       TutorialRunner.run("docs/tutorial.md", commands -> hosts.ann(setup + commands));
     }
   }

@@ -205,6 +205,7 @@ final class SshTestBed implements AutoCloseable {
 
   /**
    * Publishes the images that the tutorial uses, and returns the URL of an empty Git repository.
+   * The laptop also acts as the Git server and as the storage for backups.
    */
   String prepareTutorial() {
     Path packages = Path.of("..", "target", "packages");
@@ -225,6 +226,9 @@ final class SshTestBed implements AutoCloseable {
         systemd-run -E GIT_PROJECT_ROOT=/srv/git -E GIT_HTTP_EXPORT_ALL=1 busybox httpd -f -h /srv/git
         git config --system user.name Ann; git config --system user.email ann@example.com
         """);
+    ann("cp .ssh/id_ed25519.pub .ssh/authorized_keys; ssh-keyscan %s >> .ssh/known_hosts"
+            .formatted(bed.hosts().getLast().name()))
+        .orThrow();
     return "http://%s/cgi-bin/git/cluster.git".formatted(bed.hosts().getLast().name());
   }
 }

@@ -5,6 +5,7 @@ import static dev.skep.server.e2e.RealCluster.skep;
 import static dev.skep.server.e2e.RealCluster.skepWithInput;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Volume;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
@@ -106,8 +107,7 @@ public class VolumeBackupIT {
             .replaceAll(".*a\\.tmp.*\n", "");
     List<String> before = containers(host, "docs_app");
 
-    cli("backup run --wait docs").orThrow();
-
+    assertThat(cli("backup run --wait docs").orThrow().stdout()).contains("docs_data: saved");
     assertThat(inContainer("cat /dumps/log; rm /data/file; echo new > /data/later"))
         .isEqualTo("dump\n");
     assertThat(containers(host, "docs_app")).isNotEqualTo(before);
@@ -124,8 +124,17 @@ public class VolumeBackupIT {
                 "--format={{.Mountpoint}}")
             .text();
     assertThat(host.exec("cat", previous + "/later").text()).isEqualTo("new");
+    assertVerificationLeavesNoVolume();
     assertClusterStateIsReadable();
     assertWrongPasswordStopsNothing();
+  }
+
+  private void assertVerificationLeavesNoVolume() {
+    String volumes = host.docker("volume", "ls", "--quiet").text();
+    assertThat(cli("backup run --verify --wait docs").orThrow().stdout())
+        .contains("docs_data: verified", "(cluster): verified");
+    assertThat(host.docker("volume", "ls", "--quiet").text().lines().filter(Volume::isAnonymous))
+        .isSubsetOf(volumes.lines().toList());
   }
 
   private void assertClusterStateIsReadable() {
@@ -172,6 +181,42 @@ public class VolumeBackupIT {
     assertThat(cli("backup run --wait docs").stderr())
         .contains("command of service docs_app exited with code 1");
     assertThat(volumeSnapshots()).isEqualTo(snapshots);
+  }
+
+  @Test
+  @Tag("soak")
+  void snapshotIsCompleteDespiteALockAndDamageFailsItsVerification() {
+    cli("backup run --wait docs").orThrow();
+    Path repository = directory.resolve("repository");
+    String other =
+        host.docker(
+                "run",
+                "--detach",
+                "--network=none",
+                "--volume=" + repository + ":/r",
+                "--env=RESTIC_PASSWORD=" + PASSWORD,
+                "--entrypoint=sh",
+                resticImage,
+                "-c",
+                "sleep 600 | restic -r /r backup --stdin")
+            .text();
+    try {
+      cluster.await("the lock", () -> !host.exec("ls", repository + "/locks").text().isEmpty());
+      assertThat(cli("backup run --wait docs").stderr())
+          .contains("saved, but old snapshots were not removed", "same disk");
+    } finally {
+      host.docker("rm", "--force", other).orThrow();
+    }
+    assertThat(volumeSnapshots()).hasSize(4);
+    assertThat(cli("backup snapshots docs").stdout()).doesNotContain("incomplete");
+
+    host.exec(
+            "sh",
+            "-c",
+            "for f in \"$0\"/data/*/*; do echo damaged > \"$f\"; done",
+            repository.toString())
+        .orThrow();
+    assertThat(cli("backup run --verify --wait docs").stdout()).contains("not verified");
   }
 
   private List<String> volumeSnapshots() {

@@ -411,6 +411,11 @@ class CliVolumeBackupTest {
     resume.countDown();
     awaitRunningOn(SELF);
     assertThat(snapshotStatuses()).containsExactly("incomplete");
+    assertThat(error(1, "volume", "restore", name)).contains("no complete snapshot");
+    String id = cli.runOk("backup", "snapshots", "-q", name).lines().toList().getLast();
+    assertThat(error(1, "volume", "restore", "--snapshot", id, name))
+        .contains("is incomplete", "--force");
+    assertThat(backup().restores()).isEmpty();
   }
 
   @Test
@@ -504,6 +509,8 @@ class CliVolumeBackupTest {
     String warning = "the repository is on the same disk as volume " + name;
     assertThat(error(0, "backup", "run", "--wait", name)).contains("warning: " + warning);
     assertThat(cli.runOk("backup", "ls", "-o", "wide")).contains(warning);
+    assertThat(cli.skep("status", "-o", "json").out()).contains(warning);
+    assertThat(cli.runOk("volume", "ls")).contains("(same disk)");
   }
 
   @Test
@@ -537,5 +544,27 @@ class CliVolumeBackupTest {
     assertThat(cli.runOk("volume", "ls")).containsPattern(name + " .* never");
     cli.runOk("backup", "run", "--wait", name);
     assertThat(cli.runOk("volume", "ls")).containsPattern(name + " .* ago");
+  }
+
+  @Test
+  void snapshotsOfAnEmptySuccessorNeitherDisplaceNorHideThoseOfItsPredecessor() throws IOException {
+    deployWithSnapshot();
+    String good = backup().lastSnapshots().getFirst().id();
+    cli.runOk("service", "rm", name + "_db");
+    Polling.until(() -> cli.skep("volume", "rm", "--force", name).code() == 0);
+    Polling.until(() -> !state().node(SELF).orElseThrow().description().hasLocalVolume(name));
+    manager.volumes(SELF).put(name, NEWER);
+    Polling.until(() -> state().node(SELF).orElseThrow().description().hasLocalVolume(name));
+    deploy(COMMAND);
+    for (int i = 0; i < 4; i++) {
+      cli.runOk("backup", "run", "--wait", name);
+    }
+    assertThat(restic.snapshotsOf(name)).containsExactly(SAVED, NEWER, NEWER, NEWER);
+    assertThat(error(1, "volume", "restore", name)).contains("was replaced", "--snapshot " + good);
+
+    cli.runOk("volume", "restore", "--snapshot", good, name);
+    cli.runOk("backup", "run", "--wait", name);
+    cli.runOk("volume", "restore", name);
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(SAVED);
   }
 }

@@ -47,7 +47,7 @@ final class VolumeRestoreCommand extends ClientCommand {
   @Option(
       names = "--force",
       description =
-          "Restore even if that abandons data on an unavailable node or risks two writers")
+          "Restore even if that abandons data on an unavailable node or risks two writers, or if the snapshot is incomplete or from another cluster")
   private boolean force;
 
   @Option(

@@ -1,8 +1,11 @@
 package dev.skep.server.ops.status;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.BackupCoverage;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.UnmountedVolumes;
 import dev.skep.api.wire.rest.StatusView;
 import dev.skep.api.wire.rest.StatusView.Warning;
 import java.util.Comparator;
@@ -14,7 +17,9 @@ final class StatusWarnings {
   private StatusWarnings() {}
 
   static List<Warning> of(ClusterState state) {
-    return Stream.concat(managerCount(state), abandonedCopies(state))
+    return Stream.of(
+            managerCount(state), abandonedCopies(state), unmountedVolumes(state), backups(state))
+        .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
         .toList();
   }
@@ -62,5 +67,28 @@ final class StatusWarnings {
                 + " lacks; recover them on that node, and then delete the copy with 'skep volume rm"
                 + " --node %2$s %1$s'")
             .formatted(volume, node));
+  }
+
+  private static Stream<Warning> unmountedVolumes(ClusterState state) {
+    return state
+        .activeServices()
+        .sorted(Comparator.comparing(service -> service.meta().name()))
+        .flatMap(service -> {
+          ServiceSpec spec = state.spec(service.id()).orElseThrow();
+          return UnmountedVolumes.findWarning(spec, UnmountedVolumes.of(state, service.id(), spec))
+              .stream();
+        })
+        .map(message -> new Warning("UnmountedVolume", message));
+  }
+
+  private static Stream<Warning> backups(ClusterState state) {
+    return state
+        .backups()
+        .sorted(Comparator.comparing(backup -> backup.meta().name()))
+        .flatMap(backup ->
+            BackupCoverage.warnings(state, backup).stream()
+                .map(message ->
+                    new Warning(
+                        "BackupWarning", "backup " + backup.meta().name() + ": " + message)));
   }
 }

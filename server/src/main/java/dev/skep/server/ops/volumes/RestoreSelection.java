@@ -9,15 +9,11 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
-import dev.skep.api.value.Strings;
-import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.controllers.placement.PlacementCheck;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Chooses the node and the snapshot of a restore. The methods reject the request if there is none.
- */
+/** Chooses the node of a restore. The methods reject the request if there is none. */
 public final class RestoreSelection {
   private RestoreSelection() {}
 
@@ -86,29 +82,5 @@ public final class RestoreSelection {
 
   private static boolean isReady(Node node) {
     return node.status().state() == Node.State.READY;
-  }
-
-  /**
-   * Returns the snapshot with the given short or full ID. Without an ID, returns the backup's
-   * latest complete snapshot of the volume.
-   *
-   * @param snapshots the repository's snapshots, oldest first
-   */
-  public static BackupSnapshotView snapshot(
-      List<BackupSnapshotView> snapshots, String backup, String volume, String id) {
-    boolean latest = id.isEmpty() || id.equals("latest");
-    return snapshots.reversed().stream()
-        .filter(it -> it.target().equals(volume))
-        .filter(it -> latest ? it.complete() && it.backup().equals(backup) : id.startsWith(it.id()))
-        .findFirst()
-        .orElseThrow(() ->
-            Rejection.failedPrecondition(
-                "backup %s has no %s of volume %s"
-                    .formatted(
-                        backup,
-                        latest ? "complete snapshot" : "snapshot " + Strings.oneLine(id),
-                        volume),
-                "Run 'skep backup snapshots %s', and choose one with --snapshot."
-                    .formatted(backup)));
   }
 }

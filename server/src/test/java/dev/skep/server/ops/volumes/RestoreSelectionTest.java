@@ -12,7 +12,6 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Transaction;
-import dev.skep.api.wire.rest.BackupSnapshotView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,29 +21,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class RestoreSelectionTest {
-  private static final List<BackupSnapshotView> SNAPSHOTS =
-      List.of(
-          new BackupSnapshotView("11111111", Instant.EPOCH, "data", "nightly", "", "", false, true),
-          new BackupSnapshotView("22222222", Instant.EPOCH, "data", "nightly", "", "", false, true),
-          new BackupSnapshotView(
-              "33333333", Instant.EPOCH, "data", "nightly", "", "", false, false),
-          new BackupSnapshotView("44444444", Instant.EPOCH, "data", "other", "", "", false, true),
-          new BackupSnapshotView(
-              "55555555", Instant.EPOCH, "logs", "nightly", "", "", false, true));
-
-  @ParameterizedTest
-  @CsvSource({"'', 22222222", "latest, 22222222", "33333333, 33333333", "44444444abcdef, 44444444"})
-  void selectsTheRequestedOrLatestCompleteSnapshot(String requested, String expected) {
-    assertThat(RestoreSelection.snapshot(SNAPSHOTS, "nightly", "data", requested).id())
-        .isEqualTo(expected);
-  }
-
-  @Test
-  void rejectsTheSnapshotOfAnotherVolume() {
-    assertThatThrownBy(() -> RestoreSelection.snapshot(SNAPSHOTS, "nightly", "data", "55555555"))
-        .hasMessageContaining("no snapshot 55555555 of volume data");
-  }
-
   @ParameterizedTest
   @CsvSource({"READY, b, '', a", "READY, b, c, c", "DOWN, b, '', c", "DOWN, c, '', b"})
   void selectsTheBoundNodeOrOneThatCanRunTheService(
