@@ -20,7 +20,9 @@ final class BackupHealth {
     return BackupTargets.findMissingSecret(state, backup.spec())
         .map(message -> HealthView.degraded("SecretNotFound", message, updated))
         .or(() -> backup.activeRestores().findFirst().map(restore -> restoring(state, restore)))
-        .or(() -> findFailure(backup.history(), "BackupFailed", "run "))
+        .or(() ->
+            findFailure(backup.history(), "BackupFailed", "run ")
+                .map(failed -> withRetry(failed, backup)))
         .or(() ->
             findFailure(backup.verification().history(), "VerificationFailed", "verification "))
         .or(() ->
@@ -38,6 +40,16 @@ final class BackupHealth {
                 reason,
                 noun + run.number() + ": " + run.message(),
                 Objects.requireNonNull(run.finishedAt())));
+  }
+
+  /** Adds the remedy for a failure that otherwise lasts until the next due time. */
+  private static HealthView withRetry(HealthView failed, ScheduledBackup backup) {
+    boolean retrying =
+        backup.running().isPresent() || backup.history().find(JobHistory.State.QUEUED).isPresent();
+    String remedy = "; to try again, run 'skep backup run " + backup.meta().name() + "'";
+    return retrying
+        ? failed
+        : HealthView.degraded(failed.reason(), failed.message() + remedy, failed.since());
   }
 
   private static Optional<String> findUnavailableVolume(

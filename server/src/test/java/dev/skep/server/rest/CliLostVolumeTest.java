@@ -4,6 +4,7 @@ import static dev.skep.server.rest.InMemoryManager.OTHER;
 import static dev.skep.server.rest.InMemoryManager.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.agent.runtime.ContainerRunner.Exit;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
@@ -349,5 +350,29 @@ class CliLostVolumeTest {
     }
 
     run("service scale -d --force shop_db=2");
+  }
+
+  @Test
+  void constraintThatNamesTheLostNodeIsRemovedWithoutAnEmptyStart() throws IOException {
+    run("service update -d --constraint-add node.hostname==node-2 shop_db");
+    saveSnapshot();
+    failOtherNode();
+    assertThat(rejected("volume restore --force data")).contains("If a constraint allows only");
+
+    run("service update -d --force --constraint-rm node.hostname==node-2 shop_db");
+    assertThat(state().tasksOnNode(SELF)).isEmpty();
+    run("volume restore --force data");
+
+    awaitRunningOn(SELF);
+    assertThat(manager.volumes(SELF).get("data")).isEqualTo(SAVED);
+  }
+
+  @Test
+  void statusNamesTheRetryOfAFailedBackup() throws IOException {
+    createBackup("nightly");
+    restic.afterNext("open", _ -> new Exit(1, "", "Fatal: connection refused"));
+    cli.skep("backup", "run", "--wait", "nightly");
+
+    assertThat(firstCommand(cli.skep("status").out())).isEqualTo("backup run nightly");
   }
 }

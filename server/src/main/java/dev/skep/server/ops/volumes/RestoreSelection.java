@@ -47,7 +47,7 @@ public final class RestoreSelection {
         .orElseThrow(() ->
             Rejection.failedPrecondition(
                 "no available node can run the services of volume " + volume,
-                "Check their constraints and 'skep node ls'. To see why a node is rejected, name it with --node."));
+                "Check 'skep node ls'. If a constraint allows only a lost node, change it first; the tasks keep waiting for their data. To see why a node is rejected, name it with --node."));
   }
 
   /** Includes services that are scaled to 0, which is usual while several volumes are restored. */
