@@ -31,6 +31,10 @@
         <exclusion><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></exclusion>
       </exclusions>
     </dependency>
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
+    </dependency>
     <!-- javac warns if the annotations on docker-java's transport classes are missing. -->
     <dependency>
       <groupId>org.immutables</groupId>

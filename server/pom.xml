@@ -205,6 +205,7 @@
           <excludes>
             <exclude>**/SwarmWorkflowsIT.java</exclude>
             <exclude>**/VolumeMoveIT.java</exclude>
+            <exclude>**/VolumePruneIT.java</exclude>
             <exclude>**/VolumeBackupIT.java</exclude>
             <exclude>**/VotingIT.java</exclude>
             <exclude>**/CombinedFeaturesIT.java</exclude>

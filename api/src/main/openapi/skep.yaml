@@ -4353,7 +4353,7 @@ components:
         status:
           description: The copy's relation to the binding.
           type: string
-          enum: [bound, missing, unbound, released, incomplete]
+          enum: [bound, missing, recreated, outdated, newer, unbound, released, incomplete]
         sizeBytes:
           description: The total size of the files, or null if it was not requested or is unknown.
           type: [integer, "null"]

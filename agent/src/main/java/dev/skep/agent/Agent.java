@@ -10,6 +10,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.ImageFetchRequest;
@@ -65,7 +66,7 @@ public final class Agent implements AutoCloseable {
   private final NetworkReconciler networks;
   private final Optional<ImageGarbageCollector> images;
   private final Optional<ProxyManager> proxy;
-  private final VolumeReporter volumes;
+  private final VolumeReconciler volumes;
   private final TaskExecutor taskExecutor;
   private final PayloadStore payloads = new PayloadStore();
   private final UpdateImagePuller updateImages;
@@ -75,7 +76,7 @@ public final class Agent implements AutoCloseable {
 
   /** The state that the previous agent process saved in the assignment cache. */
   private volatile CachedState cachedState =
-      new CachedState("", List.of(), Map.of(), NetworkReconciler.EMPTY, Map.of());
+      new CachedState("", List.of(), Map.of(), NetworkReconciler.EMPTY, List.of(), Map.of());
 
   /**
    * Tunable settings of an agent.
@@ -162,9 +163,8 @@ public final class Agent implements AutoCloseable {
     // A completion that a power loss erases from the cache would count as an interruption.
     CoalescingTask immediateSave = scheduler.coalescing(() -> cache.save(this::currentState));
     this.networks =
-        new NetworkReconciler(
-            runtime, dataPlane, scheduler, this::onNetworksChanged, outbox::wakeSender);
-    this.volumes = new VolumeReporter(runtime, scheduler, outbox::wakeSender);
+        new NetworkReconciler(runtime, dataPlane, scheduler, this::wakeTasks, outbox::wakeSender);
+    this.volumes = new VolumeReconciler(runtime, scheduler, outbox::wakeSender, this::wakeTasks);
     this.images =
         runtime
             .images()
@@ -182,6 +182,7 @@ public final class Agent implements AutoCloseable {
             runtime,
             payloads,
             networks,
+            volumes,
             proxy,
             name -> images.ifPresent(collector -> collector.pulled(name)),
             this::hasUpdateImage,
@@ -207,6 +208,7 @@ public final class Agent implements AutoCloseable {
       // Queued DNS queries are answered immediately, and depend on the tasks' DNS settings.
       reconcilers.loadCached(cachedState, hasRebooted());
       networks.preload(cachedState.networks());
+      volumes.preload(cachedState.volumes());
       scheduler.schedule(settings.restoreDelay(), this::continueOffline);
     }
     proxy.ifPresent(manager -> manager.start(reconcilers::wakeAll));
@@ -265,6 +267,7 @@ public final class Agent implements AutoCloseable {
       LOG.warn("{}", DaemonInfo.describeWaitingTasks(pinned));
     }
     networks.restore(cachedState.networks());
+    volumes.restore();
     updateProxyTasks();
     reconcilers.wakeAll();
   }
@@ -314,6 +317,7 @@ public final class Agent implements AutoCloseable {
         reconcilers.assigned(),
         reconcilers.statuses(),
         desired.revision() == 0 ? cachedState.networks() : desired,
+        volumes.assigned(),
         images.map(ImageGarbageCollector::pulled).orElse(Map.of()));
   }
 
@@ -389,8 +393,8 @@ public final class Agent implements AutoCloseable {
     return networks.revision();
   }
 
-  /** Wakes all task reconcilers, because some may be waiting for a network. */
-  private void onNetworksChanged() {
+  /** Wakes all task reconcilers, because some may be waiting for a network or a volume. */
+  private void wakeTasks() {
     reconcilers.wakeAll();
   }
 
@@ -463,6 +467,17 @@ public final class Agent implements AutoCloseable {
     return updateImages.hasProvided(task);
   }
 
+  /** Replaces the leader's instructions for this node's volumes. */
+  public void assignVolumes(List<AssignedVolume> assigned) {
+    volumes.assign(assigned);
+    scheduleCacheSave();
+  }
+
+  /** Ends the protection of all volumes, because this node has left the cluster. Blocks. */
+  public void releaseVolumes() {
+    volumes.release();
+  }
+
   /**
    * Returns the volume inventory if it has changed or has not been reported in this session. The
    * caller must send it immediately.
@@ -513,6 +528,7 @@ public final class Agent implements AutoCloseable {
       }
       scheduler.stop();
       watches.forEach(ContainerRuntime.Watch::close);
+      volumes.close();
     }
     if (reconcilers.hasDesiredState()) {
       cache.save(this::currentState);

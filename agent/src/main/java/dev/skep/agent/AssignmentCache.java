@@ -5,6 +5,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.NetworkEdit;
 import dev.skep.api.wire.agent.NetworkStateLine;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -47,7 +48,7 @@ public final class AssignmentCache {
    * Format version, stored in the first byte of the file. A different value means that an
    * incompatible build wrote the file.
    */
-  private static final int FORMAT_VERSION = 3;
+  private static final int FORMAT_VERSION = 4;
 
   /**
    * Maximum size of one section in bytes. This far exceeds any real node's assignments, so a larger
@@ -67,6 +68,7 @@ public final class AssignmentCache {
    * @param tasks the assigned tasks
    * @param statuses the last reported status of each task
    * @param networks the node's networks as last received from a manager
+   * @param volumes the instructions for the node's volumes
    * @param images the last-used time of each image that skep pulled
    */
   record CachedState(
@@ -74,10 +76,12 @@ public final class AssignmentCache {
       List<AssignedTask> tasks,
       Map<Id, Task.Status> statuses,
       NodeNetworks networks,
+      List<AssignedVolume> volumes,
       Map<String, Instant> images) {
     CachedState {
       tasks = List.copyOf(tasks);
       statuses = Map.copyOf(statuses);
+      volumes = List.copyOf(volumes);
       images = Map.copyOf(images);
     }
   }
@@ -109,13 +113,15 @@ public final class AssignmentCache {
       String epoch = input.readUTF();
 
       if (SessionCodec.decode(section(input)) instanceof Assignments assignments
-          && SessionCodec.decode(section(input)) instanceof Reports reports) {
+          && SessionCodec.decode(section(input)) instanceof Reports reports
+          && SessionCodec.decode(section(input))
+              instanceof SessionMessage.AssignedVolumes(var volumes)) {
         Map<Id, Task.Status> statuses =
             reports.tasks().stream()
                 .collect(Collectors.toMap(TaskReport::task, TaskReport::status));
         NodeNetworks networks = networks(input);
         return Optional.of(
-            new CachedState(epoch, assignments.put(), statuses, networks, images(input)));
+            new CachedState(epoch, assignments.put(), statuses, networks, volumes, images(input)));
       }
       throw new IOException("unexpected message type in cache file");
     } catch (IOException | IllegalArgumentException e) {
@@ -201,6 +207,7 @@ public final class AssignmentCache {
             .map(entry -> new TaskReport(entry.getKey(), entry.getValue()))
             .toList();
     section(out, new Reports(0, reports));
+    section(out, new SessionMessage.AssignedVolumes(state.volumes()));
     NodeNetworks networks = state.networks();
     List<NetworkEdit> all = List.of(new NetworkEdit(0, 0, NetworkStateLine.of(networks)));
     section(

@@ -36,6 +36,7 @@ final class TaskExecutor {
   private final ContainerRuntime runtime;
   private final PayloadStore payloads;
   private final NetworkReconciler networks;
+  private final VolumeReconciler volumes;
   private final Optional<ProxyManager> proxy;
   private final Consumer<String> onImagePulled;
   private final Predicate<AssignedTask> pulledForUpdate;
@@ -54,6 +55,7 @@ final class TaskExecutor {
    *
    * @param payloads holds secret and config data
    * @param networks tracks the cluster networks that are available on this node
+   * @param volumes tracks the volumes that tasks may use
    * @param proxy supplies the files of proxy tasks, or empty if they need none
    * @param onImagePulled called with the name of each pulled image that was not already present
    * @param pulledForUpdate returns whether a task's image was pulled for its service's update
@@ -64,6 +66,7 @@ final class TaskExecutor {
       ContainerRuntime runtime,
       PayloadStore payloads,
       NetworkReconciler networks,
+      VolumeReconciler volumes,
       Optional<ProxyManager> proxy,
       Consumer<String> onImagePulled,
       Predicate<AssignedTask> pulledForUpdate,
@@ -72,6 +75,7 @@ final class TaskExecutor {
     this.runtime = runtime;
     this.payloads = payloads;
     this.networks = networks;
+    this.volumes = volumes;
     this.proxy = proxy;
     this.fetcher = fetcher;
     this.onImagePulled = onImagePulled;
@@ -145,9 +149,15 @@ final class TaskExecutor {
     return Stream.of(
             payloads.describeMissing(task),
             networks.describeMissing(task),
+            volumes.describeMissing(task.id()),
             proxy.map(manager -> manager.describeMissing(task)).orElse(""))
         .filter(description -> !description.isEmpty())
         .collect(Collectors.joining(", "));
+  }
+
+  /** Returns whether the node has the bound instance of each volume that a task follows. */
+  boolean hasBoundVolumes(Id task) throws RuntimeFailure {
+    return volumes.verify(task);
   }
 
   /** Returns whether the node has the task's image. */

@@ -287,6 +287,12 @@ final class TaskReconciler {
   }
 
   private void start() throws RuntimeFailure {
+    // The container refers to its volumes, so they cannot be replaced after this check.
+    if (!taskExecutor.hasBoundVolumes(id)) {
+      taskExecutor.runtime().remove(record.handle());
+      record.recordRemovedBeforeStart();
+      return;
+    }
     Optional<Failure> failure = taskExecutor.start(record.handle());
     if (failure.isPresent()
         && taskExecutor.observe(record.handle()) instanceof ObservedContainer.Absent) {
@@ -298,11 +304,12 @@ final class TaskReconciler {
 
   /**
    * Attempts to create the container. Returns false if no attempt was made because the task was
-   * canceled.
+   * canceled or must wait for a volume.
    */
   private boolean create() throws RuntimeFailure {
     AssignedTask task = record.assigned();
-    if (task == null) {
+    // The engine would create a missing volume.
+    if (task == null || !taskExecutor.hasBoundVolumes(id)) {
       return false;
     }
     PullDecision pull = PullDecision.of(task.spec().container());

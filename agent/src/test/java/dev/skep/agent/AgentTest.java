@@ -407,7 +407,12 @@ class AgentTest {
     // The agent crashed after it cached the assignment, and before it cached any later change.
     cache.save(() ->
         new AssignmentCache.CachedState(
-            node.runtime.epoch(), List.of(ONE), Map.of(), NetworkReconciler.EMPTY, Map.of()));
+            node.runtime.epoch(),
+            List.of(ONE),
+            Map.of(),
+            NetworkReconciler.EMPTY,
+            List.of(),
+            Map.of()));
     node.replaceAgent(cache);
 
     node.advance(RESTORE_DELAY);

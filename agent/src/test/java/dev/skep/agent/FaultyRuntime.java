@@ -14,6 +14,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.List;
@@ -222,6 +223,16 @@ final class FaultyRuntime implements ContainerRuntime {
   }
 
   @Override
+  public VolumeInventory volume(String name) throws RuntimeFailure {
+    return available().volume(name);
+  }
+
+  @Override
+  public void stampVolume(String name, VolumeStamp stamp) throws RuntimeFailure {
+    available().stampVolume(name, stamp);
+  }
+
+  @Override
   public Watch watchVolumes(Runnable listener) {
     return delegate.watchVolumes(listener);
   }
@@ -373,5 +384,10 @@ final class FaultyRuntime implements ContainerRuntime {
     if (!droppingEvents) {
       watchers.forEach(watcher -> watcher.onChanged(task));
     }
+  }
+
+  /** Deletes a volume as a user would. */
+  void deleteVolume(String name) {
+    delegate.deleteVolume(name);
   }
 }

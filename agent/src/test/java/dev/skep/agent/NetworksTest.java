@@ -166,12 +166,13 @@ class NetworksTest {
     Path file = directory.resolve("assignments");
     AssignmentCache cache = AssignmentCache.inFile(file);
     cache.save(() ->
-        new CachedState("boot", List.of(Tasks.task(1)), Map.of(), NetworkReconciler.EMPTY, IMAGES));
+        new CachedState(
+            "boot", List.of(Tasks.task(1)), Map.of(), NetworkReconciler.EMPTY, List.of(), IMAGES));
     assertThat(cache.load().map(CachedState::images)).contains(IMAGES);
     byte[] currentFormat = Files.readAllBytes(file);
     ByteBuffer parts = ByteBuffer.wrap(currentFormat);
     parts.position(1 + Short.BYTES + "boot".length());
-    for (int part = 0; part < 2; part++) {
+    for (int part = 0; part < 3; part++) {
       int length = parts.getInt();
       parts.position(parts.position() + length);
     }
@@ -185,7 +186,12 @@ class NetworksTest {
     assertThat(cache.load())
         .contains(
             new CachedState(
-                "boot", List.of(Tasks.task(1)), Map.of(), NetworkReconciler.EMPTY, Map.of()));
+                "boot",
+                List.of(Tasks.task(1)),
+                Map.of(),
+                NetworkReconciler.EMPTY,
+                List.of(),
+                Map.of()));
   }
 
   @Test

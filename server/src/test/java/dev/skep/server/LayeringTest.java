@@ -212,6 +212,7 @@ class LayeringTest {
         "dev.skep.api..",
         "dev.skep.net..",
         "com.github.dockerjava..",
+        "org.apache.commons.compress.archivers.tar",
         "com.fasterxml.jackson..",
         "org.slf4j..");
   }

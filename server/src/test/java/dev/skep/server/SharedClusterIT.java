@@ -6,6 +6,7 @@ import dev.skep.server.e2e.RoutesIT;
 import dev.skep.server.e2e.SwarmWorkflowsIT;
 import dev.skep.server.e2e.VolumeBackupIT;
 import dev.skep.server.e2e.VolumeMoveIT;
+import dev.skep.server.e2e.VolumePruneIT;
 import dev.skep.server.e2e.VotingIT;
 import org.junit.platform.suite.api.SelectClasses;
 import org.junit.platform.suite.api.Suite;
@@ -22,6 +23,7 @@ import org.junit.platform.suite.api.Suite;
 @SelectClasses({
   SwarmWorkflowsIT.class,
   VolumeMoveIT.class,
+  VolumePruneIT.class,
   VolumeBackupIT.class,
   VotingIT.class,
   CombinedFeaturesIT.class,

@@ -8,6 +8,7 @@ import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.simulation.SimEngine.Container;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 /**
  * A simulated agent's state machine for one task. The task moves through accepted, preparing,
@@ -19,6 +20,7 @@ final class AgentTask {
   private final SimEngine engine;
   private final SimWatchdog watchdog;
   private final SimProcess process;
+  private final BooleanSupplier hasBoundVolumes;
   private final BiConsumer<Id, Status> report;
   private AssignedTask assigned;
   private TaskState state = TaskState.ASSIGNED;
@@ -29,13 +31,18 @@ final class AgentTask {
   private final long assignedAt;
 
   AgentTask(
-      AssignedTask assigned, SimHost host, SimProcess process, BiConsumer<Id, Status> report) {
+      AssignedTask assigned,
+      SimHost host,
+      SimProcess process,
+      BooleanSupplier hasBoundVolumes,
+      BiConsumer<Id, Status> report) {
     this.assigned = assigned;
 
     this.engine = host.engine();
     this.watchdog = host.watchdog();
     this.assignedAt = engine.container(assigned.id()).isPresent() ? 0 : watchdog.clock();
     this.process = process;
+    this.hasBoundVolumes = hasBoundVolumes;
     this.report = report;
   }
 
@@ -124,8 +131,10 @@ final class AgentTask {
     }
     transitionTo(TaskState.ACCEPTED, "accepted", "");
     transitionTo(TaskState.PREPARING, "preparing", "");
-    creating = true;
-    engine.create(assigned, error -> process.run(() -> onPrepared(error)));
+    if (hasBoundVolumes.getAsBoolean()) {
+      creating = true;
+      engine.create(assigned, error -> process.run(() -> onPrepared(error)));
+    }
   }
 
   private void onPrepared(String error) {
@@ -146,7 +155,9 @@ final class AgentTask {
       // Wait for an assignment, because a previous agent process may have created the container and
       // then been instructed not to run it.
       transitionTo(TaskState.READY, "prepared", "");
-      if (assigned.desired().isAfter(TaskState.READY) && watchdog.mayStart(assigned)) {
+      if (assigned.desired().isAfter(TaskState.READY)
+          && watchdog.mayStart(assigned)
+          && hasBoundVolumes.getAsBoolean()) {
         transitionTo(TaskState.STARTING, "starting", "");
         engine.start(assigned.id(), assigned.desired() == TaskState.COMPLETE);
       }

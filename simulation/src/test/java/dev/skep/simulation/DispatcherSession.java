@@ -13,8 +13,10 @@ import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.controllers.volume.VolumeAssignments;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -37,6 +39,7 @@ final class DispatcherSession {
   private final TreeSet<Id> changedTasks = new TreeSet<>();
   private final TreeSet<Id> sent = new TreeSet<>();
   private List<AssignedTask> sentPulls = List.of();
+  private @Nullable List<AssignedVolume> sentVolumes;
   private long sequence;
   private boolean sendScheduled;
   private boolean ended;
@@ -64,8 +67,17 @@ final class DispatcherSession {
             spec.heartbeatPeriod(), spec.lease(), List.of(), null, 0, FeatureLevel.INITIAL));
     List<AssignedTask> all = assigned(store.state(), node);
     all.forEach(task -> sent.add(task.id()));
+    sendVolumesIfChanged();
     connection.send(new Assignments(++sequence, true, all, List.of(), List.of()));
     sendPulls(requestedPulls());
+  }
+
+  void sendVolumesIfChanged() {
+    List<AssignedVolume> volumes = VolumeAssignments.of(store.state(), node);
+    if (!volumes.equals(sentVolumes)) {
+      sentVolumes = volumes;
+      connection.send(new SessionMessage.AssignedVolumes(volumes));
+    }
   }
 
   void sendPullsIfChanged() {
@@ -131,6 +143,7 @@ final class DispatcherSession {
       }
     }
     changedTasks.clear();
+    sendVolumesIfChanged();
     connection.send(new Assignments(++sequence, false, put, removed, List.of()));
   }
 

@@ -19,7 +19,7 @@ final class FaultInjector {
           new Fault(1, this::shrink),
           new Fault(2, this::crashHost),
           new Fault(2, this::stopEngine),
-          new Fault(1, this::pruneVolumes),
+          new Fault(1, this::deleteVolumes),
           new Fault(2, this::crashManager),
           new Fault(2, this::freeze),
           new Fault(2, this::changeLeader),
@@ -109,12 +109,17 @@ final class FaultInjector {
     }
   }
 
-  void pruneVolumes() {
+  /** Deletes all unused volumes of a host along with their guards, and may create them again. */
+  void deleteVolumes() {
     SimHost host = world.random().pick(world.hosts());
     if (host.isUp() && host.engine().isAvailable()) {
-      for (SimVolume volume : host.engine().pruneVolumes()) {
-        note(host.name(), "a prune deletes volume " + volume.name);
+      for (SimVolume volume : host.engine().pruneVolumes(true)) {
+        note(host.name(), "a user deletes volume " + volume.name);
         world.invariants().onVolumeDeleted(host, volume);
+        if (world.random().withProbability(0.3)) {
+          note(host.name(), "a user creates volume " + volume.name + " again");
+          host.engine().createVolume(volume.name);
+        }
       }
     }
   }

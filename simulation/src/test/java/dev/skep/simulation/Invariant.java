@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.CommitResult;
+import dev.skep.api.wire.agent.AssignedVolume;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -36,6 +37,9 @@ interface Invariant {
 
   /** Called when a node has pulled the image that an update requested. */
   default void onImagePulled(Id request, Id node) {}
+
+  /** Called when an agent receives the instructions for its volumes. */
+  default void onVolumesAssigned(SimHost host, List<AssignedVolume> volumes) {}
 
   /** Called when a user deletes a volume on a host, for example with a prune. */
   default void onVolumeDeleted(SimHost host, SimVolume volume) {}

@@ -7,6 +7,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.simulation.Invariant.Commit;
 import dev.skep.simulation.Invariant.PlannedTransaction;
 import java.util.ArrayList;
@@ -127,6 +128,10 @@ final class Invariants {
 
   void onImagePulled(Id request, Id node) {
     invariants.forEach(invariant -> invariant.onImagePulled(request, node));
+  }
+
+  void onVolumesAssigned(SimHost host, List<AssignedVolume> volumes) {
+    invariants.forEach(invariant -> invariant.onVolumesAssigned(host, volumes));
   }
 
   void onVolumeDeleted(SimHost host, SimVolume volume) {

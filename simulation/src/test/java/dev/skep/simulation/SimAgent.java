@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task.Status;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,7 @@ final class SimAgent {
   private static final long RESEND_INTERVAL = 4_000;
   private static final long DEPARTURE_INTERVAL = 500;
   private static final long DEPARTURE_RESPONSE_TIMEOUT = 15_000;
+  private static final long GUARD_DELAY = 300;
   private static final long SHUTDOWN_TIMEOUT = 120_000;
 
   /**
@@ -44,6 +47,7 @@ final class SimAgent {
   private final AgentOutbox outbox = new AgentOutbox();
   private SimConnection.@Nullable Endpoint session;
   private boolean established;
+  private @Nullable List<AssignedVolume> volumes;
   private boolean sendScheduled;
   private long assignmentSequence;
   private String leader = "";
@@ -106,9 +110,8 @@ final class SimAgent {
     lastConfirmedAt = host.watchdog().clock();
     process.schedule(HEARTBEAT_INTERVAL, this::stopDisconnectedTasks);
     host.engine().listener(task -> process.run(() -> advanceTask(task)));
-    host.engine()
-        .recoveryListener(
-            () -> process.run(() -> List.copyOf(tasks.keySet()).forEach(this::advanceTask)));
+    host.engine().volumeListener(() -> process.schedule(GUARD_DELAY, this::reconcile));
+    host.engine().recoveryListener(() -> process.run(this::reconcile));
     adopt();
     scheduleWithJitter(this::connect);
   }
@@ -130,7 +133,23 @@ final class SimAgent {
   }
 
   private AgentTask task(AssignedTask assigned) {
-    return new AgentTask(assigned, host, process, this::report);
+    return new AgentTask(
+        assigned, host, process, () -> hasBoundVolumes(assigned.id()), this::report);
+  }
+
+  private void reconcile() {
+    if (volumes != null && host.engine().isAvailable()) {
+      host.engine().reconcileVolumes(node, volumes);
+    }
+    List.copyOf(tasks.keySet()).forEach(this::advanceTask);
+  }
+
+  private boolean hasBoundVolumes(Id task) {
+    return Stream.ofNullable(volumes)
+        .flatMap(List::stream)
+        .filter(volume -> volume.tasks().contains(task))
+        .allMatch(volume ->
+            volume.waitFor().isEmpty() && volume.isSatisfiedBy(host.engine().inventory()));
   }
 
   private void scheduleWithJitter(Runnable action) {
@@ -198,6 +217,11 @@ final class SimAgent {
         reconnect();
       }
       case Assignments change -> assigned(change);
+      case SessionMessage.AssignedVolumes assigned -> {
+        volumes = assigned.volumes();
+        world.invariants().onVolumesAssigned(host, assigned.volumes());
+        reconcile();
+      }
       case SessionMessage.RequestedPulls requests -> images.request(requests.templates());
       case SessionMessage.LeaseGrant response -> onLeaseGrant(response);
       case SessionMessage.DepartureAck ack -> {

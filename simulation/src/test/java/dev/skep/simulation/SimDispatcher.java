@@ -14,6 +14,7 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.Observations.HostProbe;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.slots.SingletonFence;
+import dev.skep.controllers.volume.VolumeAssignments;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -386,6 +387,9 @@ final class SimDispatcher {
   }
 
   void committed(CommitResult committed) {
+    if (VolumeAssignments.isAffectedBy(committed.changes(), committed.state())) {
+      sessions.values().forEach(DispatcherSession::sendVolumesIfChanged);
+    }
     for (Change change : committed.changes()) {
       switch (change) {
         case Change.Deleted(Node node) ->

@@ -4,11 +4,16 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.AssignedVolume;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -35,6 +40,11 @@ final class SimEngine {
   private final TreeMap<String, SimVolume> volumes = new TreeMap<>();
   private VolumeInventory inventory = VolumeInventory.EMPTY;
   private Consumer<Id> listener = task -> {};
+  private Runnable volumeListener = () -> {};
+
+  /** The volumes that the guard container mounts. It survives a crash of the host. */
+  private final Set<String> guarded = new HashSet<>();
+
   private int boots;
   private boolean available = true;
   private Runnable recoveryListener = () -> {};
@@ -200,31 +210,67 @@ final class SimEngine {
     return volume;
   }
 
-  void markComplete(String copy) {
+  /** Marks the volume with the given copy ID as complete or incomplete. */
+  void markCopy(String copy, boolean complete) {
     volumes.values().stream()
         .filter(volume -> volume.copy.equals(copy))
-        .forEach(volume -> volume.incomplete = false);
+        .forEach(volume -> volume.incomplete = !complete);
     updateInventory();
   }
 
   void removeVolume(String name) {
     volumes.remove(name);
+    guarded.remove(name);
     updateInventory();
   }
 
+  /** Sets the listener that is notified of every volume change, replacing the previous one. */
+  void volumeListener(Runnable changed) {
+    volumeListener = changed;
+  }
+
+  /** Protects and stamps the volumes on behalf of a node's agent. */
+  void reconcileVolumes(Id node, List<AssignedVolume> assigned) {
+    guarded.clear();
+    for (AssignedVolume instructions : assigned) {
+      volume(instructions.name())
+          .ifPresent(volume -> {
+            if (instructions.protect()) {
+              guarded.add(volume.name);
+            }
+            if (instructions.needsStamp(inventory)) {
+              volume.stamp = instructions.stamp();
+              volume.stampedBy = node;
+              updateInventory();
+            }
+          });
+    }
+  }
+
   private void updateInventory() {
+    Map<String, VolumeStamp> stamps = new HashMap<>();
+    volumes.forEach((name, volume) ->
+        Optional.ofNullable(volume.stamp).ifPresent(stamp -> stamps.put(name, stamp)));
     inventory =
         VolumeInventory.of(
-            volumes.values().stream().filter(it -> !it.incomplete).map(it -> it.name).toList(),
-            Set.of());
+                volumes.values().stream().filter(it -> !it.incomplete).map(it -> it.name).toList(),
+                Set.of())
+            .withStamps(stamps);
+    volumeListener.run();
   }
 
   /**
    * Deletes the volumes that only stopped containers mount, like a container prune followed by a
    * volume prune, and returns them.
+   *
+   * @param withoutGuards whether the user first removes the containers that protect volumes
    */
-  List<SimVolume> pruneVolumes() {
-    List<SimVolume> unused = volumes.values().stream().filter(it -> !isInUse(it.name)).toList();
+  List<SimVolume> pruneVolumes(boolean withoutGuards) {
+    List<SimVolume> unused =
+        volumes.values().stream()
+            .filter(it -> !isInUse(it.name))
+            .filter(it -> withoutGuards || !(it.incomplete || guarded.contains(it.name)))
+            .toList();
     unused.forEach(volume -> removeVolume(volume.name));
     return unused;
   }
@@ -421,6 +467,7 @@ final class SimEngine {
     stalledPulls.clear();
     listener = task -> {};
     containers.clear();
+    guarded.clear();
   }
 
   /** Schedules an action that is canceled if the host crashes first. */

@@ -1,5 +1,7 @@
 package dev.skep.simulation;
 
+import dev.skep.api.Id;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
 import java.util.HashSet;
 import java.util.Map;
@@ -20,6 +22,11 @@ final class SimVolume {
   final Set<String> exchanges = new HashSet<>();
 
   boolean incomplete;
+  @Nullable VolumeStamp stamp;
+
+  /** The node that wrote the stamp. A host that joins again is another node. */
+  @Nullable Id stampedBy;
+
   Content content = Content.EMPTY;
 
   /** One version of a volume's files. Versions are compared by identity. */

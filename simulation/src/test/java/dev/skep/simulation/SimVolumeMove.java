@@ -13,6 +13,8 @@ import java.util.Optional;
 
 /** Performs the steps that {@link MovePlanner} chooses on simulated volumes. */
 final class SimVolumeMove extends SimLeaderActivity {
+  private static final long PAUSE = 15_000;
+
   private final VolumeDataInvariant invariant;
   private final String name;
   private final Volume.Move move;
@@ -45,7 +47,7 @@ final class SimVolumeMove extends SimLeaderActivity {
     if (!(step instanceof MoveStep.Wait || step instanceof MoveStep.Done)) {
       note((ended ? "cleans up " : "moves ") + name + ": " + step);
       invariant.observe((ended ? "move cleanup " : "move ") + step.getClass().getSimpleName());
-      disturb(step instanceof MoveStep.Delete ? 0.3 : 0.06);
+      disturb(step instanceof MoveStep.Delete ? 0.6 : 0.06);
     }
     switch (step) {
       case MoveStep.Done _ -> {
@@ -67,11 +69,14 @@ final class SimVolumeMove extends SimLeaderActivity {
               "complete the move of " + name,
               (state, request) -> MoveAdmission.complete(state, request, name, move));
       case MoveStep.Inspect _ -> inspect(step);
-      case MoveStep.Delete delete -> perform(step, () -> delete(delete.observed()));
+      // A pause gives another leader time to work on the volume.
+      case MoveStep.Delete delete ->
+          schedule(
+              isUnlucky(0.5) ? PAUSE : 0, () -> perform(step, () -> delete(delete.observed())));
       case MoveStep.Copy copy -> copy(copy);
       case MoveStep.Verify verify -> perform(step, () -> verify(verify.copy()));
       case MoveStep.MarkComplete mark ->
-          perform(step, () -> connect(move.target()).engine().markComplete(mark.copy()));
+          perform(step, () -> connect(move.target()).engine().markCopy(mark.copy(), true));
       case MoveStep.Detach _ -> perform(step, () -> connect(move.target()));
     }
   }
@@ -82,7 +87,10 @@ final class SimVolumeMove extends SimLeaderActivity {
           inspectedAt = world.eventQueue().millis();
           MoveProgress.Observation observed =
               new MoveProgress.Observation(
-                  inspect(source, name), inspect(move.target(), name), containers(source, name));
+                  inspect(source, name),
+                  connect(source).engine().volume(name).map(it -> it.stamp).orElse(null),
+                  inspect(move.target(), name),
+                  containers(source, name));
           confirm(
               () -> {
                 progress = progress.after(step, now()).withObserved(observed);
@@ -128,6 +136,9 @@ final class SimVolumeMove extends SimLeaderActivity {
         .volume(name)
         .filter(volume -> volume.copy.equals(copy) && volume.content == content)
         .isEmpty()) {
+      if (!isDeposed()) {
+        connect(move.target()).engine().markCopy(copy, false);
+      }
       throw new EngineException("verification failed", false);
     }
   }
@@ -137,7 +148,13 @@ final class SimVolumeMove extends SimLeaderActivity {
         .engine()
         .volume(name)
         .filter(_ -> containers(source, name).isEmpty())
-        .orElseThrow(() -> new EngineException("the original is missing or in use", false));
+        .filter(found ->
+            state()
+                .volumeByName(name)
+                .filter(it -> !it.isMissingOrOutdated() && it.matches(found.stamp))
+                .isPresent())
+        .orElseThrow(
+            () -> new EngineException("the original is missing, re-created or in use", false));
   }
 
   private void perform(MoveStep step, Runnable calls) {

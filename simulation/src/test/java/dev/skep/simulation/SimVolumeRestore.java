@@ -130,7 +130,7 @@ final class SimVolumeRestore extends SimLeaderActivity {
   }
 
   private void markComplete(RestoreStep step, String copy) {
-    perform(step, () -> connect(node).engine().markComplete(copy));
+    perform(step, () -> connect(node).engine().markCopy(copy, true));
   }
 
   private SimVolume require(String volume) {

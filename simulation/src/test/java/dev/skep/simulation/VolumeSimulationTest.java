@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Moves and restores volumes with the real planners while faults are injected. Users also run
- * backups, cancel operations, scale services, and release, remove and prune volumes.
+ * backups, cancel operations, scale services, and release, remove, re-create and prune volumes.
  */
 class VolumeSimulationTest implements FeatureSimulation {
   private static final long FAULT_PHASE_DURATION = 500_000;
@@ -55,11 +55,13 @@ class VolumeSimulationTest implements FeatureSimulation {
     private final SimWorld world;
     private final SimRandom random;
     private final SimVolumeTasks tasks;
+    private final VolumeInstanceInvariant instances = new VolumeInstanceInvariant();
 
     Scenario(SimWorld world) {
       this.world = world;
       random = world.random();
       tasks = new SimVolumeTasks(world);
+      world.invariants().add(instances);
     }
 
     void run() {
@@ -86,10 +88,11 @@ class VolumeSimulationTest implements FeatureSimulation {
       String volume = random.pick(VOLUMES);
       // With few nodes, an operation often finds the copies that earlier ones have left.
       SimHost host = random.pick(world.hosts().subList(2, 5));
-      switch (random.below(20)) {
+      switch (random.below(21)) {
         case 0, 1, 2, 3, 4, 5 ->
             world.submit(
-                VolumeOperations.startMove(volume, host.name(), random.withProbability(0.7)));
+                VolumeOperations.startMove(
+                    volume, moveTarget(volume, host).name(), random.withProbability(0.7)));
         case 6, 7 -> world.submit(VolumeOperations.cancelMove(volume));
         case 8, 9 -> world.submit(BackupOperations.restore(BACKUP_NAME, volume, host.name()));
         case 10 -> world.submit(BackupOperations.cancelRestore(volume));
@@ -98,7 +101,8 @@ class VolumeSimulationTest implements FeatureSimulation {
             world.submit(
                 random.withProbability(0.3) ? replaceBackup() : VolumeOperations.release(volume));
         case 13, 14, 15 -> world.submit(ServiceOperations.scale(volume, random.below(2)));
-        case 16 -> world.faultInjector().pruneVolumes();
+        case 16 -> world.faultInjector().deleteVolumes();
+        case 17 -> prune(host);
         default -> remove(volume, host);
       }
       world.eventQueue().schedule(random.between(100, 4_000), this::act);
@@ -108,6 +112,28 @@ class VolumeSimulationTest implements FeatureSimulation {
     private Operation replaceBackup() {
       return BackupOperations.delete(BACKUP_NAME)
           .then(() -> world.submit(BackupOperations.apply(BACKUP, true)));
+    }
+
+    /** Prefers a host that has an earlier copy, because prunes leave few of them. */
+    private SimHost moveTarget(String volume, SimHost fallback) {
+      String bound = state().volumeByName(volume).map(Volume::hostname).orElse("");
+      return world.hosts().stream()
+          .filter(host -> host.engine().hasVolume(volume) && !host.name().equals(bound))
+          .findFirst()
+          .filter(_ -> random.withProbability(0.7))
+          .orElse(fallback);
+    }
+
+    private void prune(SimHost host) {
+      if (host.isUp() && host.isMember() && host.engine().isAvailable()) {
+        for (SimVolume volume : host.engine().pruneVolumes(false)) {
+          world.trace().log(host.name(), "a prune deletes volume " + volume.name);
+          if (host.node().equals(volume.stampedBy)) {
+            instances.checkPruned(state(), volume);
+          }
+          world.invariants().onVolumeDeleted(host, volume);
+        }
+      }
     }
 
     /** Follows {@code skep volume rm --node}. */

@@ -47,7 +47,8 @@ public final class DataLossWarnings {
     }
     boolean nothingToLose =
         VolumeRecovery.options(state, name).is(ReasonCode.VOLUME_WITHOUT_BACKUP)
-            && VolumeLookup.holders(state, name).isEmpty();
+            && VolumeLookup.holders(state, name).stream()
+                .allMatch(it -> it.id().equals(volume.node()));
     return nothingToLose
         ? Optional.empty()
         : harm(

@@ -12,6 +12,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
@@ -32,7 +33,8 @@ public final class MoveAdmission {
 
   /**
    * Starts moving a volume to a node. Nothing changes if the volume is already on that node or is
-   * being moved there. An unbound volume that the node already has is bound without a copy.
+   * being moved there. Nothing is copied if the node has an unbound volume, or the newer copy of an
+   * outdated one.
    *
    * @param replace whether to delete a volume with the same name on that node
    * @throws dev.skep.admission.decision.RejectedException if the move cannot succeed
@@ -42,6 +44,14 @@ public final class MoveAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     Node target = ObjectLookup.node(state, node);
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
+    if (volume.newer() != null) {
+      requireNewerCopy(state, volume, volume.newer(), target);
+      // The lost history may have replaced the data, so a new lineage starts.
+      tx.update(volume, volume.boundTo(target).withLineage(0));
+      return tx.event(
+              volume, "VolumeBound", "bound to the newer copy on node " + target.meta().name())
+          .build();
+    }
     if (target.id().equals(volume.move() == null ? volume.node() : volume.move().target())) {
       return tx.build();
     }
@@ -76,6 +86,20 @@ public final class MoveAdmission {
     return tx.event(volume, "VolumeMoveStarted", message).build();
   }
 
+  private static void requireNewerCopy(
+      ClusterState state, Volume volume, VolumeStamp newer, Node target) {
+    VolumeLookup.requireIdle(state, volume);
+    VolumeRestoreAdmission.requireNone(state, volume.name());
+    if (!volume.hasNewerCopyOn(target)) {
+      throw Rejection.failedPrecondition(
+          "volume %s is outdated on node %s, and node %s has not reported the newer copy"
+              .formatted(volume.name(), volume.hostname(), target.meta().name()),
+          ("When node %2$s is connected, run 'skep volume move %1$s %2$s'. If its copy is lost,"
+                  + " run 'skep volume release %1$s'.")
+              .formatted(volume.name(), newer.hostname()));
+    }
+  }
+
   private static void requireAvailable(Node target) {
     String host = target.meta().name();
     if (target.status().state() != Node.State.READY) {
@@ -103,10 +127,15 @@ public final class MoveAdmission {
     if (VolumeLookup.isDown(source)) {
       throw VolumeLookup.unreachable(state, name, source.meta().name());
     }
-    if (source.description().lacksLocalVolume(name)) {
+    if (volume.missing() || source.description().lacksLocalVolume(name)) {
       throw Rejection.failedPrecondition(
-          "volume %s is bound to node %s, but does not exist there"
-              .formatted(name, source.meta().name()),
+          "volume %s is bound to node %s, but %s there"
+              .formatted(
+                  name,
+                  source.meta().name(),
+                  source.description().hasLocalVolume(name)
+                      ? "was deleted and created again"
+                      : "does not exist"),
           "To start its tasks, %s.".formatted(VolumeRecovery.options(state, name)));
     }
     return source;

@@ -24,9 +24,9 @@ public final class VolumeAdmission {
   private VolumeAdmission() {}
 
   /**
-   * Gives up a volume whose node is down, has left the cluster, or no longer has the volume. Its
-   * tasks can then start on another node. No data is deleted, but the request requires force if it
-   * abandons any.
+   * Gives up a volume whose node is down, has left the cluster, or does not have its current data.
+   * Its tasks can then start on another node. No data is deleted, but the request requires force if
+   * it abandons any.
    */
   public static AdmittedRequest release(ClusterState state, Request request, String name) {
     TransactionBuilder tx = new TransactionBuilder(request, "volume release");
@@ -35,7 +35,11 @@ public final class VolumeAdmission {
     @Nullable Id bound = volume.node();
     if (bound != null) {
       Optional<Node> live = state.node(bound).filter(node -> !VolumeLookup.isDown(node));
-      live.ifPresent(node -> requireLost(state, node, name));
+      if (volume.isMissingOrOutdated()) {
+        live.ifPresent(node -> VolumeLookup.requireUnused(state, node, name));
+      } else {
+        live.ifPresent(node -> requireLost(state, node, name));
+      }
       Volume released = volume.released(live.isPresent() ? List.of() : List.of(bound));
       DataLossWarnings.ofRelease(state, volume, released.releasedNodes()).ifPresent(tx::warn);
       tx.update(volume, released);

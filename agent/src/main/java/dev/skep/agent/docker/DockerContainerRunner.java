@@ -134,6 +134,9 @@ record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
   }
 
   private static Mount mount(ContainerSpec.Mount spec) {
+    if (spec.type() == ContainerSpec.Mount.Type.VOLUME && spec.readOnly()) {
+      return Mounts.ofExisting(spec.source(), spec.target(), false);
+    }
     Mount mount =
         new Mount()
             .withSource(spec.source())

@@ -33,6 +33,7 @@ import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -69,6 +70,7 @@ public final class DockerRuntime implements ContainerRuntime {
   private final OverlayNetworks networks;
   private final PreviousIdentityCleaner previousIdentities;
   private final LocalVolumes localVolumes;
+  private final VolumeGuard guard;
   private final String epoch;
   private volatile Node.@Nullable Description host;
 
@@ -114,6 +116,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.previousIdentities = new PreviousIdentityCleaner(engine, settings.node());
     this.files = new TaskFiles(settings.directory().resolve(TASK_FILES));
     this.localVolumes = new LocalVolumes(engine);
+    this.guard = new VolumeGuard(engine);
     this.epoch = BootEpoch.of(settings.taskSocket().apiSocket());
   }
 
@@ -190,6 +193,31 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public VolumeInventory volumes() throws RuntimeFailure {
     return localVolumes.inventory();
+  }
+
+  @Override
+  public VolumeInventory volume(String name) throws RuntimeFailure {
+    return localVolumes.inventoryOf(name);
+  }
+
+  @Override
+  public void stampVolume(String name, VolumeStamp stamp) throws RuntimeFailure {
+    localVolumes.stamp(name, stamp);
+  }
+
+  @Override
+  public void protectVolumes(Set<String> names) throws RuntimeFailure {
+    guard.protect(names);
+  }
+
+  @Override
+  public Watch watchVolumeProtection(Runnable listener) {
+    return EngineEvents.forVolumeGuard(engine, listener);
+  }
+
+  @Override
+  public void releaseVolumes() throws RuntimeFailure {
+    guard.removeAll();
   }
 
   @Override
@@ -454,6 +482,8 @@ public final class DockerRuntime implements ContainerRuntime {
     if (inspect(handle).isEmpty()) {
       return;
     }
+    // Scripts delete the volumes of a removed stack as soon as its containers are gone.
+    guard.awaitChange();
     // The container may already be deleted, or another client may be removing it.
     engine.run(
         docker -> docker.removeContainerCmd(handle.name()).withRemoveVolumes(true).withForce(true),

@@ -4,52 +4,47 @@ import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
 import com.github.dockerjava.api.model.Container;
-import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.Driver;
 import com.github.dockerjava.api.model.Mount;
 import com.github.dockerjava.api.model.MountType;
 import com.github.dockerjava.api.model.VolumeOptions;
-import dev.skep.agent.docker.EngineModel.CreateContainer;
+import dev.skep.agent.docker.PauseContainers.Role;
 import dev.skep.agent.docker.VolumeListing.Entry;
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
-import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Predicate;
+import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 
 /**
  * The volumes of a Docker Engine, which may be on another node.
  *
- * <p>The Engine API reads and writes files only through a container. This class uses a helper
- * container that is never started. Its image is empty and is imported on the spot, so no registry
- * is needed.
+ * <p>The Engine API reads and writes files only through a container. This class uses {@link
+ * PauseContainers}, which also keep a prune from interrupting a copy.
  */
 public final class DockerVolumeStore implements VolumeStore {
   private static final String MOUNT_POINT = "/volume";
-
-  /**
-   * The name prefix of a helper that mounts an incomplete copy and its marker. Without it, a prune
-   * would delete only the marker of a copy that is being written, which would then appear complete.
-   */
-  private static final String GUARD_PREFIX = Volume.HELPER_PREFIX + "guard-";
-
-  /** An empty tar archive consists of two blocks of zeros. */
-  private static final int EMPTY_ARCHIVE_BYTES = 1024;
+  private static final int MAX_STAMP_ARCHIVE_BYTES = 16 * 1024;
 
   private static final Set<String> STOPPED = Set.of("created", "exited", "dead");
 
   private final DockerEngine engine;
+  private final PauseContainers helpers;
 
   /** Creates a store that connects on first use to an address such as {@code unix:///a.sock}. */
   public DockerVolumeStore(String address) {
     this.engine = new DockerEngine(address, DockerEngine.Timeouts.defaults());
+    this.helpers = new PauseContainers(engine);
   }
 
   @Override
@@ -59,21 +54,70 @@ public final class DockerVolumeStore implements VolumeStore {
       return Optional.empty();
     }
     Entry volume = found.get();
-    String copy = volume.copy();
-    boolean incomplete = !copy.isEmpty() && find(VolumeListing.markerOf(copy)).isPresent();
+
     return Optional.of(
         new StoredVolume(
             name,
             orEmpty(volume.labels()),
             orEmpty(volume.options()),
             volume.isLocal(),
-            copy,
-            incomplete,
+            volume.copy(),
+            volume.isIncomplete(engine),
             orEmpty(volume.mountpoint())));
   }
 
   private Optional<Entry> find(String name) throws RuntimeFailure {
-    return engine.find("/volumes/" + name, Entry.class);
+    return Entry.find(engine, name);
+  }
+
+  @Override
+  public Optional<VolumeStamp> stamp(String name) throws RuntimeFailure {
+    Optional<String> directory = find(name).flatMap(StampFile::directoryOf);
+    if (directory.isEmpty()) {
+      return Optional.empty();
+    }
+    Mount mount =
+        new Mount()
+            .withType(MountType.BIND)
+            .withSource(directory.get())
+            .withTarget(MOUNT_POINT)
+            .withReadOnly(true);
+    for (int attempt = 1; ; attempt++) {
+      // The container is not started, so that a prune removes it if this process fails.
+      String container = helpers.create(Role.ARCHIVE, List.of(mount));
+      try {
+        return readStamp(container);
+      } catch (RuntimeFailure.Rejected e) {
+        if (EngineApiException.statusOf(e) == HTTP_NOT_FOUND && isIntact(container)) {
+          return Optional.empty();
+        } else if (attempt == PauseContainers.MAX_ATTEMPTS) {
+          throw e;
+        }
+      } finally {
+        helpers.remove(container);
+      }
+    }
+  }
+
+  private Optional<VolumeStamp> readStamp(String container) throws RuntimeFailure {
+    String uri = "/containers/" + container + "/archive?path=" + MOUNT_POINT + "/" + StampFile.NAME;
+    try (InputStream archive = engine.open(uri)) {
+      // The limit applies to a compromised worker, which can send headers of any size.
+      TarArchiveInputStream tar =
+          new TarArchiveInputStream(
+              new ByteArrayInputStream(archive.readNBytes(MAX_STAMP_ARCHIVE_BYTES)));
+      return tar.getNextEntry() == null ? Optional.empty() : StampFile.parse(tar);
+    } catch (IOException e) {
+      throw new RuntimeFailure.Unavailable(
+          "cannot read the stamp of a volume: " + e.getMessage(), e);
+    }
+  }
+
+  private boolean isIntact(String container) throws RuntimeFailure {
+    return engine
+        .find(docker -> docker.inspectContainerCmd(container))
+        .filter(found -> found.getState() != null && "created".equals(found.getState().getStatus()))
+        .isPresent();
   }
 
   @Override
@@ -97,7 +141,7 @@ public final class DockerVolumeStore implements VolumeStore {
   @Override
   public List<String> runningContainers(String name) throws RuntimeFailure {
     return containersOf(name).stream()
-        .filter(container -> !isStopped(container))
+        .filter(container -> !isStopped(container) && !PauseContainers.includes(container))
         .map(DockerVolumeStore::nameOf)
         .toList();
   }
@@ -130,65 +174,104 @@ public final class DockerVolumeStore implements VolumeStore {
    * containers are listed before the check, so those of a later volume are never removed.
    */
   private void remove(String name, Predicate<StoredVolume> expected) throws RuntimeFailure {
-    List<Container> containers = containersOf(name);
-    Optional<StoredVolume> volume = inspect(name);
-    if (volume.isEmpty()) {
-      return;
-    } else if (!expected.test(volume.get())) {
-      throw new RuntimeFailure.Rejected("another operation has changed volume " + name);
+    for (int attempt = 1; ; attempt++) {
+      List<Container> containers = containersOf(name);
+      Optional<StoredVolume> volume = inspect(name);
+      if (volume.isEmpty()) {
+        return;
+      } else if (!expected.test(volume.get())) {
+        throw new RuntimeFailure.Rejected("another operation has changed volume " + name);
+      }
+      requireRemovable(name, containers);
+      try {
+        removeWithContainers(volume.get(), containers);
+        return;
+      } catch (RuntimeFailure.Rejected e) {
+        // The agent may have started a new guard in the meantime.
+        if (attempt == PauseContainers.MAX_ATTEMPTS) {
+          throw e;
+        }
+      }
     }
+  }
+
+  private static void requireRemovable(String name, List<Container> containers)
+      throws RuntimeFailure.Rejected {
     for (Container container : containers) {
-      boolean ours =
-          isHelper(container) || Labels.isTask(nameOf(container), orEmpty(container.getLabels()));
-      if (!ours || !isStopped(container)) {
+      boolean stoppedTask =
+          isStopped(container) && Labels.isTask(nameOf(container), orEmpty(container.getLabels()));
+      if (!stoppedTask && !PauseContainers.includes(container)) {
         throw new RuntimeFailure.Rejected(
             "volume %s is in use by container %s; remove the container first"
                 .formatted(name, nameOf(container)));
       }
     }
+  }
+
+  private void removeWithContainers(StoredVolume volume, List<Container> containers)
+      throws RuntimeFailure {
     for (Container container : containers) {
-      removeContainer(container);
+      if (Role.GUARD.includes(container)) {
+        new VolumeGuard(engine).exclude(container, volume.name());
+      } else if (PauseContainers.includes(container)) {
+        helpers.remove(container.getId());
+      } else {
+        // Without force, the engine rejects the removal if the container has just started.
+        engine.run(
+            docker -> docker.removeContainerCmd(container.getId()).withRemoveVolumes(true),
+            HTTP_NOT_FOUND);
+      }
     }
-    removeVolume(name);
-    if (!volume.get().copy().isEmpty()) {
-      removeVolume(VolumeListing.markerOf(volume.get().copy()));
+    removeVolume(volume.name());
+    if (!volume.copy().isEmpty()) {
+      removeVolume(VolumeListing.markerOf(volume.copy()));
     }
   }
 
+  /** The engine creates both volumes along with the container, so a prune cannot separate them. */
   @Override
   public void createCopy(StoredVolume original, String copy) throws RuntimeFailure {
     Map<String, String> labels = new HashMap<>(original.labels());
     labels.put(VolumeListing.COPY_LABEL, copy);
-    engine.run(docker -> docker.createVolumeCmd().withName(VolumeListing.markerOf(copy)));
-    try {
-      engine.run(docker ->
-          docker
-              .createVolumeCmd()
-              .withName(original.name())
-              .withLabels(labels)
-              .withDriverOpts(original.options()));
-      // The engine reports success if the volume already exists.
-      if (find(original.name()).filter(volume -> volume.copy().equals(copy)).isEmpty()) {
-        throw new RuntimeFailure.Rejected("volume " + original.name() + " already exists");
-      }
-    } catch (RuntimeFailure.Rejected e) {
-      removeVolume(VolumeListing.markerOf(copy));
-      throw e;
+    VolumeOptions options =
+        new VolumeOptions()
+            .withNoCopy(true)
+            .withLabels(labels)
+            .withDriverConfig(new Driver().withName("local").withOptions(original.options()));
+    if (find(original.name()).filter(volume -> !volume.copy().equals(copy)).isPresent()
+        || !mark(
+            Mounts.ofExisting(original.name(), MOUNT_POINT, false).withVolumeOptions(options),
+            original.name(),
+            copy)) {
+      throw new RuntimeFailure.Rejected("volume " + original.name() + " already exists");
     }
-    createHelper(
-        GUARD_PREFIX,
-        List.of(
-            mount(original.name(), MOUNT_POINT, false),
-            mount(VolumeListing.markerOf(copy), "/marker", false)));
+  }
+
+  @Override
+  public void markIncomplete(String name, String copy) throws RuntimeFailure {
+    mark(Mounts.ofExisting(name, MOUNT_POINT, false), name, copy);
+  }
+
+  /** Creates the marker of a copy. Returns false if the mounted volume is not that copy. */
+  private boolean mark(Mount volume, String name, String copy) throws RuntimeFailure {
+    Mount marker =
+        new Mount()
+            .withType(MountType.VOLUME)
+            .withSource(VolumeListing.markerOf(copy))
+            .withTarget("/marker")
+            .withReadOnly(true);
+    // The engine creates volumes in the order of the mounts, so the copy never appears complete.
+    helpers.run(Role.COPY, List.of(marker, volume));
+    boolean isCopy = find(name).filter(found -> found.copy().equals(copy)).isPresent();
+    if (!isCopy) {
+      markComplete(copy);
+    }
+    return isCopy;
   }
 
   @Override
   public void markComplete(String copy) throws RuntimeFailure {
-    for (Container container : containersOf(VolumeListing.markerOf(copy))) {
-      if (isHelper(container)) {
-        removeContainer(container);
-      }
-    }
+    removeHelpers(VolumeListing.markerOf(copy), Role.COPY);
     removeVolume(VolumeListing.markerOf(copy));
   }
 
@@ -196,33 +279,7 @@ public final class DockerVolumeStore implements VolumeStore {
   public Archive attach(String name, boolean writable) throws RuntimeFailure {
     detach(name);
     return new HelperArchive(
-        engine, createHelper(Volume.HELPER_PREFIX, List.of(mount(name, MOUNT_POINT, writable))));
-  }
-
-  private static Mount mount(String volume, String target, boolean writable) {
-    return new Mount()
-        .withType(MountType.VOLUME)
-        .withSource(volume)
-        .withTarget(target)
-        .withReadOnly(!writable)
-        .withVolumeOptions(new VolumeOptions().withNoCopy(true));
-  }
-
-  /** Creates a container that is never started, and returns its ID. */
-  private String createHelper(String prefix, List<Mount> mounts) throws RuntimeFailure {
-    String helper = prefix + UUID.randomUUID();
-    engine.importImage(helper, new byte[EMPTY_ARCHIVE_BYTES]);
-    CreateContainer command = new CreateContainer(helper);
-    command
-        .withName(helper)
-        .withCmd("never-started")
-        .withHostConfig(new HostConfig().withNetworkMode("none").withMounts(mounts));
-    try {
-      return engine.createContainer(command);
-    } catch (RuntimeFailure.Rejected e) {
-      engine.run(docker -> docker.removeImageCmd(helper), HTTP_NOT_FOUND);
-      throw e;
-    }
+        engine, helpers.run(Role.ARCHIVE, List.of(Mounts.ofExisting(name, MOUNT_POINT, writable))));
   }
 
   private record HelperArchive(DockerEngine engine, String container) implements Archive {
@@ -244,9 +301,13 @@ public final class DockerVolumeStore implements VolumeStore {
 
   @Override
   public void detach(String name) throws RuntimeFailure {
-    for (Container container : containersOf(name)) {
-      if (isHelper(container) && !nameOf(container).startsWith(GUARD_PREFIX)) {
-        removeContainer(container);
+    removeHelpers(name, Role.ARCHIVE);
+  }
+
+  private void removeHelpers(String volume, Role role) throws RuntimeFailure {
+    for (Container container : containersOf(volume)) {
+      if (role.includes(container)) {
+        helpers.remove(container.getId());
       }
     }
   }
@@ -256,22 +317,8 @@ public final class DockerVolumeStore implements VolumeStore {
         docker.listContainersCmd().withShowAll(true).withFilter("volume", List.of(volume)));
   }
 
-  /** Does not force the removal, so the engine rejects it if the container has just started. */
-  private void removeContainer(Container container) throws RuntimeFailure {
-    engine.run(
-        docker -> docker.removeContainerCmd(container.getId()).withRemoveVolumes(true),
-        HTTP_NOT_FOUND);
-    if (isHelper(container)) {
-      engine.run(docker -> docker.removeImageCmd(nameOf(container)), HTTP_NOT_FOUND);
-    }
-  }
-
   private void removeVolume(String name) throws RuntimeFailure {
     engine.run(docker -> docker.removeVolumeCmd(name), HTTP_NOT_FOUND);
-  }
-
-  private static boolean isHelper(Container container) {
-    return nameOf(container).startsWith(Volume.HELPER_PREFIX);
   }
 
   private static boolean isStopped(Container container) {

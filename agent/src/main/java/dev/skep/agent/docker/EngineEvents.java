@@ -118,6 +118,19 @@ final class EngineEvents implements Watch {
         (_, _) -> onChanged.run());
   }
 
+  /** Subscribes to the start and end of the containers that protect volumes. */
+  static EngineEvents forVolumeGuard(DockerEngine engine, Runnable onChanged) {
+    return new EngineEvents(
+        engine,
+        events ->
+            events
+                .withEventTypeFilter(EventType.CONTAINER)
+                .withEventFilter(START, "die")
+                .withLabelFilter(PauseContainers.LABEL + "=" + PauseContainers.Role.GUARD.label()),
+        onChanged,
+        (_, _) -> onChanged.run());
+  }
+
   private static void notifyWatcher(Consumer<Id> watcher, @Nullable String task) {
     if (task == null) {
       return;

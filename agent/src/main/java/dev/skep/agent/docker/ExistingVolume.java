@@ -31,8 +31,7 @@ record ExistingVolume(String name, String driver, Map<String, String> options, S
 
   /** Returns the volume with the given name, if it exists on the node. */
   static Optional<ExistingVolume> find(DockerEngine engine, String name) throws RuntimeFailure {
-    return engine
-        .find("/volumes/" + name, VolumeListing.Entry.class)
+    return VolumeListing.Entry.find(engine, name)
         .map(found ->
             new ExistingVolume(
                 name,

@@ -5,17 +5,23 @@ import static dev.skep.agent.docker.EngineModel.orEmpty;
 import dev.skep.agent.docker.VolumeListing.Entry;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.Libc;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lists the volumes of this node's engine, and keeps tasks away from incomplete copies. */
+/**
+ * Lists and stamps the volumes of this node's engine, and keeps tasks away from incomplete copies.
+ */
 final class LocalVolumes {
   private static final Logger LOG = LoggerFactory.getLogger(LocalVolumes.class);
 
@@ -41,11 +47,13 @@ final class LocalVolumes {
     List<String> nonLocal = new ArrayList<>();
     Set<String> unfinished = listing.incomplete();
     Set<String> copies = new HashSet<>();
+    Map<String, VolumeStamp> stamps = new HashMap<>();
     for (Entry volume : listing.named()) {
       if (unfinished.contains(volume.name())) {
         continue;
       }
       (volume.isLocal() ? local : nonLocal).add(volume.name());
+      StampFile.read(volume).ifPresent(stamp -> stamps.put(volume.name(), stamp));
       if (!volume.copy().isEmpty()
           && copies.add(volume.copy())
           && !flushed.contains(volume.copy())) {
@@ -54,7 +62,25 @@ final class LocalVolumes {
     }
     incomplete = unfinished;
     flushed = copies;
-    return VolumeInventory.of(local, nonLocal);
+    return VolumeInventory.of(local, nonLocal).withStamps(stamps);
+  }
+
+  /** Returns an inventory that lists one volume if it is local and complete. */
+  VolumeInventory inventoryOf(String name) throws RuntimeFailure {
+    Optional<Entry> volume = Entry.find(engine, name).filter(Entry::isLocal);
+    if (volume.isEmpty() || volume.get().isIncomplete(engine)) {
+      return VolumeInventory.EMPTY;
+    }
+    return VolumeInventory.of(List.of(name), List.of())
+        .withStamps(
+            StampFile.read(volume.get()).map(stamp -> Map.of(name, stamp)).orElse(Map.of()));
+  }
+
+  void stamp(String name, VolumeStamp stamp) throws RuntimeFailure {
+    Optional<Entry> volume = Entry.find(engine, name);
+    if (volume.isPresent()) {
+      StampFile.write(volume.get(), stamp);
+    }
   }
 
   /** Flushes on a platform thread, because a long native call blocks other virtual threads. */

@@ -83,6 +83,21 @@ final class Mounts {
             ContainerSpec.Mount.Type.BIND, file.source().toString(), file.target(), true));
   }
 
+  /**
+   * Returns a mount of a local volume for which the engine fails instead of creating the volume.
+   * The engine validates driver options only when it creates a volume, so an invalid one has that
+   * effect.
+   */
+  static Mount ofExisting(String volume, String target, boolean writable) {
+    Driver driver = new Driver().withName("local").withOptions(Map.of("volume-must-exist", "true"));
+    return new Mount()
+        .withType(MountType.VOLUME)
+        .withSource(volume)
+        .withTarget(target)
+        .withReadOnly(!writable)
+        .withVolumeOptions(new VolumeOptions().withNoCopy(true).withDriverConfig(driver));
+  }
+
   /** Rejects mounts that share a target path, using Swarm's error message. */
   static void checkDistinct(Iterable<ContainerSpec.Mount> mounts) throws RuntimeFailure.Rejected {
     Set<String> targets = new HashSet<>();

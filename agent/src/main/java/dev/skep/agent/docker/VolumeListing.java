@@ -3,12 +3,14 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.Volume;
 import dev.skep.api.validation.engine.VolumeOptions;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,21 @@ record VolumeListing(
     Entry {
       requireValues(orEmpty(labels).values());
       requireValues(orEmpty(options).values());
+    }
+
+    /** Returns the volume with the given name, or empty if the engine does not have it. */
+    static Optional<Entry> find(DockerEngine engine, String name) throws RuntimeFailure {
+      return engine.find("/volumes/" + name, Entry.class);
+    }
+
+    /** Returns whether the volume is a copy whose marker still exists on its engine. */
+    boolean isIncomplete(DockerEngine engine) throws RuntimeFailure {
+      return !copy().isEmpty() && find(engine, markerOf(copy())).isPresent();
+    }
+
+    /** Returns whether a prune can delete the volume. It skips volumes with driver options. */
+    boolean isPrunable() {
+      return isLocal() && orEmpty(options).isEmpty();
     }
 
     boolean isLocal() {

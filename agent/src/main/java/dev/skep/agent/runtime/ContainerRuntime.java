@@ -7,11 +7,13 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Runs containers for one node. Implementations are thread-safe, and calls may block. */
 public interface ContainerRuntime extends AutoCloseable {
@@ -61,6 +63,29 @@ public interface ContainerRuntime extends AutoCloseable {
    * returned watch is closed.
    */
   Watch watchVolumes(Runnable listener);
+
+  /** Returns the part of the {@link #volumes} that describes one volume, without a listing. */
+  VolumeInventory volume(String name) throws RuntimeFailure;
+
+  /** Stores a stamp with an existing local volume. It is on disk when this method returns. */
+  void stampVolume(String name, VolumeStamp stamp) throws RuntimeFailure;
+
+  /**
+   * Makes the given volumes, and no others, survive a prune, also while the agent is not running.
+   * Volumes that do not exist are ignored.
+   */
+  default void protectVolumes(Set<String> names) throws RuntimeFailure {}
+
+  /**
+   * Calls the listener, on any thread, whenever another client may have changed the effect of
+   * {@link #protectVolumes}, until the returned watch is closed.
+   */
+  default Watch watchVolumeProtection(Runnable listener) {
+    return () -> {};
+  }
+
+  /** Removes everything that protects volumes, including incomplete copies. Deletes no volume. */
+  default void releaseVolumes() throws RuntimeFailure {}
 
   /** Returns the current state of a task's container. */
   ObservedContainer observe(ContainerHandle handle) throws RuntimeFailure;

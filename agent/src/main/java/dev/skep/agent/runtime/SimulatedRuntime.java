@@ -13,6 +13,7 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task.HostPort;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.validation.engine.PlaceholderContext;
 import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -48,6 +49,8 @@ public final class SimulatedRuntime implements ContainerRuntime {
 
   /** Whether each named volume stores its data on this node, by name. */
   private final Map<String, Boolean> volumes = new ConcurrentHashMap<>();
+
+  private final Map<String, VolumeStamp> stamps = new ConcurrentHashMap<>();
 
   private record Container(AssignedTask task, Present state) {}
 
@@ -101,7 +104,25 @@ public final class SimulatedRuntime implements ContainerRuntime {
     Map<Boolean, List<String>> byLocality =
         volumes.keySet().stream().collect(Collectors.partitioningBy(volumes::get));
     return VolumeInventory.of(
-        byLocality.getOrDefault(true, List.of()), byLocality.getOrDefault(false, List.of()));
+            byLocality.getOrDefault(true, List.of()), byLocality.getOrDefault(false, List.of()))
+        .withStamps(stamps);
+  }
+
+  @Override
+  public VolumeInventory volume(String name) {
+    return volumes();
+  }
+
+  @Override
+  public void stampVolume(String name, VolumeStamp stamp) {
+    stamps.put(name, stamp);
+  }
+
+  /** Deletes a volume along with its stamp, as a user can on a real engine. */
+  public void deleteVolume(String name) {
+    volumes.remove(name);
+    stamps.remove(name);
+    volumeListeners.forEach(Runnable::run);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.skep.agent.runtime;
 
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
 import java.io.InputStream;
 import java.util.List;
@@ -34,17 +35,21 @@ public interface VolumeStore extends AutoCloseable {
   /** Returns the volume with the given name, or empty if it does not exist. */
   Optional<StoredVolume> inspect(String name) throws RuntimeFailure;
 
+  /** Returns the stamp of a volume, or empty if it has none or does not exist. */
+  Optional<VolumeStamp> stamp(String name) throws RuntimeFailure;
+
   /** Measures all named local volumes. The engine visits every file, which can take seconds. */
   List<VolumeSize> measure() throws RuntimeFailure;
 
-  /** Returns the names of the running containers that mount a volume. */
+  /** Returns the names of the running containers that mount a volume and can use its files. */
   List<String> runningContainers(String name) throws RuntimeFailure;
 
   /** Returns the names of the running task containers that mount a volume with write access. */
   List<String> writingTasks(String name) throws RuntimeFailure;
 
   /**
-   * Deletes a volume, if it exists, along with the stopped task containers that refer to it.
+   * Deletes a volume, if it exists, along with the stopped task containers that refer to it. It
+   * does so even if the volume is protected from a prune.
    *
    * @throws RuntimeFailure.Rejected if any other container refers to it; nothing is deleted then
    */
@@ -69,6 +74,9 @@ public interface VolumeStore extends AutoCloseable {
 
   /** Marks the volume that was created with the given copy ID as complete. */
   void markComplete(String copy) throws RuntimeFailure;
+
+  /** Marks a volume as incomplete again, provided that it was created with the given copy ID. */
+  void markIncomplete(String name, String copy) throws RuntimeFailure;
 
   /** Opens the files of an existing volume. Earlier archives of that volume become unusable. */
   Archive attach(String name, boolean writable) throws RuntimeFailure;

@@ -136,6 +136,31 @@ public enum ReasonCode {
       "The task's volume was deleted on its node.",
       "volume, node",
       "waiting for volume {volume}, which was deleted on node {node}[; {causes}]"),
+  VOLUME_RECREATED(
+      Category.VOLUME_UNAVAILABLE,
+      "The task's volume was deleted on its node, and the volume that now has its name is another one. After a release, the task uses that volume.",
+      "volume, node",
+      "waiting for volume {volume}, which was deleted on node {node}; the volume that has this name there now does not have its data[; {causes}]"),
+  VOLUME_OUTDATED(
+      Category.VOLUME_UNAVAILABLE,
+      "The cluster state was restored from a backup that is older than a move, restore, or release of the task's volume.",
+      "volume, node, newerNode",
+      "waiting for volume {volume}, whose copy on node {node} is older than the copy on node {newerNode}; run '{remedy1}' to use the newer copy, or if that is lost, '{remedy2}'",
+      safe("skep volume move {volume} {newerNode}", "use the newer copy"),
+      destructive("skep volume release {volume}", "give up the newer copy")),
+  VOLUME_LEFT_BEHIND(
+      Category.VOLUME_UNAVAILABLE,
+      "The task's volume is not bound, and the only usable copy was left behind by a move or restore.",
+      "volume, node, newerNode",
+      "waiting for volume {volume}, whose copy on node {node} has been outdated since the volume was bound to node {newerNode}; run '{remedy1}' to use it anyway, or '{remedy2}' to delete it",
+      safe("skep volume move {volume} {node}", "use the outdated copy"),
+      destructive("skep volume rm --node {node} {volume}", "delete the outdated copy")),
+  VOLUME_UNCONFIRMED(
+      Category.VOLUME_UNAVAILABLE,
+      "After a restore of the cluster state, a node that might have a newer copy of the task's volume has not reconnected.",
+      "volume, node",
+      "waiting for volume {volume}, of which node {node} may have a newer copy; reconnect that node, or if it is lost, run '{remedy1}'",
+      destructive("skep node rm --force {node}", "continue without the data on that node")),
   VOLUMES_ON_DIFFERENT_NODES(
       Category.VOLUME_UNAVAILABLE,
       "Two volumes of the task are on different nodes.",
@@ -237,9 +262,13 @@ public enum ReasonCode {
       "minutes, step",
       "no progress for {minutes} minutes while {step}"),
   VOLUME_NOT_ON_NODE(
-      "The volume to move does not exist on its node.",
+      "The volume to move or back up does not exist on its node.",
       "volume, node",
       "node {node}: volume {volume} does not exist"),
+  VOLUME_NOT_BOUND_INSTANCE(
+      "The volume on the node is a re-created or outdated one, so skep does not read it.",
+      "volume, node",
+      "node {node}: volume {volume} was re-created or is outdated; see 'skep volume ls'"),
   VOLUME_NOT_MOVABLE(
       "The volume refers to a server, a device, or a host directory.",
       "volume, node",

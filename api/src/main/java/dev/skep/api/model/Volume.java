@@ -141,6 +141,16 @@ public record Volume(
     return missing || newer != null;
   }
 
+  /** Returns whether a node has the copy that was bound in the generation of {@link #newer}. */
+  public boolean hasNewerCopyOn(Node other) {
+    @Nullable VolumeStamp found = other.description().volumeStamp(name());
+    return newer != null
+        && found != null
+        && found.bound()
+        && found.supersedes(stamp())
+        && !newer.supersedes(found);
+  }
+
   /** Returns the stamp of the bound instance. */
   public VolumeStamp stamp() {
     return new VolumeStamp(id(), generation, hostname, true);

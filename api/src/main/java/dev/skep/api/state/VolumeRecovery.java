@@ -1,12 +1,15 @@
 package dev.skep.api.state;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Volume;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +52,37 @@ public final class VolumeRecovery {
     @Nullable Instant since = node.status().downSince();
     return node.isDown()
         && (!node.isShuttingDown() || since == null || now.isAfter(since.plus(MAX_REBOOT_TIME)));
+  }
+
+  /**
+   * Returns another node that is awaited after a restore of the cluster state. Until it reconnects,
+   * it may have a newer copy of any bound volume.
+   */
+  public static Optional<Node> findAwaitedNode(ClusterState state, Id boundNode) {
+    return state.nodesById().stream()
+        .filter(node ->
+            node.status().reconnectBy() != null && !node.isDown() && !node.id().equals(boundNode))
+        .findFirst();
+  }
+
+  /** Returns why the bound node does not have the current data, or empty if it has. */
+  public static Optional<Reason> findDataProblem(ClusterState state, Volume volume) {
+    String name = volume.name();
+    if (volume.newer() != null) {
+      return Optional.of(
+          ReasonCode.VOLUME_OUTDATED.of(name, volume.hostname(), volume.newer().hostname()));
+    } else if (!volume.missing()) {
+      return Optional.empty();
+    }
+    boolean recreated =
+        Optional.ofNullable(volume.node())
+            .flatMap(state::node)
+            .filter(node -> node.description().hasLocalVolume(name))
+            .isPresent();
+    return Optional.of(
+        (recreated ? ReasonCode.VOLUME_RECREATED : ReasonCode.VOLUME_MISSING)
+            .of(name, volume.hostname())
+            .causedBy(options(state, name)));
   }
 
   /** Returns the reason for a volume on a node that is down and might not return. */

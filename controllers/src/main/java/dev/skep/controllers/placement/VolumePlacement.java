@@ -7,8 +7,11 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.Kind;
 import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
 import dev.skep.controllers.placement.VolumeRequirement.Blocked;
 import dev.skep.controllers.placement.VolumeRequirement.OnNode;
@@ -54,16 +57,21 @@ final class VolumePlacement {
       @Nullable Volume volume = state.volumeByName(use.name()).orElse(null);
       if (volume != null && volume.node() != null) {
         Optional<Node> node = state.node(volume.node());
-        if (node.isEmpty()) {
+        if (node.isEmpty() && volume.newer() == null) {
           return new Blocked(VolumeWaitReasons.nodeRemoved(state, volume));
         }
         if (volume.move() != null) {
           return new Blocked(VolumeWaitReasons.moving(volume));
         }
-        if (volume.missing()) {
-          return new Blocked(VolumeWaitReasons.missing(state, volume));
+        Optional<Reason> problem = VolumeRecovery.findDataProblem(state, volume);
+        if (problem.isPresent()) {
+          return new Blocked(problem.get());
         }
-        located.put(use.name(), node.get());
+        Optional<Node> awaited = VolumeRecovery.findAwaitedNode(state, volume.node());
+        if (awaited.isPresent()) {
+          return new Blocked(VolumeWaitReasons.unconfirmed(volume, awaited.get()));
+        }
+        located.put(use.name(), node.orElseThrow());
       } else if (boundInPass.containsKey(use.name())) {
         located.put(use.name(), boundInPass.get(use.name()));
       } else if (mustBind(use)) {
@@ -73,6 +81,7 @@ final class VolumePlacement {
     List<String> names = new ArrayList<>(located.keySet());
     names.addAll(unbound);
     return locateExistingCopies(unbound, constraints, located)
+        .or(() -> findLeftBehind(unbound, located))
         .orElseGet(() -> located.isEmpty() ? anyNode(names) : commonNode(names, located));
   }
 
@@ -124,6 +133,25 @@ final class VolumePlacement {
         return Optional.of(new Blocked(reason));
       }
       located.put(copies.getKey(), possible.getFirst());
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Blocks the use of a copy that a move or restore left behind, if the binding that replaced it
+   * has been dropped. The release of a volume keeps its ID, and states which copy is used next.
+   */
+  private Optional<VolumeRequirement> findLeftBehind(
+      List<String> unbound, Map<String, Node> located) {
+    for (String name : unbound) {
+      @Nullable Node node = located.get(name);
+      @Nullable VolumeStamp stamp = node == null ? null : node.description().volumeStamp(name);
+      if (node != null
+          && stamp != null
+          && !stamp.bound()
+          && state.resource(Kind.VOLUME, stamp.volume()).isEmpty()) {
+        return Optional.of(new Blocked(VolumeWaitReasons.leftBehind(name, node, stamp)));
+      }
     }
     return Optional.empty();
   }

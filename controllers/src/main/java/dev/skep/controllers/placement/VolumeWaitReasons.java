@@ -4,6 +4,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeRecovery;
 import java.util.List;
@@ -73,10 +74,12 @@ public final class VolumeWaitReasons {
         .of(volume.name());
   }
 
-  static Reason missing(ClusterState state, Volume volume) {
-    return ReasonCode.VOLUME_MISSING
-        .of(volume.name(), volume.hostname())
-        .causedBy(VolumeRecovery.options(state, volume.name()));
+  static Reason leftBehind(String volume, Node node, VolumeStamp stamp) {
+    return ReasonCode.VOLUME_LEFT_BEHIND.of(volume, node.meta().name(), stamp.hostname());
+  }
+
+  static Reason unconfirmed(Volume volume, Node awaited) {
+    return ReasonCode.VOLUME_UNCONFIRMED.of(volume.name(), awaited.meta().name());
   }
 
   static Reason differentNodes(String volume, Node node, String other, Node otherNode) {

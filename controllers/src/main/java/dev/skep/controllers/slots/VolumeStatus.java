@@ -5,6 +5,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.Optional;
@@ -14,8 +15,8 @@ import java.util.Optional;
  *
  * @param volume the bound or held volume. If the task has several, one that displaces it takes
  *     precedence.
- * @param displaced whether the task must stop, because the volume is being moved, is held, or is
- *     bound to another node
+ * @param displaced whether the task must stop, because the volume is being moved, is held, is bound
+ *     to another node, or does not have the current data
  */
 public record VolumeStatus(Volume volume, boolean displaced) {
 
@@ -27,17 +28,29 @@ public record VolumeStatus(Volume volume, boolean displaced) {
             .filter(VolumeUse::followsBinding)
             .flatMap(use -> state.volumeByName(use.name()).stream())
             .filter(volume -> volume.node() != null || volume.hold() != null)
-            .map(volume ->
-                new VolumeStatus(
-                    volume, volume.blocksTasks() || !Objects.equals(volume.node(), task.node())))
+            .map(volume -> new VolumeStatus(volume, displaces(volume, task)))
             .max(Comparator.comparing(VolumeStatus::displaced));
+  }
+
+  /** A running container refers to its volume, which therefore cannot have been deleted. */
+  private static boolean displaces(Volume volume, Task task) {
+    return volume.blocksTasks()
+        || !Objects.equals(volume.node(), task.node())
+        || volume.newer() != null
+        || (volume.missing() && task.state() != TaskState.RUNNING);
   }
 
   /** Returns a phrase that explains why the task is displaced and can follow the task's name. */
   public String describeDisplacement() {
-    return "uses volume "
-        + volume.name()
-        + ", which is "
-        + (volume.blocksTasks() ? volume.activity() : "on node " + volume.hostname());
+    String condition;
+    if (volume.blocksTasks()) {
+      condition = volume.activity();
+    } else if (volume.isMissingOrOutdated()) {
+      condition =
+          (volume.newer() == null ? "missing" : "outdated") + " on node " + volume.hostname();
+    } else {
+      condition = "on node " + volume.hostname();
+    }
+    return "uses volume " + volume.name() + ", which is " + condition;
   }
 }

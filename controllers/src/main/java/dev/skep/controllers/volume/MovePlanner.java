@@ -130,7 +130,10 @@ public final class MovePlanner {
   private MoveStep prepare(Observation observed) {
     String source = hostname(progress.source());
     if (!hasOriginal(observed)) {
-      return abort(ReasonCode.VOLUME_NOT_ON_NODE.of(name, source));
+      boolean exists = observed.source().filter(it -> !it.incomplete()).isPresent();
+      return abort(
+          (exists ? ReasonCode.VOLUME_NOT_BOUND_INSTANCE : ReasonCode.VOLUME_NOT_ON_NODE)
+              .of(name, source));
     } else if (!observed.source().orElseThrow().isMovable()) {
       return abort(ReasonCode.VOLUME_NOT_MOVABLE.of(name, source));
     } else if (!observed.containers().isEmpty()) {
@@ -141,7 +144,7 @@ public final class MovePlanner {
     }
     StoredVolume existing = observed.target().get();
     if (progress.created(existing) && !existing.incomplete()) {
-      // An earlier leader has marked the copy, unless a prune has deleted its marker.
+      // An earlier leader has marked the copy, unless a user has deleted its marker.
       return new MoveStep.Verify(existing.copy());
     }
     return existing.local() && (existing.incomplete() || progress.move().replace())
@@ -189,15 +192,17 @@ public final class MovePlanner {
         .orElseGet(MoveStep.Done::new);
   }
 
-  /** A copy that this term has not verified appears complete if a prune has deleted its marker. */
   private boolean isUnfinishedCopy(StoredVolume copy) {
-    return copy.incomplete()
-        ? progress.created(copy)
-        : copy.copy().equals(progress.newCopy()) && progress.verifiedCopy().isEmpty();
+    return copy.incomplete() && progress.created(copy);
   }
 
-  private static boolean hasOriginal(Observation observed) {
-    return observed.source().filter(original -> !original.incomplete()).isPresent();
+  /** A re-created or outdated volume on the source is not the original. */
+  private boolean hasOriginal(Observation observed) {
+    return observed.source().filter(original -> !original.incomplete()).isPresent()
+        && state
+            .volumeByName(name)
+            .filter(volume -> !volume.isMissingOrOutdated() && volume.matches(observed.stamp()))
+            .isPresent();
   }
 
   private boolean hasTasks() {

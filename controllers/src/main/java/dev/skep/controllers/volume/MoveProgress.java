@@ -3,6 +3,7 @@ package dev.skep.controllers.volume;
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
 import java.time.Instant;
 import java.util.List;
@@ -58,11 +59,15 @@ public record MoveProgress(
    * The result of {@link MoveStep.Inspect}.
    *
    * @param source the volume on the source, or empty if it does not exist
+   * @param stamp the stamp of the volume on the source, or null
    * @param target the volume on the target, or empty if it does not exist
    * @param containers the names of the running containers that mount the volume on the source
    */
   public record Observation(
-      Optional<StoredVolume> source, Optional<StoredVolume> target, List<String> containers) {}
+      Optional<StoredVolume> source,
+      @Nullable VolumeStamp stamp,
+      Optional<StoredVolume> target,
+      List<String> containers) {}
 
   /** Returns the initial progress, or empty if the volume is not being moved. */
   public static Optional<MoveProgress> start(Volume volume, long term, Instant now) {

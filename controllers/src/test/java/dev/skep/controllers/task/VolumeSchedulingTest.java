@@ -14,18 +14,22 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.TaskIds;
+import dev.skep.controllers.volume.VolumeAssignments;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests where volumes are bound, and which tasks follow them. */
@@ -89,6 +93,96 @@ class VolumeSchedulingTest {
     cluster.hasStamp("b", "data", cluster.volume("data").stamp());
     cluster.settle();
     assertThat(cluster.running("db")).containsExactly("1@b");
+  }
+
+  private VolumeStamp runAndStamp() {
+    cluster.hasVolumes("b", "data");
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+    cluster.hasStamp("b", "data", cluster.volume("data").stamp());
+    return cluster.volume("data").stamp();
+  }
+
+  private List<AssignedVolume> assignedTo(String node) {
+    return VolumeAssignments.of(fixture.state(), Samples.id(node));
+  }
+
+  @Test
+  void taskWaitsIfItsVolumeWasRecreated() {
+    runAndStamp();
+    fixture.node("b", Node.Availability.DRAIN);
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(assignedTo("b"))
+        .as("while drained")
+        .singleElement()
+        .matches(AssignedVolume::protect);
+
+    cluster.hasVolumes("b", "data");
+    fixture.node("b", Node.Availability.ACTIVE);
+    cluster.settleAfter(Duration.ofMinutes(1));
+
+    assertThat(cluster.running("db")).isEmpty();
+    assertThat(cluster.waitReason("db"))
+        .contains("deleted on node b", "does not have its data", "'skep volume release data'");
+  }
+
+  @Test
+  void taskOnAnOutdatedCopyIsReplacedByOneThatWaits() {
+    VolumeStamp old = runAndStamp();
+
+    cluster.hasStamp("a", "data", new VolumeStamp(old.volume(), old.generation() + 1, "a", true));
+    cluster.settleAfter(Duration.ofMinutes(1));
+
+    assertThat(cluster.running("db")).isEmpty();
+    assertThat(cluster.waitReason("db"))
+        .contains("copy on node b is older than the copy on node a; run 'skep volume move data a'");
+    assertThat(Stream.of("a", "b").flatMap(node -> assignedTo(node).stream()))
+        .hasSize(2)
+        .allMatch(AssignedVolume::protect);
+  }
+
+  @Test
+  void noTaskStartsWhileANodeIsAwaitedAfterAClusterRestore() {
+    runAndStamp();
+    Node.Status awaited =
+        Node.Status.unknown().withReconnectBy(fixture.state().time().plus(Duration.ofHours(1)));
+    fixture.apply(new Mutation.ReportNode(Samples.id("a"), awaited));
+    cluster.settle();
+    assertThat(cluster.running("db")).containsExactly("1@b");
+    assertThat(assignedTo("b").getFirst().waitFor()).startsWith("node a to reconnect");
+
+    fixture.reportTask(fixture.newestTask("db", 1), TaskState.FAILED);
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(cluster.waitReason("db")).contains("node a may have a newer copy");
+
+    fixture.apply(new Mutation.ReportNode(Samples.id("a"), fixture.node("b").status()));
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(cluster.running("db")).containsExactly("1@b");
+  }
+
+  @Test
+  void previousCopyIsStampedAsOutdatedAndNoLongerProtected() {
+    runAndStamp();
+
+    fixture.put(cluster.volume("data").boundTo(fixture.node("a")));
+
+    Volume moved = cluster.volume("data");
+    assertThat(assignedTo("b"))
+        .singleElement()
+        .matches(volume -> !volume.protect())
+        .extracting(AssignedVolume::stamp)
+        .isEqualTo(new VolumeStamp(moved.id(), moved.generation(), "a", false));
+  }
+
+  @Test
+  void newServiceWaitsIfOnlyACopyThatWasLeftBehindExists() {
+    cluster.hasStamp("b", "data", new VolumeStamp(Samples.id("dropped"), 1, "a", false));
+
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+
+    assertThat(cluster.waitReason("db"))
+        .contains("copy on node b has been outdated since the volume was bound to node a");
   }
 
   @Test

@@ -50,6 +50,7 @@ class MovePlannerTest {
         progress.withObserved(
             new MoveProgress.Observation(
                 StoredVolumes.parse(source, ATTEMPT),
+                null,
                 StoredVolumes.parse(target, ATTEMPT),
                 List.of(containers)));
   }
@@ -246,8 +247,7 @@ class MovePlannerTest {
           complete,          incomplete ID-2,  false,    Delete
           complete,          incomplete ID-2,  true,     Delete
           complete,          incomplete ID-1,  false,    Delete
-          # A prune has deleted the marker.
-          complete,          complete ID-2,    false,    Delete
+          complete,          complete ID-2,    false,    Done
           complete,          complete ID-2,    true,     Done
           complete,          complete ID-1,    false,    Done
           complete,          complete,         false,    Done
@@ -301,5 +301,24 @@ class MovePlannerTest {
     assertThat(describe(next())).isEqualTo("Done");
     cancel();
     assertThat(describe(cleanUp())).isEqualTo("Done");
+  }
+
+  @Test
+  void recreatedSourceIsNotTheOriginal() {
+    cluster.hasStamp("a", "data", cluster.volume("data").stamp());
+    progress = start(true);
+    stopTasks();
+
+    observe("complete", "complete");
+    assertThat(describe(next())).isEqualTo("Abort VolumeNotBoundInstance");
+
+    progress =
+        progress.withObserved(
+            new MoveProgress.Observation(
+                StoredVolumes.parse("complete", ATTEMPT),
+                cluster.volume("data").stamp(),
+                StoredVolumes.parse("complete", ATTEMPT),
+                List.of()));
+    assertThat(describe(next())).isEqualTo("Delete");
   }
 }

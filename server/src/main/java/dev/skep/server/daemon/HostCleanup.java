@@ -68,6 +68,7 @@ final class HostCleanup {
     // previous ID. It stops and removes them before the networks, and keeps their volumes.
     try (ContainerRuntime runtime = HostRuntime.probeRuntime(settings)) {
       runtime.ensureNetworks(List.of());
+      runtime.releaseVolumes();
       // The watchdog must keep running for as long as a singleton's container might exist.
       stopWatchdog();
     } catch (RuntimeFailure e) {

@@ -317,6 +317,7 @@ final class LocalAgent implements NodeAgent {
       case LeaseGrant granted -> agent.onLeasesGranted(granted);
       case RequestedPulls requests -> agent.onRequestedPulls(requests);
       case SessionMessage.LaggingNodes(var nodes) -> dataPlane.setLaggingNodes(nodes);
+      case SessionMessage.AssignedVolumes(var volumes) -> agent.assignVolumes(volumes);
       case UnusedImages images -> agent.onUnusedImages(images);
       case SessionMessage.ImageFetchResult result -> agent.onImageFetched(result);
       case SessionMessage.ProxyUpdate update -> proxy.ifPresent(manager -> manager.update(update));
@@ -334,6 +335,7 @@ final class LocalAgent implements NodeAgent {
     agent.onRequestedPulls(new RequestedPulls(List.of(), List.of()));
     agent.assign(new Assignments(1, true, List.of(), List.of(), List.of()));
     boolean idle = waitFor(agent::isIdle, timeout);
+    agent.releaseVolumes();
     // Leftover networks would cause conflicts when this node joins a cluster again.
     agent.leaveNetworks();
     if (!waitFor(agent::hasLeftNetworks, NETWORK_REMOVAL_TIMEOUT)) {

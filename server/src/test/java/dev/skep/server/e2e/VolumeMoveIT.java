@@ -3,6 +3,7 @@ package dev.skep.server.e2e;
 import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.docker.DockerVolumeStore;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -105,13 +106,21 @@ public class VolumeMoveIT {
       volumes.attach("partial", true);
       volumes.detach("partial");
 
-      // A prune deletes exactly the volumes that this filter lists.
-      assertThat(host.docker("volume", "ls", "--filter=dangling=true").orThrow().stdout())
-          .doesNotContain("partial", "skep-incomplete-c1");
+      VolumePruneIT.prune(host);
+      assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isTrue();
 
       volumes.markComplete("c1");
       assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isFalse();
-      host.docker("volume", "rm", "partial").orThrow();
+      volumes.markIncomplete("partial", "other");
+      assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isFalse();
+      volumes.markIncomplete("partial", "c1");
+      assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isTrue();
+
+      volumes.remove("partial");
+      assertThatThrownBy(() -> volumes.attach("partial", false))
+          .isInstanceOf(RuntimeFailure.Rejected.class);
+      assertThat(host.docker("volume", "ls").orThrow().stdout())
+          .doesNotContain("partial", "skep-incomplete");
     }
   }
 

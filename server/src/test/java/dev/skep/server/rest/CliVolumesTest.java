@@ -8,6 +8,9 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
@@ -18,6 +21,8 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -257,6 +262,69 @@ class CliVolumesTest {
     cli.runOk("volume", "move", "data", "node-2");
     awaitRunningOn(OTHER);
     assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
+  }
+
+  @Test
+  void nextLeaderDiscardsACompleteCopyThatDiffersFromTheOriginal() throws InterruptedException {
+    startBlockedMove();
+    mover.close();
+    FakeVolumeStore target = manager.volumes(OTHER);
+    target.put("data", FakeVolumeStore.archive("cows", _ -> {}));
+    target.markComplete(target.inspect("data").orElseThrow().copy());
+
+    mover = startMover();
+
+    awaitResumedWithoutLeftovers();
+  }
+
+  private Volume binding() {
+    return state().volumeByName("data").orElseThrow();
+  }
+
+  private void reportStamp(Id node, VolumeStamp stamp) {
+    manager.volumes(node).setStamps(_ -> Optional.of(stamp));
+    manager.reportVolumes(
+        node, VolumeInventory.of(List.of("data"), List.of()).withStamps(Map.of("data", stamp)));
+    Polling.until(() -> stamp.equals(node(node).description().volumeStamp("data")));
+  }
+
+  @Test
+  void moveDoesNotReadAVolumeWhoseRecreationIsNotReportedYet() {
+    reportStamp(SELF, binding().stamp());
+    manager.volumes(SELF).setStamps(_ -> Optional.empty());
+    manager.volumes(OTHER).put("data", ROWS);
+
+    assertThat(failure("volume", "move", "--replace", "data", "node-2"))
+        .contains("node node-1: volume data was re-created");
+
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
+  }
+
+  @Test
+  void outdatedBindingIsRepairedByTheCommandInTheWaitReason() {
+    VolumeStamp old = binding().stamp();
+    reportStamp(SELF, old);
+    byte[] newer = FakeVolumeStore.archive("more rows", _ -> {});
+    manager.volumes(OTHER).put("data", newer);
+
+    reportStamp(OTHER, new VolumeStamp(old.volume(), old.generation() + 1, "node-2", true));
+
+    Polling.until(() ->
+        cli.runOk("service", "ps", "--no-trunc", "db")
+            .contains("run 'skep volume move data node-2'"));
+    assertThat(running()).isEmpty();
+    assertThat(rows()).contains("data node-1 outdated 2.5KiB db", "data node-2 newer 2.5KiB");
+    assertThat(error("volume", "move", "data", "node-1"))
+        .contains("'skep volume move data node-2'");
+
+    assertThat(error("volume", "release", "data"))
+        .contains("node node-2 has a newer copy", "--force");
+    assertThat(error("volume", "rm", "--node=node-2", "data")).contains("--force");
+
+    cli.runOk("volume", "move", "--replace", "data", "node-2");
+
+    awaitRunningOn(OTHER);
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(newer);
   }
 
   @Test

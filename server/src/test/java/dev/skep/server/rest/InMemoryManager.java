@@ -416,8 +416,13 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   /** Reports the names of a node's volumes like an agent. */
   public void reportVolumes(Id node, List<String> names) {
+    reportVolumes(node, VolumeInventory.of(names, List.of()));
+  }
+
+  /** Reports a node's volumes like an agent. */
+  public void reportVolumes(Id node, VolumeInventory inventory) {
     Observations.NodeObservation before = Objects.requireNonNull(observations.get(node));
-    VolumeInventory inventory = VolumeInventory.of(names, List.of());
+
     observe(node, before.withDescription(before.description().withVolumes(inventory)));
   }
 

@@ -48,6 +48,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.PullReport.class, name = "pull-report"),
   @Type(value = SessionMessage.NetworkReport.class, name = "network-report"),
   @Type(value = SessionMessage.VolumeReport.class, name = "volume-report"),
+  @Type(value = SessionMessage.AssignedVolumes.class, name = "assigned-volumes"),
   @Type(value = SessionMessage.EngineTunnelRequest.class, name = "engine-tunnel-request"),
   @Type(value = SessionMessage.TunnelRejected.class, name = "tunnel-rejected"),
   @Type(value = SessionMessage.ConnectEngine.class, name = "connect-engine"),
@@ -165,6 +166,16 @@ public sealed interface SessionMessage {
 
   /** Sent by the agent at the start of a session and whenever the node's volumes change. */
   record VolumeReport(VolumeInventory volumes) implements SessionMessage {}
+
+  /**
+   * Sent by the leader at the start of a session and after each change, before the assignments of
+   * the tasks that it names. It replaces the previous message.
+   */
+  record AssignedVolumes(List<AssignedVolume> volumes) implements SessionMessage {
+    public AssignedVolumes {
+      volumes = List.copyOf(volumes);
+    }
+  }
 
   /** Sent by the agent at the start of a session and whenever the node's network status changes. */
   record NetworkReport(NodeNetworkStatus status) implements SessionMessage {}

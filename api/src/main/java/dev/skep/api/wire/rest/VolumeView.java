@@ -54,8 +54,8 @@ public record VolumeView(
    * @param nodeId the node's ID
    * @param node the node's hostname
    * @param nodeState the node's state, or {@code removed} if it has left the cluster
-   * @param status {@code bound}, {@code missing}, {@code unbound}, {@code released} or {@code
-   *     incomplete}
+   * @param status {@code bound}, {@code missing}, {@code recreated}, {@code outdated}, {@code
+   *     newer}, {@code unbound}, {@code released} or {@code incomplete}
    * @param sizeBytes the total size of the files, or null if it was not requested or is unknown
    * @param sizeError why the node could not be queried for the size, or empty
    * @param services the names of the services that use this copy

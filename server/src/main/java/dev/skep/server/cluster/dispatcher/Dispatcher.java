@@ -27,6 +27,7 @@ import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.network.ClusterNetworks;
+import dev.skep.controllers.volume.VolumeAssignments;
 import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.Decryptor;
 import java.time.Duration;
@@ -221,6 +222,12 @@ public final class Dispatcher implements AutoCloseable {
       ProxySnapshotCache.proxyNodes(commit.state())
           .filter(node -> sessions.mark(node, NodeSession::markProxy))
           .forEach(_ -> sendTask.request());
+    }
+    if (VolumeAssignments.isAffectedBy(commit.changes(), commit.state())) {
+      sessions
+          .all()
+          .forEach(connection -> sessions.mark(connection.node(), NodeSession::markVolumes));
+      sendTask.request();
     }
     commit.changes().forEach(change -> onChange(change, commit.state()));
     if (commit.changes().stream().anyMatch(ClusterNetworks::isAffectedBy)) {

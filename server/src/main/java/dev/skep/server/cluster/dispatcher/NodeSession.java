@@ -6,9 +6,11 @@ import dev.skep.api.model.ProxyService;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
+import dev.skep.controllers.volume.VolumeAssignments;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -19,6 +21,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,6 +59,8 @@ final class NodeSession {
   private boolean fullSyncPending = true;
   private boolean pullsPending = true;
   private boolean proxyPending;
+  private boolean volumesPending;
+  private @Nullable List<AssignedVolume> sentVolumes;
   private final NetworkFeed networks;
   private final ProxyFeed proxy;
   private final BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper;
@@ -113,6 +118,17 @@ final class NodeSession {
     proxyPending = true;
   }
 
+  /** Records that the instructions for the node's volumes may have changed. */
+  synchronized void markVolumes() {
+    volumesPending = true;
+  }
+
+  private synchronized boolean takeVolumes() {
+    boolean due = volumesPending;
+    volumesPending = false;
+    return due;
+  }
+
   private synchronized boolean takeProxy() {
     boolean due = proxyPending;
     proxyPending = false;
@@ -127,7 +143,11 @@ final class NodeSession {
 
   /** Returns whether there are task changes that have not been sent yet. */
   synchronized boolean hasPendingChanges() {
-    return fullSyncPending || pullsPending || proxyPending || !changedTasks.isEmpty();
+    return fullSyncPending
+        || pullsPending
+        || proxyPending
+        || volumesPending
+        || !changedTasks.isEmpty();
   }
 
   private synchronized boolean takeFullSync() {
@@ -163,6 +183,9 @@ final class NodeSession {
     if (takeProxy()) {
       proxy.send(state.get(), false);
     }
+    if (takeVolumes()) {
+      sendVolumes(state.get());
+    }
     if (takePulls()) {
       sendPulls(state.get());
     }
@@ -174,6 +197,14 @@ final class NodeSession {
       sendChanges(state.get(), batch);
     }
     return true;
+  }
+
+  private void sendVolumes(ClusterState state) {
+    List<AssignedVolume> volumes = VolumeAssignments.of(state, node());
+    if (!volumes.equals(sentVolumes)) {
+      sentVolumes = volumes;
+      channel.send(new SessionMessage.AssignedVolumes(volumes));
+    }
   }
 
   private void sendPulls(ClusterState state) {
@@ -203,6 +234,7 @@ final class NodeSession {
     if (put.stream().anyMatch(task -> ProxyService.isProxy(task.serviceName()))) {
       proxy.send(state, true);
     }
+    sendVolumes(state);
     List<List<Payload>> payloadChunks = payloadChunks(state, put);
     send(complete, put, removed, payloadChunks.isEmpty() ? List.of() : payloadChunks.getFirst());
     // The node waits for missing secrets and configs, so they can be sent in later messages.

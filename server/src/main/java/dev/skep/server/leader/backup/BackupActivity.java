@@ -229,8 +229,11 @@ final class BackupActivity implements LeaderTask.Activity {
                 .orElse(restic.backup().spec().timeout());
     try {
       if (remaining.get().isPositive()) {
+        requireBound(restic.node(), volume);
         Instant start = manager.clock().instant();
         ResticOutput.Saved saved = restic.saveVolume(volume, step.node().id(), remaining.get());
+        // The volume may have been re-created before restic's container referred to it.
+        requireBound(restic.node(), volume);
         return result(volume, step.node().id(), start, saved);
       }
     } catch (VolumeException e) {
@@ -263,6 +266,10 @@ final class BackupActivity implements LeaderTask.Activity {
   private void recordMark(BackupStep step, String error) throws InterruptedException {
     commit(
         (state, request) -> BackupAdmission.recordMark(state, request, run, step.targets(), error));
+  }
+
+  private void requireBound(NodeVolumes node, String volume) {
+    context.state().volumeByName(volume).ifPresent(node::requireBound);
   }
 
   private void record(List<Result> results) throws InterruptedException {

@@ -92,7 +92,7 @@ public record ResticClient(
     restic(List.of("open"), List.of(), Bytes.EMPTY, SHORT_TIMEOUT);
   }
 
-  /** Saves a volume, which the engine creates if it does not exist. */
+  /** Saves a volume, and fails if it does not exist. */
   ResticOutput.Saved saveVolume(String name, Id host, Duration timeout) {
     ClusterState state = cluster.store().state();
     String path = ResticOutput.pathOf(name);

@@ -2,6 +2,7 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
 import dev.skep.controllers.volume.MovePlanner;
@@ -15,7 +16,6 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -148,8 +148,8 @@ final class MoveActivity implements LeaderTask.Activity {
         }
         case MoveStep.Delete delete ->
             on(target, volumes -> volumes.removeIfUnchanged(delete.observed()));
-        case MoveStep.Copy(String copy) -> transfer(progress, it -> it.create(copy));
-        case MoveStep.Verify(String copy) -> transfer(progress, it -> it.verify(copy));
+        case MoveStep.Copy(String copy) -> create(progress, copy);
+        case MoveStep.Verify(String copy) -> verify(progress, copy);
         case MoveStep.MarkComplete(String copy) ->
             on(target, volumes -> volumes.markComplete(copy));
         case MoveStep.Detach _ -> {
@@ -173,6 +173,7 @@ final class MoveActivity implements LeaderTask.Activity {
       observed =
           new MoveProgress.Observation(
               source.get(volumes -> volumes.inspect(name)),
+              source.stampOf(binding()),
               target.get(volumes -> volumes.inspect(name)),
               source.get(volumes -> volumes.runningContainers(name)));
     }
@@ -181,11 +182,36 @@ final class MoveActivity implements LeaderTask.Activity {
     return observed;
   }
 
-  private void transfer(MoveProgress progress, Consumer<VolumeCopy> action) {
+  private void create(MoveProgress progress, String copy) {
     try (NodeVolumes source = connect(progress.source());
         NodeVolumes target = connect(progress.move().target())) {
-      action.accept(new VolumeCopy(name, source, target, () -> transferredAt = now()));
+      copier(source, target).create(copy);
     }
+  }
+
+  /** A complete copy that differs from the original becomes incomplete, so that no task uses it. */
+  private void verify(MoveProgress progress, String copy) throws InterruptedException {
+    try (NodeVolumes source = connect(progress.source());
+        NodeVolumes target = connect(progress.move().target())) {
+      Optional<String> difference = copier(source, target).findDifference(copy);
+      if (difference.isPresent()) {
+        // In a later term, the copy may differ because it is bound and in use.
+        context.confirmedState();
+        target.run(volumes -> volumes.markIncomplete(name, copy));
+        throw VolumeCopy.mismatch(difference.get());
+      }
+    }
+  }
+
+  private VolumeCopy copier(NodeVolumes source, NodeVolumes target) {
+    return new VolumeCopy(binding(), source, target, () -> transferredAt = now());
+  }
+
+  private Volume binding() {
+    return context
+        .state()
+        .volumeByName(name)
+        .orElseThrow(() -> new VolumeException("volume " + name + " is no longer bound", false));
   }
 
   private void on(Id node, NodeVolumes.Action action) {

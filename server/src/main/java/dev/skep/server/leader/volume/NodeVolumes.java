@@ -8,9 +8,12 @@ import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking connection to the volumes of one node. It reports every failure as a {@link
@@ -101,6 +104,24 @@ public final class NodeVolumes implements AutoCloseable {
       throw new VolumeException(ReasonCode.VOLUME_NOT_MOVABLE.of(name, hostname));
     }
     return volume;
+  }
+
+  /** Returns the stamp of a bound volume, or null if it has none or is not expected to have one. */
+  @Nullable VolumeStamp stampOf(Volume volume) {
+    return volume.stamped() ? get(volumes -> volumes.stamp(volume.name())).orElse(null) : null;
+  }
+
+  /**
+   * Fails if the node has lost the bound instance of a volume, or if that instance is outdated. The
+   * engine is queried, because the node may not have reported a re-creation yet.
+   */
+  public void requireBound(Volume volume) {
+    if (volume.isMissingOrOutdated() || !volume.matches(stampOf(volume))) {
+      boolean exists = get(volumes -> volumes.inspect(volume.name())).isPresent();
+      throw new VolumeException(
+          (exists ? ReasonCode.VOLUME_NOT_BOUND_INSTANCE : ReasonCode.VOLUME_NOT_ON_NODE)
+              .of(volume.name(), hostname));
+    }
   }
 
   /** Fails if the node no longer has the copy of a volume with the given ID. */

@@ -1,6 +1,7 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.agent.runtime.VolumeStore.Archive;
+import dev.skep.api.model.Volume;
 import dev.skep.api.value.StoredVolume;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -11,66 +12,81 @@ import java.util.Optional;
  * Copies the files of a volume from one node to another through this manager, and verifies them.
  * The source is only read. All methods block and throw {@link VolumeException}.
  *
- * @param name the volume's name
+ * @param volume the binding of the original
  * @param source the node that has the volume
  * @param target the node that receives the copy
  * @param onProgress called whenever data has been transferred
  */
-record VolumeCopy(String name, NodeVolumes source, NodeVolumes target, Runnable onProgress) {
+record VolumeCopy(Volume volume, NodeVolumes source, NodeVolumes target, Runnable onProgress) {
   /**
    * Creates a verified but incomplete copy. The target must not have the volume.
    *
    * @param copy the unique ID of the copy
    */
   void create(String copy) {
-    StoredVolume original = source.requireMovable(name);
+    StoredVolume original = source.requireMovable(volume.name());
     target.run(volumes -> volumes.createCopy(original, copy));
-    run(copy, true);
+    run(copy, true)
+        .ifPresent(difference -> {
+          throw mismatch(difference);
+        });
   }
 
-  /** Compares the existing copy with the given ID with the original. */
-  void verify(String copy) {
-    run(copy, false);
+  /** Compares the existing copy with the given ID with the original, and returns a difference. */
+  Optional<String> findDifference(String copy) {
+    return run(copy, false);
   }
 
-  private void run(String copy, boolean write) {
+  /** Returns the exception for a copy that differs from the original. */
+  static VolumeException mismatch(String difference) {
+    return new VolumeException("verification failed: " + difference, false);
+  }
+
+  private Optional<String> run(String copy, boolean write) {
+    Optional<String> difference;
     try {
-      writeAndCompare(copy, write);
+      difference = writeAndCompare(copy, write);
     } catch (VolumeException e) {
       // A deleted copy shows up as an error of whichever call comes next.
       if (!e.isUnreachable()) {
-        target.requireCopy(name, copy);
+        target.requireCopy(volume.name(), copy);
       }
       throw e;
     }
+    difference.ifPresent(_ -> target.requireCopy(volume.name(), copy));
+    return difference;
   }
 
-  private void writeAndCompare(String copy, boolean write) {
+  private Optional<String> writeAndCompare(String copy, boolean write) {
+    String name = volume.name();
     Archive from = source.get(volumes -> volumes.attach(name, false));
     Archive to = target.get(volumes -> volumes.attach(name, write));
-    // An archive becomes unusable if its volume is replaced. After this check, a deposed leader can
-    // therefore not write to the copy of its successor.
+    // An archive becomes unusable if its volume is replaced. After these checks, the original is
+    // therefore the bound one, and a deposed leader cannot write to the copy of its successor.
+    source.requireBound(volume);
     if (target
         .get(volumes -> volumes.inspect(name))
         .filter(it -> it.copy().equals(copy) && (it.incomplete() || !write))
         .isEmpty()) {
       throw target.failure("another operation has changed volume " + name, false);
     }
+    Optional<String> difference;
     try {
       if (write) {
         transfer(from, to);
       }
-      compare(from, to);
+      difference = compare(from, to);
     } catch (IOException e) {
       throw new VolumeException("cannot read the files: " + e.getMessage(), false);
     }
     requireIdleSource();
     source.run(volumes -> volumes.detach(name));
     target.run(volumes -> volumes.detach(name));
+    return difference;
   }
 
   private void requireIdleSource() {
-    List<String> running = source.get(volumes -> volumes.runningContainers(name));
+    List<String> running = source.get(volumes -> volumes.runningContainers(volume.name()));
     if (!running.isEmpty()) {
       throw source.failure(
           "container " + running.getFirst() + " is using the volume; stop it first", false);
@@ -97,20 +113,16 @@ record VolumeCopy(String name, NodeVolumes source, NodeVolumes target, Runnable 
   }
 
   /** Reads the original again, which also detects writes during the transfer. */
-  private void compare(Archive from, Archive to) throws IOException {
+  private Optional<String> compare(Archive from, Archive to) throws IOException {
     try (Download original = new Download(source, from, onProgress);
         Download copy = new Download(target, to, onProgress)) {
-      Optional<String> difference;
       try {
-        difference = ArchiveComparison.findDifference(original, copy);
+        return ArchiveComparison.findDifference(original, copy);
       } catch (IOException e) {
         if (original.failed || copy.failed) {
           throw (original.failed ? original : copy).interruption();
         }
         throw e;
-      }
-      if (difference.isPresent()) {
-        throw new VolumeException("verification failed: " + difference.get(), false);
       }
     }
   }

@@ -194,6 +194,11 @@ public final class VolumeViews {
       return "incomplete";
     }
     if (volume.filter(found -> node.equals(found.node())).isPresent()) {
+      if (volume.get().newer() != null) {
+        return "outdated";
+      } else if (volume.get().missing()) {
+        return size == null ? "missing" : "recreated";
+      }
       boolean missing =
           size == null
               && !volume.get().provisional()
@@ -202,6 +207,9 @@ public final class VolumeViews {
                   .filter(host -> host.description().lacksLocalVolume(name))
                   .isPresent();
       return missing ? "missing" : "bound";
+    }
+    if (volume.isPresent() && state.node(node).filter(volume.get()::hasNewerCopyOn).isPresent()) {
+      return "newer";
     }
     return volume.filter(found -> found.releasedNodes().contains(node)).isPresent()
         ? "released"

@@ -3,6 +3,7 @@ package dev.skep.server.leader.volume;
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -29,6 +30,7 @@ public final class FakeVolumeStore implements VolumeStore {
   private final Set<String> attached = ConcurrentHashMap.newKeySet();
   private final Consumer<List<String>> inventory;
   private volatile Function<String, List<String>> writingTasks = _ -> List.of();
+  private volatile Function<String, Optional<VolumeStamp>> stamps = _ -> Optional.empty();
   private volatile Disk disk = archive -> archive;
   private volatile Optional<ContainerRunner> containers = Optional.empty();
 
@@ -103,6 +105,22 @@ public final class FakeVolumeStore implements VolumeStore {
         ? Optional.of(
             new StoredVolume(name, Map.of(), Map.of(), true, copy, isIncomplete(name), mountpoint))
         : Optional.empty();
+  }
+
+  /** Sets the function that returns the stamp of an existing volume. */
+  public void setStamps(Function<String, Optional<VolumeStamp>> newStamps) {
+    stamps = newStamps;
+  }
+
+  @Override
+  public Optional<VolumeStamp> stamp(String name) {
+    return archives.containsKey(name) ? stamps.apply(name) : Optional.empty();
+  }
+
+  @Override
+  public void markIncomplete(String name, String copy) {
+    incompleteCopies.add(copy);
+    report();
   }
 
   @Override

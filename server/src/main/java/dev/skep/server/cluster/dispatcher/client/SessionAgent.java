@@ -59,8 +59,8 @@ public interface SessionAgent {
   List<SessionMessage> pendingRequests(boolean due);
 
   /**
-   * Handles the image pulls that a manager requests, the proxy's configuration, or a response to a
-   * request sent in this session.
+   * Handles the image pulls that a manager requests, the node's volumes, the proxy's configuration,
+   * or a response to a request sent in this session.
    */
   void onResponse(SessionMessage response);
 

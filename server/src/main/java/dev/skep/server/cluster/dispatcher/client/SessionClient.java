@@ -460,6 +460,7 @@ public final class SessionClient implements AutoCloseable {
             UnusedImages _,
             SessionMessage.ImageFetchResult _,
             RequestedPulls _,
+            SessionMessage.AssignedVolumes _,
             SessionMessage.LaggingNodes _,
             SessionMessage.ProxyUpdate _ ->
             agent.onResponse(message);

@@ -1,0 +1,163 @@
+package dev.skep.controllers.volume;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeRecovery;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.agent.AssignedVolume;
+import dev.skep.api.wire.agent.AssignedVolume.Requirement;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Derives which volumes a node must protect from a prune, stamp, and verify. */
+public final class VolumeAssignments {
+  private final ClusterState state;
+  private final Node node;
+
+  private VolumeAssignments(ClusterState state, Node node) {
+    this.state = state;
+    this.node = node;
+  }
+
+  /** Returns the instructions for a node, sorted by name. */
+  public static List<AssignedVolume> of(ClusterState state, Id node) {
+    return state
+        .node(node)
+        .map(found -> new VolumeAssignments(state, found).all())
+        .orElse(List.of());
+  }
+
+  /**
+   * Returns whether a commit can affect the instructions for any node. A change to a task can also
+   * affect those for the task's node.
+   *
+   * @param state the state after the commit
+   */
+  public static boolean isAffectedBy(List<Change> changes, ClusterState state) {
+    boolean anyVolumes = state.count(Kind.VOLUME) > 0;
+    return changes.stream()
+        .filter(change ->
+            anyVolumes
+                || change.resource() instanceof Volume
+                || change.resource() instanceof ScheduledBackup)
+        .anyMatch(VolumeAssignments::isAffectedBy);
+  }
+
+  private static boolean isAffectedBy(Change change) {
+    return switch (change) {
+      case Change.Updated(Service before, Service after) ->
+          !before.revision().equals(after.revision()) || before.isRemoving() != after.isRemoving();
+      case Change.Updated(Node before, Node after) ->
+          !Objects.equals(before.description().volumes(), after.description().volumes())
+              || (isAwaited(before) != isAwaited(after));
+      case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
+          !before.restores().equals(after.restores());
+      default ->
+          switch (change.resource()) {
+            case Volume _, Service _, Node _, ScheduledBackup _ -> true;
+            case null, default -> false;
+          };
+    };
+  }
+
+  private static boolean isAwaited(Node node) {
+    return node.status().reconnectBy() != null && !node.isDown();
+  }
+
+  private List<AssignedVolume> all() {
+    Map<String, AssignedVolume> assigned = new TreeMap<>();
+    state
+        .volumes()
+        .filter(volume -> volume.node() != null)
+        .flatMap(volume ->
+            (node.id().equals(volume.node()) ? Optional.of(boundCopy(volume)) : otherCopy(volume))
+                .stream())
+        .forEach(volume -> assigned.put(volume.name(), volume));
+    state
+        .backups()
+        .flatMap(ScheduledBackup::activeRestores)
+        .filter(restore -> restore.node().equals(node.id()))
+        .flatMap(restore -> Stream.of(restore.volume(), restore.stagingVolume()))
+        .forEach(name ->
+            assigned.merge(name, unbound(name, true, null), (known, _) -> known.withProtect(true)));
+    return List.copyOf(assigned.values());
+  }
+
+  private AssignedVolume boundCopy(Volume volume) {
+    String name = volume.name();
+    List<Task> users = VolumeUse.usersOn(state, node.id(), name);
+    Requirement requirement;
+    if (volume.stamped() || volume.missing()) {
+      requirement = Requirement.STAMPED;
+    } else {
+      requirement = node.description().hasLocalVolume(name) ? Requirement.EXISTS : Requirement.NONE;
+    }
+    return new AssignedVolume(
+        name,
+        !volume.missing()
+            && (volume.blocksTasks()
+                || isMounted(name)
+                || users.stream().anyMatch(Task::shouldRun)),
+        volume.stamp(),
+        requirement,
+        users.stream()
+            .filter(task -> VolumeUse.follows(state, task, name))
+            .map(Task::id)
+            .sorted()
+            .toList(),
+        waitFor(volume));
+  }
+
+  private String waitFor(Volume volume) {
+    if (volume.isMissingOrOutdated()) {
+      return "the current data of volume " + volume.name();
+    }
+    return VolumeRecovery.findAwaitedNode(state, node.id())
+        .map(awaited ->
+            "node %s to reconnect, because it may have a newer copy of volume %s"
+                .formatted(awaited.meta().name(), volume.name()))
+        .orElse("");
+  }
+
+  /** A copy that was bound earlier records that it is outdated. */
+  private Optional<AssignedVolume> otherCopy(Volume volume) {
+    @Nullable VolumeStamp found = node.description().volumeStamp(volume.name());
+    // The host may have joined again, and be about to take over the binding.
+    boolean sameHost = volume.hostname().equals(node.meta().name());
+    boolean newer = found != null && found.bound() && found.supersedes(volume.stamp());
+    boolean protect =
+        (volume.move() != null && volume.move().target().equals(node.id()))
+            || ((sameHost || newer) && isMounted(volume.name()));
+    @Nullable VolumeStamp stamp =
+        !sameHost && found != null && volume.stamp().supersedes(found)
+            ? new VolumeStamp(volume.id(), volume.generation(), volume.hostname(), false)
+            : null;
+    return protect || stamp != null
+        ? Optional.of(unbound(volume.name(), protect, stamp))
+        : Optional.empty();
+  }
+
+  private static AssignedVolume unbound(String name, boolean protect, @Nullable VolumeStamp stamp) {
+    return new AssignedVolume(name, protect, stamp, Requirement.NONE, List.of(), "");
+  }
+
+  private boolean isMounted(String name) {
+    return state
+        .activeServices()
+        .anyMatch(service ->
+            VolumeUse.isMountedBy(service.id(), state.spec(service.id()).orElseThrow(), name));
+  }
+}

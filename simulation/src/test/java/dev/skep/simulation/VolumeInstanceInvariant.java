@@ -1,0 +1,59 @@
+package dev.skep.simulation;
+
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.agent.AssignedVolume;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Checks that a prune never deletes a bound volume, and that no task runs on a volume that has
+ * taken the place of the bound instance. It assumes that a single-replica service mounts each
+ * volume.
+ */
+final class VolumeInstanceInvariant implements Invariant {
+  /** The instances that their nodes know to be stamped. */
+  private final Set<VolumeStamp> confirmed = new HashSet<>();
+
+  /** The confirmed instances that a user has deleted. */
+  private final Set<VolumeStamp> deleted = new HashSet<>();
+
+  /** Checks a volume that a prune has deleted. */
+  void checkPruned(ClusterState state, SimVolume pruned) {
+    if (state
+        .volumeByName(pruned.name)
+        .filter(volume -> volume.stamp().equals(pruned.stamp) && !volume.missing())
+        .map(Volume::node)
+        .filter(node -> node.equals(pruned.stampedBy))
+        .isPresent()) {
+      throw new InvariantViolation("a bound volume survives a prune", pruned.name);
+    }
+  }
+
+  @Override
+  public void onVolumesAssigned(SimHost host, List<AssignedVolume> volumes) {
+    volumes.stream()
+        .filter(volume -> volume.requirement() == AssignedVolume.Requirement.STAMPED)
+        .forEach(volume -> Optional.ofNullable(volume.stamp()).ifPresent(confirmed::add));
+  }
+
+  @Override
+  public void onVolumeDeleted(SimHost host, SimVolume volume) {
+    Optional.ofNullable(volume.stamp).filter(confirmed::contains).ifPresent(deleted::add);
+  }
+
+  @Override
+  public void checkContainers(ClusterState state, List<SimHost> hosts) {
+    for (Volume volume : state.volumes().filter(it -> deleted.contains(it.stamp())).toList()) {
+      for (SimHost host : hosts) {
+        if (host.name().equals(volume.hostname()) && host.engine().hasWriter(volume.name())) {
+          throw new InvariantViolation(
+              "no task runs on a re-created volume", volume.name() + " on " + host.name());
+        }
+      }
+    }
+  }
+}
