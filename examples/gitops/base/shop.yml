@@ -31,6 +31,10 @@ services:
 
   web:
     image: nginx:1.27
+    # Without a health check, the old task would stop as soon as a broken new one has started.
+    healthcheck:
+      test: [CMD, curl, -fsS, -o, /dev/null, "http://127.0.0.1/"]
+      interval: 5s
     depends_on:
       migrate: {condition: service_completed_successfully}
     deploy:

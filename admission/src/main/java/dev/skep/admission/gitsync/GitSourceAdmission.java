@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Admission rules for the commands that manage Git sources. */
@@ -44,10 +45,15 @@ public final class GitSourceAdmission {
               .formatted(desired.name()));
     }
     TransactionBuilder tx = new TransactionBuilder(request, "git add");
+    // An earlier source with this name may have been pruned, or deleted with its manifest.
+    List<Resource> leftovers =
+        unusedSecrets(state, desired.name(), secret -> secrets.containsKey(secret.meta().name()));
+    leftovers.forEach(tx::delete);
     new TreeMap<>(secrets)
         .forEach((name, version) -> {
           StackPayloads.checkName(Kind.SECRET, name);
-          if (state.idByName(Kind.SECRET, name).isPresent()) {
+          if (state.idByName(Kind.SECRET, name).isPresent()
+              && leftovers.stream().noneMatch(secret -> secret.meta().name().equals(name))) {
             throw Rejection.alreadyExists(
                 "secret "
                     + name
@@ -62,26 +68,39 @@ public final class GitSourceAdmission {
   }
 
   /**
-   * Deletes a source, and the secrets that were created with it unless something else uses them.
+   * Deletes a source, and its secrets that were created with any source unless something else uses
+   * them.
    */
   public static AdmittedRequest remove(ClusterState state, Request request, String ref) {
     GitSource source = find(state, ref);
     TransactionBuilder tx = new TransactionBuilder(request, "git rm");
     SourceRules.delete(state, tx, source, true);
+    unusedSecrets(
+            state,
+            source.meta().name(),
+            secret ->
+                source.meta().name().equals(secret.meta().labels().get(SOURCE_LABEL))
+                    || source.spec().secrets().contains(secret.meta().name()))
+        .forEach(tx::delete);
+    return tx.build();
+  }
+
+  /** Returns the selected secrets that were created with a source, and that only one may use. */
+  private static List<Resource> unusedSecrets(
+      ClusterState state, String source, Predicate<Resource> selected) {
     Set<String> shared =
         state
             .gitSources()
-            .filter(other -> !other.id().equals(source.id()))
+            .filter(other -> !other.meta().name().equals(source))
             .flatMap(other -> other.spec().secrets().stream())
             .collect(Collectors.toSet());
-    List<Resource> created =
-        state
-            .resources(Kind.SECRET)
-            .filter(secret -> source.meta().name().equals(secret.meta().labels().get(SOURCE_LABEL)))
-            .filter(secret -> !shared.contains(secret.meta().name()))
-            .toList();
-    ResourceReferences.in(state).unreferenced(created).forEach(tx::delete);
-    return tx.build();
+    return ResourceReferences.in(state)
+        .unreferenced(
+            state
+                .resources(Kind.SECRET)
+                .filter(secret -> secret.meta().labels().containsKey(SOURCE_LABEL))
+                .filter(secret -> selected.test(secret) && !shared.contains(secret.meta().name()))
+                .toList());
   }
 
   /** Suspends or resumes a source. */

@@ -5,6 +5,7 @@ import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSync.Outcome;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
@@ -62,6 +63,32 @@ public record Handover(ClusterState state, GitSource source, Set<ObjectName> dec
           .forEach(transferred::add);
     });
     return transferred;
+  }
+
+  /**
+   * Returns an error message for each stack that must not be pruned yet, because it may be moving
+   * to a source whose commit cannot be read. That source has the same repository, or is blocked.
+   *
+   * @param unreadable the consulted sources whose objects are unknown
+   */
+  public List<String> undecided(List<GitSource> unreadable, Set<ObjectName> transferred) {
+    List<GitSource> receivers =
+        unreadable.stream()
+            .filter(other ->
+                other.spec().url().equals(source.spec().url())
+                    || other.latest().filter(it -> it.outcome() == Outcome.BLOCKED).isPresent())
+            .toList();
+    return pruned().stream()
+        .filter(object -> object.kind() == Kind.STACK && !transferred.contains(object))
+        .flatMap(stack ->
+            receivers.stream()
+                .filter(other -> other.spec().access().manages(stack.name()))
+                .map(other ->
+                    ("%s may be moving to Git source %2$s, whose commit cannot be read; see 'skep"
+                            + " describe gitsource %2$s', or prune it with 'skep git sync --force %3$s'")
+                        .formatted(stack, other.meta().name(), source.meta().name())))
+        .sorted()
+        .toList();
   }
 
   /** Returns an error message for each declared object that another apply set keeps. */

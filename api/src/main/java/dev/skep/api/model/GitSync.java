@@ -100,7 +100,10 @@ public record GitSync(
     SUPERSEDED("Superseded", "was superseded"),
     /** Nothing was applied. The commit is not retried until a user requests it. */
     REJECTED("Rejected", "was rejected"),
-    /** Nothing was applied, because another apply set owns an object. Each poll retries it. */
+    /**
+     * Nothing was applied, because another apply set owns an object, or may be taking one over.
+     * Each poll retries it.
+     */
     BLOCKED("Blocked", "is blocked");
 
     private final String wireName;

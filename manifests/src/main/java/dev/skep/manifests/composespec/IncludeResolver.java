@@ -13,6 +13,7 @@ import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.Fingerprint;
 import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -74,8 +75,10 @@ record IncludeResolver(Loader loader, Problems problems) {
           context.readEnvFile(path),
           environment,
           warning -> problems.warningOnce(file.position(), ENV_FILE + path + ", " + warning));
-    } catch (IOException e) {
+    } catch (NoSuchFileException e) {
       problems.error(file.position(), ENV_FILE + path + " cannot be read");
+    } catch (IOException e) {
+      problems.error(file.position(), ENV_FILE + path + " cannot be read: " + e.getMessage());
     } catch (InvalidValueException e) {
       problems.error(file.position(), ENV_FILE + path + ": " + e.problem());
     }

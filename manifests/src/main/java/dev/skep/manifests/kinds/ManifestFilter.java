@@ -78,9 +78,11 @@ public record ManifestFilter(List<Predicate<Path>> ignored) {
   /** Returns whether a file is a manifest, given its path relative to the directory. */
   public boolean accepts(Path relative) {
     String name = relative.toString();
-    if (!name.endsWith(".yml") && !name.endsWith(".yaml")) {
-      return false;
-    }
+    return (name.endsWith(".yml") || name.endsWith(".yaml")) && includes(relative);
+  }
+
+  /** Returns whether a file or directory is neither hidden nor ignored, given its relative path. */
+  public boolean includes(Path relative) {
     for (int length = 1; length <= relative.getNameCount(); length++) {
       Path prefix = relative.subpath(0, length);
       if (prefix.getFileName().toString().startsWith(".")

@@ -144,6 +144,9 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
               describe(
                   new Problem(Problem.Severity.ERROR, at.file(), at.line(), at.column(), message)));
         });
+    if (!sync.attempt().isForced()) {
+      conflicts.addAll(handover.undecided(others.unreadable(handover), transferred));
+    }
     if (!conflicts.isEmpty()) {
       notApplied(sync, Outcome.BLOCKED, conflicts);
       return;

@@ -55,12 +55,20 @@ final class SourceDirectory {
     }
     Map<GitSource, Set<ObjectName>> declared = new HashMap<>();
     for (GitSource other : others) {
-      Optional.ofNullable(known.get(other.id()))
-          .filter(found -> found.spec().appliesLike(other.spec()))
-          .flatMap(Declared::objects)
-          .ifPresent(objects -> declared.put(other, objects));
+      objectsOf(other).ifPresent(objects -> declared.put(other, objects));
     }
     return handover.transferred(declared);
+  }
+
+  /** Returns the relevant sources that {@link #transferred} could not read. */
+  List<GitSource> unreadable(Handover handover) {
+    return handover.sourcesToConsult().stream().filter(it -> objectsOf(it).isEmpty()).toList();
+  }
+
+  private Optional<Set<ObjectName>> objectsOf(GitSource source) {
+    return Optional.ofNullable(known.get(source.id()))
+        .filter(found -> found.spec().appliesLike(source.spec()))
+        .flatMap(Declared::objects);
   }
 
   private boolean refresh(GitSource source) throws InterruptedException {

@@ -33,6 +33,7 @@ import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +74,7 @@ public final class GitServer implements AutoCloseable {
   private final AtomicInteger requests = new AtomicInteger();
   private volatile String authorization = "";
   private volatile boolean responding = true;
+  private volatile boolean sendingPacks = true;
   private @Nullable HttpServer http;
   private @Nullable HttpsServer https;
   private @Nullable Process sshd;
@@ -105,6 +107,13 @@ public final class GitServer implements AutoCloseable {
   /** Sets whether HTTP and HTTPS requests are answered. Other requests stay open indefinitely. */
   public void setResponding(boolean responding) {
     this.responding = responding;
+  }
+
+  /**
+   * Makes later HTTP and HTTPS requests for a commit stay open indefinitely. Refs are still listed.
+   */
+  public void stallDownloads() {
+    sendingPacks = false;
   }
 
   /** Returns the number of HTTP and HTTPS requests received so far. */
@@ -362,8 +371,15 @@ public final class GitServer implements AutoCloseable {
           exchange.getResponseHeaders().add(field[0], field[1]);
         }
       }
+      byte[] content = response.readAllBytes();
+      // Closing the server interrupts the thread.
+      while (!sendingPacks
+          && new String(content, ISO_8859_1).contains("PACK")
+          && !Thread.currentThread().isInterrupted()) {
+        LockSupport.park();
+      }
       exchange.sendResponseHeaders(status, 0);
-      response.transferTo(exchange.getResponseBody());
+      exchange.getResponseBody().write(content);
     } finally {
       backend.destroy();
     }

@@ -282,6 +282,78 @@ class CliGitTest {
     }
   }
 
+  private void replaceWithSubmodule(String path) throws IOException {
+    repository.delete(path);
+    Files.createDirectories(repository.directory().resolve(path));
+    repository.git("update-index", "--add", "--cacheinfo", "160000," + "1".repeat(40) + "," + path);
+    repository.push("Move to a submodule");
+  }
+
+  @Test
+  void stackThatMovesIntoASubmoduleIsNotPruned() throws IOException {
+    push("blog", "web:1");
+    push("shop", "web:1");
+    follow("prod", "--prune");
+
+    replaceWithSubmodule("shop");
+
+    assertThat(cli.skep("git", "sync", "prod").err())
+        .contains("was rejected", "'/shop': it is a submodule", ".skepignore");
+    assertThat(service("shop_web").isRemoving()).isFalse();
+  }
+
+  @Test
+  void stackThatMayMoveToAnUnreadableSourceIsPrunedOnlyByForce() throws IOException {
+    push("a/keep", "web:1");
+    push("a/shop", "web:1");
+    push("b/blog", "web:1");
+    follow("a", "--path=a", "--prune");
+    follow("b", "--path=b");
+
+    repository.delete("a/shop").write("b/shop/stack.yml", "").commit("Move to b");
+    replaceWithSubmodule("b/shop");
+
+    assertThat(cli.skep("git", "sync", "a").err())
+        .contains("is blocked", "shop may be moving to Git source b");
+    assertThat(cli.runOk("git", "sync", "--force", "a")).contains("service shop_web removed");
+  }
+
+  @Test
+  void sharedTokenIsRemovedWithItsLastSource() throws IOException {
+    push("shop", "web:1");
+    cli.write("token", "token\n");
+    cli.write(
+        "source.yml",
+        """
+        apiVersion: skep.dev/v1
+        kind: GitSource
+        metadata: {name: staging}
+        spec: {url: "%s", suspend: true, credentials: {token: git-cluster-token}}
+        """
+            .formatted(repository.httpUrl()));
+    follow("cluster", "--token-file=token");
+    cli.runOk("apply", "-f", "source.yml");
+
+    cli.runOk("git", "rm", "cluster", "staging");
+    assertThat(cli.runOk("secret", "ls")).doesNotContain("git-cluster-token");
+
+    follow("cluster", "--token-file=token");
+    cli.runOk("apply", "-f", "source.yml");
+    cli.runOk("git", "rm", "cluster");
+    assertThat(cli.runOk("secret", "ls")).contains("git-cluster-token");
+    cli.runOk("delete", "-f", "source.yml");
+    follow("cluster", "--token-file=token");
+  }
+
+  @Test
+  void stalledDownloadIsATimeout() {
+    push("shop", "web:1");
+    server.stallDownloads();
+    client = new GitClient(Duration.ofSeconds(2));
+
+    assertThat(add("prod", repository.httpUrl()).err()).contains("did not respond in time");
+  }
+
   @Test
   void driftNamesTheFieldAndAuthorAndIsRevertedBySelfHeal() throws IOException {
     push("shop", "web:1");
@@ -406,6 +478,8 @@ class CliGitTest {
         .contains("web:2", "command")
         .doesNotContain("hunter2");
     assertThat(cli.skep("diff", "--source=prod", "--ref=change").out()).contains("hunter2");
+    assertThat(cli.skep("diff", "--source=prod", "--ref=refs/pull/1/merge").err())
+        .contains("use refs/pull/1/head");
     assertThat(cli.runOk("service", "ls")).contains("web:1");
   }
 
@@ -549,8 +623,11 @@ class CliGitTest {
             .requestHandler(request ->
                 webhook
                     .receive(request)
-                    .thenAccept(
-                        response -> request.response().setStatusCode(response.status()).end()))
+                    .thenAccept(response ->
+                        request
+                            .response()
+                            .setStatusCode(response.status())
+                            .end(response.message())))
             .listen(0, "127.0.0.1")
             .await()
             .actualPort();
@@ -560,6 +637,8 @@ class CliGitTest {
 
     assertThat(post(port, "prod", "X-Hub-Signature-256", "sha256=00")).isEqualTo(401);
     assertThat(post(port, "other", "X-Gitlab-Token", secret)).isEqualTo(401);
+    assertThat(send(port, "prod", "Content-Type", "application/x-www-form-urlencoded").body())
+        .contains("application/json");
     int version = 1;
     for (var header :
         Map.of(
@@ -577,16 +656,19 @@ class CliGitTest {
   }
 
   private static int post(int port, String source, String header, String value) throws Exception {
+    return send(port, source, header, value).statusCode();
+  }
+
+  private static HttpResponse<String> send(int port, String source, String header, String value)
+      throws Exception {
     try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       URI uri = URI.create("http://127.0.0.1:" + port + PushWebhook.PATH + source);
-      return client
-          .send(
-              HttpRequest.newBuilder(uri)
-                  .header(header, value)
-                  .POST(HttpRequest.BodyPublishers.ofString("{}"))
-                  .build(),
-              HttpResponse.BodyHandlers.discarding())
-          .statusCode();
+      return client.send(
+          HttpRequest.newBuilder(uri)
+              .header(header, value)
+              .POST(HttpRequest.BodyPublishers.ofString("{}"))
+              .build(),
+          HttpResponse.BodyHandlers.ofString());
     }
   }
 

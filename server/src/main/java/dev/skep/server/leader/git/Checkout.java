@@ -10,6 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.security.PublicKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -41,15 +42,36 @@ public final class Checkout {
   /** Maximum number of bytes to read in total. Compression can hide far more than this. */
   private static final long MAX_READ_BYTES = 128L * 1024 * 1024;
 
+  /** Maximum size of a {@code .gitattributes} file, well above that of any real one. */
+  private static final int MAX_ATTRIBUTES_BYTES = 256 * 1024;
+
   static {
     SigningKeyDatabase.setInstance(new AnySigningKey());
   }
 
   private final Repository repository;
   private final RevCommit commit;
+  private final GitAttributes attributes = new GitAttributes(this::readAttributes);
   private long bytesRead;
+  private int entriesListed;
 
-  private record Entry(int type, ObjectId id) {}
+  /** An entry of a tree, with its path from the root. */
+  private record Entry(int type, ObjectId id, String path) {}
+
+  /**
+   * An entry below a directory.
+   *
+   * @param path the path relative to that directory
+   */
+  record Listed(String path, Type type) {
+    /** The kinds of entries. Only a directory that is too deep to be entered is listed. */
+    enum Type {
+      FILE,
+      LINK,
+      SUBMODULE,
+      DIRECTORY
+    }
+  }
 
   Checkout(Repository repository, ObjectId commitOrTag) throws IOException {
     this.repository = repository;
@@ -86,40 +108,81 @@ public final class Checkout {
                 + ", which is not in allowedSigners");
   }
 
-  /** Returns the paths of the files below a directory, relative to it. Links are not followed. */
-  List<String> list(String directory) throws IOException {
+  /** Returns the entries below a directory. The links among them are not followed. */
+  List<Listed> list(String directory) throws IOException {
     Entry start = find(directory);
     if (start.type() != FileMode.TYPE_TREE) {
       throw new IOException("it is not a directory");
     }
-    List<String> files = new ArrayList<>();
+    List<Listed> files = new ArrayList<>();
     try (TreeWalk walk = new TreeWalk(repository)) {
       walk.addTree(start.id());
       // Directories with equal content share one object, so a small commit can have many paths.
-      for (int visited = 0; walk.next(); visited++) {
-        if (visited == BoundedRepository.MAX_OBJECTS || walk.getPathLength() > MAX_PATH_BYTES) {
+      while (walk.next()) {
+        if (++entriesListed > BoundedRepository.MAX_OBJECTS
+            || walk.getPathLength() > MAX_PATH_BYTES) {
           throw new IOException("it contains too many files, or a path that is too long");
-        } else if (!walk.isSubtree()) {
-          files.add(walk.getPathString());
-        } else if (walk.getDepth() < ManifestFilter.MAX_DEPTH - 1) {
+        } else if (walk.isSubtree() && walk.getDepth() < ManifestFilter.MAX_DEPTH - 1) {
           walk.enterSubtree();
+        } else {
+          files.add(new Listed(walk.getPathString(), typeOf(walk.getRawMode(0))));
         }
       }
     }
     return files;
   }
 
+  private static Listed.Type typeOf(int mode) {
+    return switch (mode & FileMode.TYPE_MASK) {
+      case FileMode.TYPE_SYMLINK -> Listed.Type.LINK;
+      case FileMode.TYPE_GITLINK -> Listed.Type.SUBMODULE;
+      case FileMode.TYPE_TREE -> Listed.Type.DIRECTORY;
+      default -> Listed.Type.FILE;
+    };
+  }
+
+  /**
+   * Returns whether a path leads to a directory.
+   *
+   * @throws IOException if it leads out of the repository or into a submodule
+   */
+  boolean isDirectory(String path) throws IOException {
+    try {
+      return find(path).type() == FileMode.TYPE_TREE;
+    } catch (NoSuchFileException e) {
+      return false;
+    }
+  }
+
   /**
    * Reads at most the given number of bytes of a file.
    *
    * @throws NoSuchFileException if the file does not exist
+   * @throws IOException if a checkout would have other content, as with Git LFS
    */
   Bytes read(String path, int maxBytes) throws IOException {
     Entry entry = find(path);
     if (entry.type() != FileMode.TYPE_FILE) {
       throw new IOException("it is a directory");
     }
-    return Bytes.of(read(entry.id(), maxBytes));
+    byte[] content = read(entry.id(), Math.max(maxBytes, GitAttributes.HEADER_BYTES));
+    Optional<String> conversion = attributes.findConversion(entry.path(), content);
+    if (conversion.isPresent()) {
+      throw new IOException(conversion.get());
+    }
+    return Bytes.of(Arrays.copyOf(content, Math.min(content.length, maxBytes)));
+  }
+
+  /** Like Git, this ignores an attributes file that is a symbolic link. */
+  private byte[] readAttributes(String directory) throws IOException {
+    Optional<Entry> file =
+        child(find(directory), GitAttributes.FILE).filter(it -> it.type() == FileMode.TYPE_FILE);
+    byte[] content = file.isEmpty() ? new byte[0] : read(file.get().id(), MAX_ATTRIBUTES_BYTES + 1);
+    if (content.length > MAX_ATTRIBUTES_BYTES) {
+      throw new IOException(
+          directory + GitAttributes.FILE + " is larger than " + MAX_ATTRIBUTES_BYTES + " bytes");
+    }
+    return content;
   }
 
   private byte[] read(ObjectId blob, int maxBytes) throws IOException {
@@ -136,7 +199,7 @@ public final class Checkout {
   private Entry find(String path) throws IOException {
     Deque<String> remaining = new ArrayDeque<>(List.of(path.split("/")));
     Deque<Entry> parents =
-        new ArrayDeque<>(List.of(new Entry(FileMode.TYPE_TREE, commit.getTree())));
+        new ArrayDeque<>(List.of(new Entry(FileMode.TYPE_TREE, commit.getTree(), "")));
     int links = 0;
     while (!remaining.isEmpty()) {
       String name = remaining.removeFirst();
@@ -149,7 +212,8 @@ public final class Checkout {
         Entry entry =
             child(parents.getLast(), name).orElseThrow(() -> new NoSuchFileException(path));
         if (entry.type() == FileMode.TYPE_GITLINK) {
-          throw new IOException("it is in a submodule, which is not supported");
+          throw new IOException(
+              entry.path() + " is a submodule, which is not supported; commit its files instead");
         } else if (entry.type() != FileMode.TYPE_SYMLINK) {
           parents.addLast(entry);
         } else if (++links > MAX_LINKS) {
@@ -170,9 +234,11 @@ public final class Checkout {
     if (parent.type() != FileMode.TYPE_TREE) {
       return Optional.empty();
     }
+    String path = parent.path().isEmpty() ? name : parent.path() + "/" + name;
     try (TreeWalk walk = TreeWalk.forPath(repository, name, parent.id())) {
       return Optional.ofNullable(walk)
-          .map(found -> new Entry(found.getRawMode(0) & FileMode.TYPE_MASK, found.getObjectId(0)));
+          .map(found ->
+              new Entry(found.getRawMode(0) & FileMode.TYPE_MASK, found.getObjectId(0), path));
     }
   }
 

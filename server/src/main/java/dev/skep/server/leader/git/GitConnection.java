@@ -119,7 +119,14 @@ final class GitConnection implements AutoCloseable {
                 Reason.REF_NOT_FOUND,
                 ref.equals(GitSourceSpec.DEFAULT_BRANCH)
                     ? "the repository has no default branch; push a commit, or specify a branch"
-                    : "the repository has no ref " + ref + "; push it, or check its name"));
+                    : "the repository has no ref " + ref + "; " + missingRefHint(ref)));
+  }
+
+  private static String missingRefHint(String ref) {
+    return ref.matches("refs/(pull|merge-requests)/\\d+/merge")
+        ? "the pull request may have conflicts, and Gitea has no such refs; use "
+            + ref.replaceFirst("merge$", "head")
+        : "push it, or check its name";
   }
 
   /** Returns the ID of the commit that a ref points to, directly or through an annotated tag. */
@@ -220,7 +227,10 @@ final class GitConnection implements AutoCloseable {
               .formatted(
                   BoundedRepository.MAX_BYTES / (1024 * 1024), BoundedRepository.MAX_OBJECTS));
     } else if (causedBy.test(InterruptedIOException.class)
-        || text.matches("(?is).*(timed out|timeout).*")) {
+        ||
+        // JGit ends a read that times out with an interrupt, which closes a virtual thread's
+        // socket.
+        text.matches("(?is).*(timed out|timeout|closed by interrupt).*")) {
       return new GitException(
           Reason.TIMEOUT,
           host + " did not respond in time; check the server, and the firewalls of all managers");

@@ -18,6 +18,7 @@ import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.yaml.Limits;
+import dev.skep.server.leader.git.Checkout.Listed;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
@@ -114,35 +115,75 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
 
   private List<ManifestFile> files() throws InvalidValueException {
     String prefix = spec.path().isEmpty() ? "" : spec.path() + "/";
-    List<String> paths;
+    List<Listed> entries;
     try {
-      paths = checkout.list(spec.path());
+      entries = checkout.list(spec.path());
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (IOException e) {
       throw new InvalidValueException("cannot read '/" + spec.path() + "': " + e.getMessage());
     }
     String ignoreFile = prefix + ManifestFilter.IGNORE_FILE;
-    ManifestFilter filter =
-        ManifestFilter.parse(
-            ignoreFile, paths.contains(ManifestFilter.IGNORE_FILE) ? text(ignoreFile) : "");
+    boolean ignores = entries.stream().anyMatch(it -> it.path().equals(ManifestFilter.IGNORE_FILE));
+    ManifestFilter filter = ManifestFilter.parse(ignoreFile, ignores ? text(ignoreFile) : "");
     List<ManifestFile> files = new ArrayList<>();
-    for (String path : paths) {
+    for (Listed entry : entries) {
+      String path = prefix + entry.path();
       // The reader reports that there are too many files.
-      if (files.size() <= ApplySetReader.MAX_FILES && accepts(filter, path)) {
-        files.add(
-            new ManifestFile(prefix + path, text(prefix + path), root() + prefix + path, false));
+      if (files.size() <= ApplySetReader.MAX_FILES && filter.accepts(toPath(entry.path()))) {
+        files.add(new ManifestFile(path, text(path), root() + path, false));
+      } else if (entry.type() != Listed.Type.FILE && filter.includes(toPath(entry.path()))) {
+        Optional<String> problem = findUnreadManifests(filter, entry, path);
+        if (problem.isPresent()) {
+          throw new InvalidValueException(
+              "cannot read the manifests in '/%s': %s, or list it in %s. Nothing was pruned"
+                  .formatted(path, problem.get(), ignoreFile));
+        }
       }
     }
     return files;
   }
 
-  /** A daemon without a UTF-8 locale cannot represent every name as a path. */
-  private static boolean accepts(ManifestFilter filter, String path) {
+  /**
+   * Returns why an entry may contain manifests that are not read, and the fix. Skipping them would
+   * prune their objects.
+   */
+  private Optional<String> findUnreadManifests(ManifestFilter filter, Listed entry, String path) {
     try {
-      return filter.accepts(Path.of(path));
+      return switch (entry.type()) {
+        case FILE -> Optional.empty();
+        case SUBMODULE ->
+            Optional.of("it is a submodule, which is not supported; commit its files instead");
+        case DIRECTORY -> Optional.of("it is nested too deeply; move it up");
+        case LINK ->
+            linksToManifests(filter, entry, path)
+                ? Optional.of("symbolic links to directories are not followed; link each file")
+                : Optional.empty();
+      };
+    } catch (IOException e) {
+      return Optional.of(
+          "the symbolic link cannot be followed (" + e.getMessage() + "); remove the link");
+    }
+  }
+
+  private boolean linksToManifests(ManifestFilter filter, Listed link, String path)
+      throws IOException {
+    return checkout.isDirectory(path)
+        && checkout.list(path).stream()
+            .anyMatch(child -> {
+              Path relative = toPath(link.path() + "/" + child.path());
+              return child.type() == Listed.Type.FILE
+                  ? filter.accepts(relative)
+                  : filter.includes(relative);
+            });
+  }
+
+  /** A daemon without a UTF-8 locale cannot represent every name as a path. */
+  private static Path toPath(String path) {
+    try {
+      return Path.of(path);
     } catch (InvalidPathException e) {
-      return filter.accepts(Path.of(path.replaceAll("[^ -~]", "?")));
+      return Path.of(path.replaceAll("[^ -~]", "?"));
     }
   }
 

@@ -52,7 +52,10 @@ public final class PushWebhook {
   public CompletionStage<Response> receive(HttpServerRequest request) {
     Response denied =
         new Response(
-            401, "invalid webhook; check the source's name and the webhook secret, and use POST");
+            401,
+            "invalid webhook; check the source's name and the webhook secret, and use POST"
+                // Gitea signs only one field of a form.
+                + (isForm(request) ? " with the content type application/json" : ""));
     if (!request.method().equals(HttpMethod.POST)) {
       return CompletableFuture.completedStage(denied);
     }
@@ -84,6 +87,11 @@ public final class PushWebhook {
               ? requestPoll(source.orElseThrow())
               : CompletableFuture.completedStage(denied);
         });
+  }
+
+  private static boolean isForm(HttpServerRequest request) {
+    return String.valueOf(request.getHeader("Content-Type"))
+        .startsWith("application/x-www-form-urlencoded");
   }
 
   private static Mac newMac(byte[] key) {

@@ -1,0 +1,5 @@
+/** Tests the outcomes of stack revisions. */
+@NullMarked
+package dev.skep.controllers.stack;
+
+import org.jspecify.annotations.NullMarked;

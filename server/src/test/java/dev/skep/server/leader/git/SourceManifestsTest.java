@@ -1,0 +1,164 @@
+package dev.skep.server.leader.git;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.GitSourceSpec;
+import dev.skep.manifests.ReadResult;
+import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
+import org.eclipse.jgit.dircache.DirCache;
+import org.eclipse.jgit.dircache.DirCacheBuilder;
+import org.eclipse.jgit.dircache.DirCacheEntry;
+import org.eclipse.jgit.internal.storage.dfs.DfsRepositoryDescription;
+import org.eclipse.jgit.internal.storage.dfs.InMemoryRepository;
+import org.eclipse.jgit.lib.CommitBuilder;
+import org.eclipse.jgit.lib.Constants;
+import org.eclipse.jgit.lib.FileMode;
+import org.eclipse.jgit.lib.ObjectId;
+import org.eclipse.jgit.lib.ObjectInserter;
+import org.eclipse.jgit.lib.PersonIdent;
+import org.eclipse.jgit.lib.Repository;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the commits whose content differs from what their author sees in a checkout. */
+class SourceManifestsTest {
+  private static final String SUBMODULE = "(submodule)";
+  private static final String LINK = "-> ";
+  private static final String STACK =
+      """
+      services:
+        web:
+          image: web:1
+          configs: [page]
+          env_file: [{path: web.env, required: false}]
+      configs:
+        page: {file: ../../assets/page.txt}
+      """;
+
+  private final Map<String, String> files =
+      new TreeMap<>(Map.of("prod/shop/stack.yml", STACK, "assets/page.txt", "$Id$\n"));
+
+  /** Returns the problems of a commit with the files, or an empty string if it is accepted. */
+  private String problems() throws IOException {
+    try (Repository repository = new InMemoryRepository(new DfsRepositoryDescription("test"));
+        ObjectInserter objects = repository.newObjectInserter()) {
+      DirCache index = DirCache.newInCore();
+      DirCacheBuilder builder = index.builder();
+      for (Map.Entry<String, String> file : files.entrySet()) {
+        String content = file.getValue();
+        DirCacheEntry entry = new DirCacheEntry(file.getKey());
+        entry.setFileMode(
+            content.equals(SUBMODULE)
+                ? FileMode.GITLINK
+                : content.startsWith(LINK) ? FileMode.SYMLINK : FileMode.REGULAR_FILE);
+        entry.setObjectId(
+            objects.insert(Constants.OBJ_BLOB, content.replace(LINK, "").getBytes(UTF_8)));
+        builder.add(entry);
+      }
+      builder.finish();
+      CommitBuilder commit = new CommitBuilder();
+      commit.setTreeId(index.writeTree(objects));
+      commit.setAuthor(new PersonIdent("Ann", "ann@example.com"));
+      commit.setCommitter(commit.getAuthor());
+      ObjectId id = objects.insert(commit);
+      objects.flush();
+      GitSourceSpec spec = GitSourceSpec.of("https://git.example/a", "prod").withPath("prod");
+      ReadResult result = new SourceManifests(spec, new Checkout(repository, id)).read(true);
+      return result instanceof ReadResult.Accepted ? "" : result.problems().toString();
+    }
+  }
+
+  private void assertProblem(String expected) throws IOException {
+    if (expected.equals("none")) {
+      assertThat(problems()).isEmpty();
+    } else {
+      assertThat(problems()).contains(expected);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          prod/blog         | (submodule)      | blog': it is a submodule
+          prod/blog.yml     | (submodule)      | prod/blog.yml is a submodule
+          prod/.hidden/blog | (submodule)      | none
+          prod/ignored      | (submodule)      | none
+          other/blog        | (submodule)      | none
+          prod/blog         | -> ../lib        | links to directories are not followed
+          prod/self         | -> .             | links to directories are not followed
+          prod/blog         | -> ../vendor/a   | vendor is a submodule
+          prod/blog         | -> ../../blog    | outside the repository
+          prod/blog         | -> /srv/blog     | outside the repository
+          prod/blog.yml     | -> missing.yml   | does not exist
+          prod/shop/web.env | -> ../../vendor/a | vendor is a submodule
+          prod/ignored      | -> ../lib        | none
+          prod/assets       | -> ../assets     | none
+          prod/README       | -> ../lib/x.yml  | none
+          prod/README       | -> missing       | none
+          prod/blog.yml     | version https://git-lfs.github.com/spec/v1 | Git LFS
+          prod/shop/web.env | version https://git-lfs.github.com/spec/v1 | Git LFS
+          prod/.skepignore  | version https://git-lfs.github.com/spec/v1 | Git LFS
+          assets/page.txt   | version https://git-lfs.github.com/spec/v1 | Git LFS
+          prod/logo.png     | version https://git-lfs.github.com/spec/v1 | none
+          assets/page.txt   | /annex/objects/SHA256E-s1--00.txt          | git-annex
+          """)
+  void entryIsRejectedOnlyIfItMattersToTheSource(String path, String content, String expected)
+      throws IOException {
+    files.putAll(Map.of("prod/.skepignore", "ignored", "vendor", SUBMODULE, "lib/x.yml", STACK));
+    files.put(path, content);
+
+    assertProblem(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          ''      | *.txt filter=git-crypt               | filter=git-crypt
+          ''      | assets/** filter=crypt               | filter=crypt
+          assets/ | /page.txt filter=crypt               | filter=crypt
+          prod/   | *.yml filter=crypt                   | filter=crypt
+          ''      | [attr]hide filter=crypt;*.txt hide   | filter=crypt
+          ''      | *.txt working-tree-encoding=UTF-16LE | working-tree-encoding=UTF-16LE
+          ''      | * text=auto eol=crlf                 | eol=crlf
+          ''      | *.txt ident                          | (ident)
+          ''      | *a*a*a*a*b text                      | simplify it
+          prod/   | *.txt filter=crypt                   | none
+          ''      | /page.txt filter=crypt               | none
+          ''      | assets filter=crypt                  | none
+          ''      | *.txt filter=crypt;page.* -filter    | none
+          ''      | *.txt filter=lfs                     | none
+          ''      | *.txt working-tree-encoding=UTF-8    | none
+          ''      | *.yml eol=crlf ident                 | none
+          ''      | * eol=crlf;*.txt binary              | none
+          ''      | * text=auto eol=lf                   | none
+          """)
+  void attributeIsRejectedOnlyIfItChangesAFileThatIsRead(
+      String directory, String lines, String expected) throws IOException {
+    files.put(directory + ".gitattributes", lines.replace(';', '\n'));
+
+    assertProblem(expected);
+  }
+
+  @Test
+  void attributesOfALinksTargetApply() throws IOException {
+    files.put("assets/page.txt", LINK + "../vault/page");
+    files.putAll(Map.of("vault/page", "encrypted", "vault/.gitattributes", "* filter=crypt"));
+
+    assertProblem("filter=crypt");
+  }
+
+  @Test
+  void directoryThatIsTooDeepIsNotSkipped() throws IOException {
+    files.put("prod/" + "a/".repeat(40) + "stack.yml", STACK);
+
+    assertProblem("nested too deeply");
+  }
+}
