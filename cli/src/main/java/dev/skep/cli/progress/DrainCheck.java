@@ -9,8 +9,10 @@ import dev.skep.cli.text.NaturalOrder;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,9 @@ public final class DrainCheck implements WaitCheck<NodeView> {
 
   /** The tasks that have been seen on the node, by ID. */
   private final Map<String, TaskView> tasks = new HashMap<>();
+
+  /** The IDs of the tasks that were given time to finish. */
+  private final Set<String> finishing = new HashSet<>();
 
   private List<DrainProgress> progress = List.of();
   private @Nullable Instant lastChange;
@@ -79,7 +84,10 @@ public final class DrainCheck implements WaitCheck<NodeView> {
     lastChange = null;
   }
 
-  /** Returns a line for each stopped task whose replacement cannot run, as of the last poll. */
+  /**
+   * Returns a line for each stopped task that is unfinished or whose replacement cannot run, as of
+   * the last poll.
+   */
   public List<String> warnings() {
     return lines(DrainProgress.State.STRANDED);
   }
@@ -94,7 +102,8 @@ public final class DrainCheck implements WaitCheck<NodeView> {
                 DrainProgress.of(
                     task,
                     byService.computeIfAbsent(task.serviceId(), this::tasksOf),
-                    view.state().equals("down")))
+                    view.state().equals("down"),
+                    finishing.contains(task.id())))
             .distinct()
             .sorted(Comparator.comparing(DrainProgress::line, NaturalOrder.ORDER))
             .toList();
@@ -108,6 +117,9 @@ public final class DrainCheck implements WaitCheck<NodeView> {
     daemon.list("/tasks?node=" + DaemonClient.encode(node), TaskView.class).stream()
         .filter(DrainProgress::isActive)
         .forEach(task -> tasks.put(task.id(), task));
+    tasks.values().stream()
+        .filter(DrainProgress::isFinishing)
+        .forEach(task -> finishing.add(task.id()));
   }
 
   private List<TaskView> tasksOf(String service) {

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.wire.rest.TaskView;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +26,7 @@ record DrainProgress(String task, State state, String detail) {
     MOVING,
     /** The task keeps running because its replacement cannot be scheduled. */
     BLOCKED,
-    /** The task has left the node, but it has a replacement that cannot run. */
+    /** The task has left the node, but its work is unfinished or its replacement cannot run. */
     STRANDED,
     /** The task has left the node, and its replacement is running if it has one. */
     DONE
@@ -47,8 +48,10 @@ record DrainProgress(String task, State state, String detail) {
    * @param original the task as it was last seen on the drained node
    * @param tasks the current tasks of its service
    * @param nodeIsDown whether the node is down, in which case it cannot report that a task stopped
+   * @param wasFinishing whether the task was given time to finish
    */
-  static DrainProgress of(TaskView original, List<TaskView> tasks, boolean nodeIsDown) {
+  static DrainProgress of(
+      TaskView original, List<TaskView> tasks, boolean nodeIsDown, boolean wasFinishing) {
     Optional<TaskView> old =
         tasks.stream().filter(task -> task.id().equals(original.id()) && isActive(task)).findAny();
     List<TaskView> successors =
@@ -64,8 +67,7 @@ record DrainProgress(String task, State state, String detail) {
         .anyMatch(task -> task.id().equals(original.id()) && task.state().equals("complete"))) {
       return new DrainProgress(original.name(), State.DONE, "completed");
     }
-    if (old.filter(task -> isDesired(task) && !task.waitingOn().isEmpty() && next.isEmpty())
-        .isPresent()) {
+    if (old.filter(DrainProgress::isFinishing).isPresent()) {
       return new DrainProgress(original.name(), State.MOVING, old.get().waitingOn());
     }
     if (old.filter(DrainProgress::isDesired).isPresent()) {
@@ -73,6 +75,10 @@ record DrainProgress(String task, State state, String detail) {
     }
     if (old.isPresent() && !nodeIsDown) {
       return new DrainProgress(original.name(), State.MOVING, "stopping");
+    }
+    if (wasFinishing) {
+      String retry = next.isEmpty() ? "not retried" : "retried";
+      return new DrainProgress(original.name(), State.STRANDED, "did not finish, and is " + retry);
     }
     return afterStop(original.name(), old.isPresent() ? "node is down" : "stopped", next, failure);
   }
@@ -119,6 +125,11 @@ record DrainProgress(String task, State state, String detail) {
   /** Returns whether a task has not terminated. */
   static boolean isActive(TaskView task) {
     return !TERMINAL_STATES.contains(task.state());
+  }
+
+  /** Returns whether a task on a drained node performs one-time work that it can still finish. */
+  static boolean isFinishing(TaskView task) {
+    return task.waitReason() != null && task.waitReason().is(ReasonCode.EVICTION_DEFERRED);
   }
 
   private static boolean isDesired(TaskView task) {

@@ -25,6 +25,10 @@ class DrainCheckTest {
   private static final String MOVED = task(2, "b", "running", "running", "");
   private static final String PENDING = task(2, "", "running", "pending", "no suitable node");
 
+  private static final String FINISHING =
+      task(1, "a", "complete", "running", "the task can finish")
+          .replace("}", ",\"waitReason\":{\"code\":\"EvictionDeferred\"}}");
+
   @TempDir private Path directory;
   private ScriptedDaemon daemon;
   private final SimulatedWaits waits = new SimulatedWaits();
@@ -94,6 +98,23 @@ class DrainCheckTest {
             "web.1: still running; its replacement is starting on b",
             "web.1: stopping",
             "web.1: moved to b");
+  }
+
+  @Test
+  void showsThatJobIsFinishing() {
+    String error = await(FINISHING, task(1, "a", "complete", "complete", ""));
+
+    assertThat(error).isEmpty();
+    assertThat(lines).containsExactly("web.1: the task can finish", "web.1: completed");
+  }
+
+  @Test
+  void warnsIfJobIsStoppedBeforeItHasFinished() {
+    daemon.json("GET /tasks?node=a", 200, "[" + FINISHING + "]");
+    String error = await(FINISHING, STOPPING, STOPPED);
+
+    assertThat(error).isEmpty();
+    assertThat(warnings).containsExactly("web.1: did not finish, and is not retried");
   }
 
   @Test

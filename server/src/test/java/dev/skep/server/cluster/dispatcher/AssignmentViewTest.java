@@ -1,0 +1,64 @@
+package dev.skep.server.cluster.dispatcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy.Condition;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.store.CommitResult;
+import dev.skep.api.wire.agent.AssignedTask;
+import org.junit.jupiter.api.Test;
+
+class AssignmentViewTest {
+  private final ClusterFixture cluster = new ClusterFixture();
+
+  private CommitResult create(String name, SpecModifier modifier) {
+    ServiceSpec spec = SpecModifier.applyAll(Samples.spec(name, 1), modifier);
+    return cluster.commit(Samples.create(spec));
+  }
+
+  private Id assign(String service) {
+    Task task = Samples.task(service, 1);
+    cluster.commit(
+        new Mutation.Put(task), new Mutation.AssignTask(task.id(), ClusterFixture.M1, "assigned"));
+    return task.id();
+  }
+
+  private AssignedTask assignment(Id task) {
+    return AssignmentView.assigned(cluster.store.state(), ClusterFixture.M1, task).orElseThrow();
+  }
+
+  @Test
+  void taskIsSentAgainWhenAnotherServiceAwaitsItsCompletion() {
+    create("migrate", SpecModifier.restart(Condition.ON_FAILURE));
+    Id task = assign("migrate");
+    assertThat(assignment(task).oneTime()).isFalse();
+
+    CommitResult commit =
+        create(
+            "app",
+            SpecModifier.dependsOn(
+                new Dependency(
+                    "migrate", Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY, true, false)));
+
+    assertThat(assignment(task).oneTime()).isTrue();
+    assertThat(
+            commit.changes().stream()
+                .flatMap(change -> AssignmentView.reclassifiedBy(change, commit.state())))
+        .extracting(Task::id)
+        .containsExactly(task);
+  }
+
+  @Test
+  void onlyTaskWithPinnedVolumeIsMarkedAsPinned() {
+    create("db", SpecModifier.volume("data"));
+
+    assertThat(assignment(assign("db")).pinned()).isTrue();
+    assertThat(assignment(assign("web")).pinned()).isFalse();
+  }
+}
