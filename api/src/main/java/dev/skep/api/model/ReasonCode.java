@@ -455,6 +455,10 @@ public enum ReasonCode {
       "The task performs one-time work and has to leave its node. It can finish until the drain timeout expires.",
       "cause, until",
       "{cause}; the task can finish until {until}, and is then stopped"),
+  LAST_REPLICA(
+      "The task's host is shutting down, and no other replica is running yet. The task stops after at most 30 seconds.",
+      "",
+      "the host is shutting down; the task serves until another replica is running"),
   JOB_WAITING("The job cannot start until its cause has ended.", "", "job: {causes}"),
   JOB_FAILED(
       "Tasks of the job have failed, and the restart policy allows no further attempt.",

@@ -189,7 +189,13 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       return Plan.empty();
     }
     if (desiredTask.get().needsReplacement()) {
-      return planReplacement(view, desiredTask.get(), now);
+      return view.servesUntil().filter(now::isBefore).isPresent()
+          ? withWaitReason(
+              view,
+              desiredTask.get().task(),
+              Optional.of(ReasonCode.LAST_REPLICA.of()),
+              Plan.requeueAt(now.plus(LastReplica.CHECK_INTERVAL)))
+          : planReplacement(view, desiredTask.get(), now);
     }
     Task task = desiredTask.get().task();
     if (desiredTask.get().waitsForVolumeNode()) {

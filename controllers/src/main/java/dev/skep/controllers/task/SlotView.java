@@ -46,6 +46,7 @@ import java.util.function.BiFunction;
  * @param taskIds derives the IDs of new tasks
  * @param oneTime whether the service performs {@linkplain OneTimeWork one-time work}
  * @param deferredEviction the eviction that waits for the newest desired task to finish, if any
+ * @param servesUntil how long the newest desired task can stay as its service's {@link LastReplica}
  */
 public record SlotView(
     Service service,
@@ -59,7 +60,8 @@ public record SlotView(
     Optional<Reason> volumeWait,
     TaskIds taskIds,
     boolean oneTime,
-    Optional<DeferredEviction> deferredEviction) {
+    Optional<DeferredEviction> deferredEviction,
+    Optional<Instant> servesUntil) {
 
   /**
    * Returns the view for restarting a task, or empty if the service does not exist or is being
@@ -145,7 +147,8 @@ public record SlotView(
                     placed.node().orElseThrow())),
         TaskIds.of(state),
         OneTimeWork.isPerformedBy(state, service.id()),
-        newestDesired.flatMap(placed -> DeferredEviction.of(state, placed)));
+        newestDesired.flatMap(placed -> DeferredEviction.of(state, placed)),
+        newestDesired.flatMap(placed -> LastReplica.deadline(state, placed)));
   }
 
   private static Optional<ServiceSpec> spec(ClusterState state, Id revision) {

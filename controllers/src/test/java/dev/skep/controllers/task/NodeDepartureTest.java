@@ -107,6 +107,38 @@ class NodeDepartureTest {
   }
 
   @Test
+  void lastReplicaServesUntilAnotherOneIsRunning() {
+    fixture.service("web", 2).tasks("web", "1 running@a", "2 running@a");
+    fixture.node("a", Kind.SHUTDOWN);
+    runControllersAfter(Duration.ZERO);
+    assertThat(cluster.running("web")).containsExactly("1@a", "2@a -> shutdown");
+
+    fixture.reportTask(fixture.newestTask("web", 2), TaskState.RUNNING);
+    runControllersAfter(SECOND);
+    assertThat(cluster.running("web")).contains("1@a -> shutdown");
+  }
+
+  @Test
+  void lastReplicaStopsAfterTheOverlap() {
+    fixture.service("web", 2).tasks("web", "1 assigned@b", "2 running@a");
+    fixture.node("a", Kind.SHUTDOWN);
+    runControllersAfter(Eviction.SHUTDOWN_OVERLAP.minus(SECOND));
+    assertThat(cluster.running("web")).containsExactly("2@a");
+
+    runControllersAfter(SECOND);
+    assertThat(cluster.running("web")).containsExactly("2@a -> shutdown");
+  }
+
+  @Test
+  void lastReplicaDoesNotWaitIfAllHostsShutDown() {
+    fixture.service("web", 2).tasks("web", "1 running@a", "2 running@b");
+    fixture.node("a", Kind.SHUTDOWN).node("b", Kind.SHUTDOWN);
+    cluster.settle();
+
+    assertThat(cluster.running("web")).isEmpty();
+  }
+
+  @Test
   void startFirstTaskDoesNotWaitForUnschedulableReplacement() {
     runOnA(startFirst(), constraints("node.hostname == a"));
     fixture.node("a", Kind.SHUTDOWN);

@@ -428,7 +428,7 @@ class GuestHostIT {
   void daemonRestartKeepsContainersAndKeyAndFailsNoRequest() {
     awaitRoutingMesh();
     String state =
-        "docker inspect -f '{{.Id}} {{.State.StartedAt}}' $(docker ps -q | sort); "
+        "docker inspect -f '{{.Name}} {{.State.StartedAt}}' $(docker ps -q | sort); "
             + WIREGUARD
             + "public-key";
     String before = cluster.root(state);
@@ -455,7 +455,9 @@ class GuestHostIT {
 
     cluster.skep("stack", "rm", "late");
     assertNoFailures(responses);
-    assertThat(cluster.root(state)).isEqualTo(before);
+    assertThat(cluster.root(state))
+        .as(() -> cluster.skep("node", "ps", "--no-trunc", "guest"))
+        .isEqualTo(before);
   }
 
   /** This also deletes the engine's rules, which stay missing until the engine restarts. */

@@ -562,7 +562,8 @@ public final class Member implements AutoCloseable {
     }
     LOG.atInfo().addKeyValue("kind", kind).log("announcing the exit to the leader");
     if (!session.depart(kind)) {
-      LOG.warn("exiting without the leader's confirmation, which did not arrive in time");
+      LOG.warn(
+          "exiting because the wait timed out: no leader responded, or tasks are still stopping");
     }
   }
 

@@ -1,0 +1,59 @@
+package dev.skep.controllers.task;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.slots.PlacedTask;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Keeps the last running replica of a {@code stop-first} service on a host that shuts down, while
+ * the task of another slot is starting. Two tasks of one slot still never run together.
+ */
+final class LastReplica {
+  /** How often the other slots are checked. This avoids watching them for every task. */
+  static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
+
+  private LastReplica() {}
+
+  /** Returns when a desired task must stop at the latest, or empty if it has no reason to wait. */
+  static Optional<Instant> deadline(ClusterState state, PlacedTask placed) {
+    Task task = placed.task();
+    if (!placed.isStoppedByShutdown()
+        || !isServing(placed)
+        || state.spec(task.service()).filter(spec -> spec.replicas().isPresent()).isEmpty()) {
+      return Optional.empty();
+    }
+    List<PlacedTask> others =
+        state
+            .tasksOfService(task.service())
+            .filter(other -> other.shouldRun() && !other.slotKey().equals(task.slotKey()))
+            .map(other -> PlacedTask.of(other, state))
+            .toList();
+    // If all replicas are on hosts that shut down, the one in the first slot stays.
+    boolean isLast =
+        others.stream()
+            .filter(LastReplica::isServing)
+            .allMatch(other ->
+                other.isStoppedByShutdown()
+                    && task.slotKey().compareTo(other.task().slotKey()) < 0);
+    boolean hasSuccessor =
+        others.stream().anyMatch(other -> state.waitReason(other.task().id()).isEmpty());
+    return placed
+        .node()
+        .filter(_ -> isLast && hasSuccessor)
+        .map(Node::status)
+        .map(Node.Status::departure)
+        .map(shutdown -> shutdown.since().plus(Eviction.SHUTDOWN_OVERLAP));
+  }
+
+  private static boolean isServing(PlacedTask placed) {
+    return placed.task().state() == TaskState.RUNNING
+        && !placed.isOnLostNode()
+        && !placed.isDisplaced();
+  }
+}
