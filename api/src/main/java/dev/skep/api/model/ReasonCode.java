@@ -152,14 +152,14 @@ public enum ReasonCode {
       Category.VOLUME_UNAVAILABLE,
       "The task's volume is not bound, and the only usable copy was left behind by a move or restore.",
       "volume, node, newerNode",
-      "waiting for volume {volume}, whose copy on node {node} has been outdated since the volume was bound to node {newerNode}; run '{remedy1}' to use it anyway, or '{remedy2}' to delete it",
-      safe("skep volume move {volume} {node}", "use the outdated copy"),
+      "waiting for volume {volume}, whose copy on node {node} has been outdated since the volume was bound to node {newerNode}[; {causes}]; to use the outdated copy, run '{remedy1}', or delete it with '{remedy2}'",
+      destructive("skep volume move {volume} {node}", "continue with the outdated copy"),
       destructive("skep volume rm --node {node} {volume}", "delete the outdated copy")),
   VOLUME_UNCONFIRMED(
       Category.VOLUME_UNAVAILABLE,
       "After a restore of the cluster state, a node that might have a newer copy of the task's volume has not reconnected.",
       "volume, node",
-      "waiting for volume {volume}, of which node {node} may have a newer copy; reconnect that node, or if it is lost, run '{remedy1}'",
+      "waiting for volume {volume}, of which node {node} may have a newer copy; wait for that node, or reconnect it; if it is lost, run '{remedy1}' to continue without any later writes on it",
       destructive("skep node rm --force {node}", "continue without the data on that node")),
   VOLUMES_ON_DIFFERENT_NODES(
       Category.VOLUME_UNAVAILABLE,

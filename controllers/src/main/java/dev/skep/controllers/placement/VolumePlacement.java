@@ -150,7 +150,7 @@ final class VolumePlacement {
           && stamp != null
           && !stamp.bound()
           && state.resource(Kind.VOLUME, stamp.volume()).isEmpty()) {
-        return Optional.of(new Blocked(VolumeWaitReasons.leftBehind(name, node, stamp)));
+        return Optional.of(new Blocked(VolumeWaitReasons.leftBehind(state, name, node, stamp)));
       }
     }
     return Optional.empty();

@@ -74,8 +74,13 @@ public final class VolumeWaitReasons {
         .of(volume.name());
   }
 
-  static Reason leftBehind(String volume, Node node, VolumeStamp stamp) {
-    return ReasonCode.VOLUME_LEFT_BEHIND.of(volume, node.meta().name(), stamp.hostname());
+  static Reason leftBehind(ClusterState state, String volume, Node node, VolumeStamp stamp) {
+    // A release does not apply to an unbound volume, but a restore does, and keeps the outdated
+    // copy.
+    Reason options = VolumeRecovery.options(state, volume);
+    return ReasonCode.VOLUME_LEFT_BEHIND
+        .of(volume, node.meta().name(), stamp.hostname())
+        .causedBy(options.is(ReasonCode.VOLUME_RESTORABLE) ? List.of(options) : List.of());
   }
 
   static Reason unconfirmed(Volume volume, Node awaited) {

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
@@ -409,5 +410,19 @@ class VolumeSchedulingTest {
     assertThat(cluster.waitReason("db"))
         .startsWith("waiting for volume logs on node b, which is down")
         .doesNotContain("volume move");
+  }
+
+  @Test
+  void snapshotIsOfferedBeforeACopyThatWasLeftBehind() {
+    cluster.hasStamp("b", "data", new VolumeStamp(Samples.id("dropped"), 1, "a", false));
+    SavedSnapshot saved =
+        new SavedSnapshot("data", "1a2b3c4d", Samples.id("a"), fixture.now(), false);
+    fixture.put(Samples.backup("nightly", "data").addLastSnapshot(saved));
+
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+
+    assertThat(cluster.waitReason("db"))
+        .containsSubsequence("'skep volume restore data'", "'skep volume move data b'");
   }
 }
