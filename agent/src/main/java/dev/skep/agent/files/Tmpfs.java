@@ -15,7 +15,6 @@ final class Tmpfs {
   // Mount flags from mount(2).
   private static final long MS_NOSUID = 2;
   private static final long MS_NODEV = 4;
-  private static final long MS_NOEXEC = 8;
 
   private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs");
 
@@ -31,7 +30,8 @@ final class Tmpfs {
       return;
     }
     try {
-      long flags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
+      // A config can be a script, and current versions of runc keep noexec on a bind mount.
+      long flags = MS_NOSUID | MS_NODEV;
       Libc.mount("tmpfs", directory.toString(), "tmpfs", flags, "mode=0700");
     } catch (KernelException e) {
       throw new IOException(

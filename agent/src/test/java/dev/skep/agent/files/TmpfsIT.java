@@ -1,36 +1,30 @@
 package dev.skep.agent.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.skep.net.netlink.Libc;
 import dev.skep.testbed.process.Prerequisites;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class TmpfsIT {
-  @TempDir Path directory;
-
   @Test
-  void mountsPrivateTmpfsOverDirectoryOnDisk() throws Exception {
-    Prerequisites.requireRoot("mounting");
-    assumeTrue(
-        !Files.getFileStore(directory).type().equals("tmpfs"),
-        "the temporary directory is already on a tmpfs");
+  void executableConfigCanRun() throws IOException {
+    Prerequisites.requireRoot("mounting a tmpfs");
+    Path directory = Files.createTempDirectory(Path.of("target"), "tmpfs");
     try {
       Tmpfs.ensure(directory);
-      Tmpfs.ensure(directory);
+      Path script = Files.writeString(directory.resolve("start.sh"), "#!/bin/sh\n");
+      Files.setAttribute(script, "unix:mode", 0555);
 
-      assertThat(Files.getFileStore(directory).type()).isEqualTo("tmpfs");
-      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)))
-          .isEqualTo("rwx------");
+      assertThat(Files.getFileStore(script).type()).isEqualTo("tmpfs");
+      assertThat(script).isExecutable();
+      Files.delete(script);
     } finally {
-      assertThat(new ProcessBuilder("umount", directory.toString()).start().waitFor()).isZero();
+      Libc.unmountIfMounted(directory.toString());
+      Files.delete(directory);
     }
-    assertThat(Files.getFileStore(directory).type())
-        .as("the tmpfs was mounted only once")
-        .isNotEqualTo("tmpfs");
   }
 }

@@ -3,12 +3,11 @@ package dev.skep.controllers.task;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Keeps the last running replica of a {@code stop-first} service on a host that shuts down, while
@@ -28,21 +27,16 @@ final class LastReplica {
         || state.spec(task.service()).filter(spec -> spec.replicas().isPresent()).isEmpty()) {
       return Optional.empty();
     }
-    List<PlacedTask> others =
-        state
-            .tasksOfService(task.service())
-            .filter(other -> other.shouldRun() && !other.slotKey().equals(task.slotKey()))
-            .map(other -> PlacedTask.of(other, state))
-            .toList();
     // If all replicas are on hosts that shut down, the one in the first slot stays.
     boolean isLast =
-        others.stream()
+        otherSlots(state, task)
+            .map(other -> PlacedTask.of(other, state))
             .filter(LastReplica::isServing)
             .allMatch(other ->
                 other.isStoppedByShutdown()
                     && task.slotKey().compareTo(other.task().slotKey()) < 0);
     boolean hasSuccessor =
-        others.stream().anyMatch(other -> state.waitReason(other.task().id()).isEmpty());
+        otherSlots(state, task).anyMatch(other -> state.waitReason(other.id()).isEmpty());
     return placed
         .node()
         .filter(_ -> isLast && hasSuccessor)
@@ -51,9 +45,13 @@ final class LastReplica {
         .map(shutdown -> shutdown.since().plus(Eviction.SHUTDOWN_OVERLAP));
   }
 
+  private static Stream<Task> otherSlots(ClusterState state, Task task) {
+    return state
+        .tasksOfService(task.service())
+        .filter(other -> other.shouldRun() && !other.slotKey().equals(task.slotKey()));
+  }
+
   private static boolean isServing(PlacedTask placed) {
-    return placed.task().state() == TaskState.RUNNING
-        && !placed.isOnLostNode()
-        && !placed.isDisplaced();
+    return placed.task().isServing() && !placed.isOnLostNode() && !placed.isDisplaced();
   }
 }
