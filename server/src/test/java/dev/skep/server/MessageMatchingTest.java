@@ -46,6 +46,7 @@ class MessageMatchingTest {
           Map.entry("nftables", List.of("HostFirewall", "KernelTable")),
           Map.entry("restic", List.of("ResticOutput")),
           Map.entry("JGit", List.of("GitConnection")),
+          Map.entry("Git LFS", List.of("GitAttributes")),
           Map.entry("ssh and the commands that it runs", List.of("HostProvisioner", "RemoteHost")),
           Map.entry(
               "parsing libraries", List.of("CronSchedule", "PolicyProblems", "YamlErrorMessages")));

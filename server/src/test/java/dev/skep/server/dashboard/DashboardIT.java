@@ -188,8 +188,10 @@ class DashboardIT {
     browser.confirm();
     browser.awaitText("Revision 2");
     browser.await("networks", "document.querySelectorAll('.attachment').length >= 5");
-    browser.click("Roll back");
+    // The service report cannot be scheduled, so no revision converges.
+    browser.click("Deploy anyway");
     browser.awaitText("skep rollback stack shop --to 1");
+    browser.awaitText("the target did not converge");
     browser.awaitText("deploy.replicas");
     browser.confirm();
     browser.awaitText("Revision 3");

@@ -124,7 +124,7 @@ class CliGitTest {
 
     CliResult broken = waitFor("prod", push("shop", InMemoryManager.BROKEN_IMAGE));
     assertThat(broken.code()).isEqualTo(3);
-    assertThat(broken.err()).contains("was rolled back", "shop_web");
+    assertThat(broken.err()).contains("was rolled back", "shop_web", "run 'skep git sync prod'");
     long rolledBack = service("shop_web").number();
     CliResult unrelated =
         waitFor("prod", repository.write("README.md", "text").push("Add a README"));

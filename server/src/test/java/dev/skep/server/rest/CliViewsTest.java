@@ -146,7 +146,7 @@ class CliViewsTest {
     cli.runOk("wait", "stack", "b", "--timeout", "10s");
     assertThat(cli.runOk("describe", "stack", "b")).contains("service b_web already up to date");
     assertThat(cli.skep("rollback", "stack", "b", "--dry-run").err())
-        .contains("service b_web failed in revision 2 and was rolled back automatically");
+        .contains("the target is revision 1, because revision 2 was rolled back");
 
     cli.runOk("apply", "-f", "bad.yml", "-s", "b");
     Polling.until(

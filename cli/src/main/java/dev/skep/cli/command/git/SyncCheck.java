@@ -137,9 +137,14 @@ public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
     } else if (outcome != GitSync.Outcome.PROGRESSING) {
       throw new CliException(
           outcome.isApplied() ? ExitCode.NOT_CONVERGED : ifRejected,
-          summary + ": " + sync.message());
+          summary + ": " + sync.message() + (outcome.isOpen() ? retryHint() : ""));
     }
     return outcome == GitSync.Outcome.CONVERGED;
+  }
+
+  private String retryHint() {
+    return "\nPush a fix, or run 'skep git sync %s' if the cause was outside the repository."
+        .formatted(name);
   }
 
   private void printOnce(String text) {

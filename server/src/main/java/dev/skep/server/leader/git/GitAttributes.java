@@ -65,35 +65,35 @@ final class GitAttributes {
    * @param content the stored content, or at least its first {@link #HEADER_BYTES}
    */
   Optional<String> findConversion(String path, byte[] content) throws IOException {
-    String text = new String(content, StandardCharsets.ISO_8859_1);
-    if (text.startsWith("version https://git-lfs.github.com/spec/")) {
+    String stored = new String(content, StandardCharsets.ISO_8859_1);
+    if (stored.startsWith("version https://git-lfs.github.com/spec/")) {
       return Optional.of(
           "it is stored in Git LFS, which is not supported; run 'git lfs untrack' and"
               + " 'git add --renormalize' for it");
-    } else if (text.startsWith("/annex/objects/")) {
+    } else if (stored.startsWith("/annex/objects/")) {
       return Optional.of("it is stored in git-annex, which is not supported; commit its content");
     }
     Map<String, Attribute> attributes = attributesOf(path);
     // A file that was committed before LFS tracked it has its real content.
     if (!List.of("", "lfs").contains(value(attributes, "filter"))) {
       return conversion("filter=" + value(attributes, "filter"), "-filter");
-    } else if (is(attributes, "ident", Attribute.State.SET) && IDENT.matcher(text).find()) {
+    } else if (is(attributes, "ident", Attribute.State.SET) && IDENT.matcher(stored).find()) {
       return conversion("ident", "-ident");
     } else if (path.endsWith(".yml") || path.endsWith(".yaml")) {
       // The meaning of YAML depends on neither its encoding nor its line endings.
       return Optional.empty();
     }
     String encoding = value(attributes, "working-tree-encoding");
-    if (!text.isEmpty() && !encoding.matches("(?i)(utf-?8)?")) {
+    if (!stored.isEmpty() && !encoding.matches("(?i)(utf-?8)?")) {
       return conversion("working-tree-encoding=" + encoding, "!working-tree-encoding");
     }
     boolean keepsLineEndings =
         is(attributes, "text", Attribute.State.UNSET)
             || (value(attributes, "text").equals("auto")
-                && (text.contains("\0") || text.contains("\r")));
+                && (stored.contains("\0") || stored.contains("\r")));
     return value(attributes, "eol").equals("crlf")
             && !keepsLineEndings
-            && BARE_LINE_FEED.matcher(text).find()
+            && BARE_LINE_FEED.matcher(stored).find()
         ? conversion("eol=crlf", "-text")
         : Optional.empty();
   }
