@@ -63,7 +63,7 @@ final class TaskRecord {
   /** Whether the host has rebooted since the container was last known to be running. */
   private boolean rebooted;
 
-  /** What stopped the container from outside, or an empty string. */
+  /** The external cause of the container's exit, or an empty string. */
   private String interruption = "";
 
   private @Nullable Instant externalSignalAt;

@@ -6,7 +6,7 @@ import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 
 /**
- * Identifies the services whose tasks are meant to finish. Such a task starts again only as a retry
+ * Identifies the services whose tasks run to completion. Such a task starts again only as a retry
  * that its restart policy allows, and gets time to finish before it is evicted.
  */
 public final class OneTimeWork {
