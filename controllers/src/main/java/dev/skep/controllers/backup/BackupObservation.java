@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the leader has observed on the nodes during one run in one term.
+ * The leader's observations of the nodes during one run in one term.
  *
  * @param commands the services' commands that it has started, by container
  * @param volumes the result of the previous step if it was an inspection, by volume name

@@ -102,6 +102,7 @@ class BackupDocumentTest {
       textBlock =
           """
           schedule: daily | five numeric fields
+          verify: {schedule: weekly} | five numeric fields
           schedule: 0 0 30 2 * | never fires
           timezone: Mars/Base | unknown time zone
           cluster: {recipients: [hunter2]} | age public key
