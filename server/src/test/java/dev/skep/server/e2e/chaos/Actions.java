@@ -10,6 +10,7 @@ import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
 import java.time.Instant;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
 
 /** The operator actions of the chaos test. They use only the distribution's CLI and Git. */
 final class Actions {
@@ -41,11 +42,9 @@ final class Actions {
     Instant start = Instant.now();
     ExecResult rollback = workload.cluster().operate("rollback", "stack", Workload.STACK);
     boolean broken =
-        workload
-            .cluster()
-            .getFromAny("/services/" + Workload.WEB)
-            .filter(Workload::isBroken)
-            .isPresent();
+        workload.cluster().getFromAny("/services").stream()
+            .flatMap(JsonNode::valueStream)
+            .anyMatch(Workload::isBroken);
     workload
         .recorder()
         .add(new Deployment(start, "skep rollback stack", broken, rollback.succeeded()));

@@ -23,8 +23,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -45,6 +47,8 @@ public final class Chaos {
   private final ChaosCluster cluster;
   private final Recorder recorder;
   private final Map<String, Lock> resources = new ConcurrentHashMap<>();
+
+  private final Set<Violation> printed = new HashSet<>();
 
   private Chaos(Workload workload) {
     this.workload = workload;
@@ -134,11 +138,19 @@ public final class Chaos {
       for (int round = 1; recovered && (round == 1 || Instant.now().isBefore(end)); round++) {
         recorder.note("round " + round);
         runConcurrently(schedule.nextRound());
+        printNewViolations();
         recovered = recover();
-        workload.collectRuns();
-        recorder.note("violations so far: " + Check.runAll(recorder.history()).size());
+        printNewViolations();
       }
     }
+  }
+
+  private void printNewViolations() {
+    workload.collectRuns();
+    Check.runAll(recorder.history()).stream()
+        .filter(printed::add)
+        .forEach(
+            each -> System.out.println(Timeline.line(each.time(), "VIOLATION " + each.message())));
   }
 
   private boolean recover() {

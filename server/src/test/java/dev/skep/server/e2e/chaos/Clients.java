@@ -120,7 +120,7 @@ final class Clients implements AutoCloseable {
               target,
               timedOut ? Request.Outcome.TIMED_OUT : Request.Outcome.FAILED,
               ("%." + MAX_DETAIL_LENGTH + "s")
-                  .formatted(detail.replaceAll("<[^>]*>|\\s+", " ").strip())));
+                  .formatted(detail.replaceAll("(<[^>]*>|\\s)+", " ").strip())));
       return Optional.empty();
     }
   }

@@ -33,7 +33,7 @@ final class Workload implements AutoCloseable {
   static final String STACK = "shop";
   static final String DATABASE = "shop_db";
   static final String VOLUME = "shop_data";
-  static final String WEB = "shop_web";
+
   static final String JOB = "shop_report";
   static final String BACKUP = "ledger";
   static final String SOURCE = "site";
@@ -124,7 +124,7 @@ final class Workload implements AutoCloseable {
             "restic",
             write(files.resolve("password"), "chaos").toString())
         .orThrow();
-    cluster.skep(host, "wait", "stack", STACK, "--timeout=4m").orThrow();
+    cluster.skep(host, "wait", "stack", STACK, "--timeout=3m").orThrow();
   }
 
   /** Creates the backup and its first snapshot. The ledger must have its table by now. */
@@ -147,9 +147,9 @@ final class Workload implements AutoCloseable {
     recorder.note("pushed %s commit %.8s".formatted(broken ? "the broken" : "the working", commit));
   }
 
-  /** Returns whether the API's view of the web service shows a broken version. */
+  /** Returns whether the API's view of a service shows a broken version of the web service. */
   static boolean isBroken(JsonNode service) {
-    return service.required("labels").required("entrypoint").asString().equals(BROKEN_ENTRYPOINT);
+    return service.required("labels").path("entrypoint").asString("").equals(BROKEN_ENTRYPOINT);
   }
 
   /** Switches the CPU load of the autoscaled service on or off. */
@@ -171,7 +171,7 @@ final class Workload implements AutoCloseable {
             .orElse(""));
   }
 
-  /** Adds the runs of the job and the backup to the history. The cluster must have a quorum. */
+  /** Adds the runs of the job and the backup to the history. */
   void collectRuns() {
     // The log is read last, so that it has the end of every run that is listed as succeeded.
     List<Event> events = new ArrayList<>(runs("/jobs/", JOB));

@@ -11,9 +11,8 @@ services:
       backup: {stop: true}
   ledger:
     image: "@POSTGRES_IMAGE@"
-    entrypoint: [skep-serve, /srv/ledger]
-    configs:
-      - {source: ledger, target: /srv/ledger/cgi-bin/append, mode: 0555}
+    entrypoint: [sh, -c, "cp /append /www/cgi-bin/ && chmod +x /www/cgi-bin/append && exec skep-serve /www"]
+    configs: [{source: ledger, target: /append}]
     healthcheck: {test: [CMD, nc, 127.0.0.1, "80", -e, "true"], interval: 30s, timeout: 20s, start_period: 3m}
     deploy: {replicas: 2}
     x-skep:
