@@ -22,9 +22,9 @@ final class BackupHealth {
         .or(() -> backup.activeRestores().findFirst().map(restore -> restoring(state, restore)))
         .or(() ->
             findFailure(backup.history(), "BackupFailed", "run ")
-                .map(failed -> withRetry(failed, backup)))
+                .map(failed -> withRetry(failed, backup.history(), backup.meta().name())))
         .or(() ->
-            findFailure(backup.verification().history(), "VerificationFailed", "verification "))
+            findFailure(backup.verification().history(), "VerificationFailed", "verification ").map(failed -> withRetry(failed, backup.verification().history(), "--verify " + backup.meta().name())))
         .or(() ->
             findUnavailableVolume(state, backup)
                 .map(message -> HealthView.degraded("VolumeUnavailable", message, updated)))
@@ -43,11 +43,8 @@ final class BackupHealth {
   }
 
   /** Adds the remedy for a failure that otherwise lasts until the next due time. */
-  private static HealthView withRetry(HealthView failed, ScheduledBackup backup) {
-    boolean retrying =
-        backup.running().isPresent() || backup.history().find(JobHistory.State.QUEUED).isPresent();
-    String remedy = "; to try again, run 'skep backup run " + backup.meta().name() + "'";
-    return retrying
+  private static HealthView withRetry(HealthView failed, JobHistory history, String arguments) { boolean retrying = history.find(JobHistory.State.RUNNING).isPresent() || history.find(JobHistory.State.QUEUED).isPresent();
+    String remedy = "; to try again, run 'skep backup run " + arguments + "'"; return retrying
         ? failed
         : HealthView.degraded(failed.reason(), failed.message() + remedy, failed.since());
   }
