@@ -19,7 +19,6 @@ import dev.skep.api.value.PayloadVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -59,7 +58,7 @@ record StackRollback(
         .rollBackTo(target, contents);
     warnAboutJobs();
     if (!tx.changesNothing()) {
-      owner().ifPresent(this::warnAboutSource);
+      state.gitSourceOf(stack).ifPresent(this::warnAboutSource);
     }
   }
 
@@ -74,20 +73,6 @@ record StackRollback(
             "job %s runs again as revision %d defines it; the effects of later runs are not undone"
                 .formatted(next.spec().name(), target.number()))
         .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
-  }
-
-  /** Returns the Git source that manages the stack, unless it is suspended. */
-  private Optional<GitSource> owner() {
-    return state
-        .gitSources()
-        .filter(source -> !source.spec().suspend())
-        .filter(source ->
-            state
-                .idByName(Kind.SET, source.spec().set())
-                .flatMap(state::applySet)
-                .flatMap(set -> set.member(Kind.STACK, stack.id()))
-                .isPresent())
-        .findFirst();
   }
 
   /** Self-healing would undo the rollback within seconds, unless the latest commit has failed. */

@@ -320,6 +320,18 @@ public final class ClusterState {
     return find(Kind.GITSOURCE, id, GitSource.class);
   }
 
+  /** Returns the Git source that manages a stack, unless it is suspended. */
+  public Optional<GitSource> gitSourceOf(Stack stack) {
+    return gitSources()
+        .filter(source -> !source.spec().suspend())
+        .filter(source ->
+            idByName(Kind.SET, source.spec().set())
+                .flatMap(this::applySet)
+                .flatMap(set -> set.member(Kind.STACK, stack.id()))
+                .isPresent())
+        .findFirst();
+  }
+
   public Stream<GitSource> gitSources() {
     return resources(Kind.GITSOURCE).map(GitSource.class::cast);
   }

@@ -24,7 +24,12 @@ final class BackupHealth {
             findFailure(backup.history(), "BackupFailed", "run ")
                 .map(failed -> withRetry(failed, backup.history(), backup.meta().name())))
         .or(() ->
-            findFailure(backup.verification().history(), "VerificationFailed", "verification ").map(failed -> withRetry(failed, backup.verification().history(), "--verify " + backup.meta().name())))
+            findFailure(backup.verification().history(), "VerificationFailed", "verification ")
+                .map(failed ->
+                    withRetry(
+                        failed,
+                        backup.verification().history(),
+                        "--verify " + backup.meta().name())))
         .or(() ->
             findUnavailableVolume(state, backup)
                 .map(message -> HealthView.degraded("VolumeUnavailable", message, updated)))
@@ -43,8 +48,12 @@ final class BackupHealth {
   }
 
   /** Adds the remedy for a failure that otherwise lasts until the next due time. */
-  private static HealthView withRetry(HealthView failed, JobHistory history, String arguments) { boolean retrying = history.find(JobHistory.State.RUNNING).isPresent() || history.find(JobHistory.State.QUEUED).isPresent();
-    String remedy = "; to try again, run 'skep backup run " + arguments + "'"; return retrying
+  private static HealthView withRetry(HealthView failed, JobHistory history, String arguments) {
+    boolean retrying =
+        history.find(JobHistory.State.RUNNING).isPresent()
+            || history.find(JobHistory.State.QUEUED).isPresent();
+    String remedy = "; to try again, run 'skep backup run " + arguments + "'";
+    return retrying
         ? failed
         : HealthView.degraded(failed.reason(), failed.message() + remedy, failed.since());
   }

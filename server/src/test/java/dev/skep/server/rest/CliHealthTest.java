@@ -58,6 +58,7 @@ class CliHealthTest {
     assertThat(cli.runOk("stack", "ls")).contains("Degraded (UpdatePaused)");
     assertThat(cli.runOk("describe", "service", "shop_web"))
         .contains("Health:\t\tDegraded (UpdatePaused) since ");
+    assertThat(cli.skep("status").out()).contains("'skep service update shop_web'");
   }
 
   @Test

@@ -484,7 +484,11 @@ class CliVolumeBackupTest {
     restic.afterNext("verify", _ -> new Exit(1, "", "ciphertext verification failed"));
     assertThat(error(3, "backup", "run", "--verify", "--wait", name)).contains("ciphertext");
     assertThat(cli.runOk("describe", "backup", name))
-        .contains("Degraded", "VerificationFailed", "not verified", "'skep backup run --verify " + name + "'");
+        .contains(
+            "Degraded",
+            "VerificationFailed",
+            "not verified",
+            "'skep backup run --verify " + name + "'");
 
     assertThat(cli.runOk("backup", "run", "--verify", "--wait", name))
         .contains("verified snapshot " + backup().lastSnapshots().getFirst().id());

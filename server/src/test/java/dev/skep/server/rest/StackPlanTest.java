@@ -232,6 +232,17 @@ class StackPlanTest {
   }
 
   @Test
+  void statusNamesTheCommandThatClearsAnAutomaticRollback() throws IOException {
+    applyAndWait("web:1", "db:1", "rollback");
+    applyAndWait(InMemoryManager.BROKEN_IMAGE, "db:1", "rollback");
+    Polling.until(() -> cli.skep("status").out().contains("'skep rollback stack shop'"));
+
+    cli.runOk("rollback", "stack", "shop");
+
+    cli.runOk("wait", "stack", "shop");
+  }
+
+  @Test
   void rollbackSkipsARevisionThatWasRolledBack() throws IOException {
     assertThat(applyAndWait("web:1", "db:1", "rollback")).isZero();
     assertThat(outcomes()).containsExactly("1 * Converged");

@@ -4,6 +4,7 @@ import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ServiceRoute;
@@ -70,7 +71,10 @@ public final class StatusViews {
     ClusterState state = health.state();
     List<Problem> nodes = state.nodes().map(node -> entry(node, health.of(node, alarms))).toList();
     List<Problem> services =
-        state.activeServices().map(service -> entry(service, health.of(service))).toList();
+        state
+            .activeServices()
+            .map(service -> entry(service, withRemedy(state, service, health.of(service))))
+            .toList();
     Map<String, HealthView> stackFindings = findingsByStack(state, checks);
     Stream<HealthView> stacks =
         state
@@ -142,6 +146,29 @@ public final class StatusViews {
       }
     }
     return problems;
+  }
+
+  /**
+   * Adds the command that ends the condition of a failed update, which never ends by itself. A
+   * stack from Git is not rolled back, because its source's condition names the remedy.
+   */
+  private static HealthView withRemedy(ClusterState state, Service service, HealthView health) {
+    Optional<Stack> stack = state.stackByName(ClusterHealth.stackName(service));
+    String remedy =
+        switch (health.reason()) {
+          case "UpdatePaused", "RollbackPaused" ->
+              "; to retry, run 'skep service update %s'".formatted(service.meta().name());
+          case "RolledBack" ->
+              stack
+                  .filter(owner -> state.gitSourceOf(owner).isEmpty())
+                  .map(owner ->
+                      "; deploy again, or return to the last working revision with 'skep rollback stack %s'"
+                          .formatted(owner.meta().name()))
+                  .orElse("");
+          default -> "";
+        };
+    return new HealthView(
+        health.state(), health.reason(), health.message() + remedy, health.since());
   }
 
   private static Problem entry(Resource object, HealthView health) {

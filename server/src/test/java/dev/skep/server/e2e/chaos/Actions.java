@@ -84,7 +84,9 @@ final class Actions {
 
   private static void backUp(Workload workload, Host host, Step step) {
     workload.cluster().operate("backup", "run", "--wait", TIMEOUT, Workload.BACKUP);
- if (step.choose(List.of(true, false))) { workload.cluster().operate("backup", "run", "--verify", "--wait", TIMEOUT, Workload.BACKUP); }
+    if (step.choose(List.of(true, false))) {
+      workload.cluster().operate("backup", "run", "--verify", "--wait", TIMEOUT, Workload.BACKUP);
+    }
   }
 
   private static void restore(Workload workload, Host host, Step step) {
