@@ -92,9 +92,8 @@ record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
   public Exit run(Request request) throws RuntimeFailure {
     long deadline = System.nanoTime() + request.timeout().toNanos();
     remove(request.name());
-    String container = engine.createContainer(createCommand(request));
-    try {
-      engine.run(docker -> docker.startContainerCmd(container));
+    String container = start(request);
+try {
       if (request.archive().length() > 0) {
         engine.run(docker ->
             docker
@@ -108,12 +107,28 @@ record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
           request.environment(),
           deadline);
     } finally {
-      // A separate thread completes the removal even if this one is interrupted.
-      CompletableFuture.runAsync(() -> tryRemove(container), Thread::startVirtualThread).join();
+      removeUninterruptibly(container);
     }
   }
 
-  private static CreateContainer createCommand(Request request) {
+  /** Until the container runs, a prune can remove it or its image. The caller can then retry. */
+private String start(Request request) throws RuntimeFailure {
+  try {
+    String container = engine.createContainer(createCommand(request));
+    try {
+      engine.run(docker -> docker.startContainerCmd(container));
+    } catch (RuntimeFailure e) {
+      removeUninterruptibly(container);
+      throw e;
+    }
+    return container;
+  } catch (RuntimeFailure.Rejected e) {
+    int status = EngineApiException.statusOf(e);
+    throw status == HTTP_NOT_FOUND || status == HTTP_CONFLICT ? new RuntimeFailure.Unavailable(e.message(), e) : e;
+  }
+}
+
+private static CreateContainer createCommand(Request request) {
     CreateContainer command = new CreateContainer(request.image());
     command
         .withName(request.name())
@@ -147,7 +162,12 @@ record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
         : mount.withType(MountType.VOLUME).withVolumeOptions(new VolumeOptions().withNoCopy(true));
   }
 
-  private void tryRemove(String container) {
+  /** A separate thread completes the removal even if this one is interrupted. */
+private void removeUninterruptibly(String container) {
+  CompletableFuture.runAsync(() -> tryRemove(container), Thread::startVirtualThread).join();
+}
+
+private void tryRemove(String container) {
     try {
       remove(container);
     } catch (RuntimeFailure e) {

@@ -137,7 +137,19 @@ public class VolumeBackupIT {
         .isSubsetOf(volumes.lines().toList());
   }
 
-  private void assertClusterStateIsReadable() {
+  @Test
+@Tag("soak")
+void backupAndRestoreSucceedWhileTheEngineIsPruned() {
+  inContainer("echo saved > /data/file");
+  VolumePruneIT.whilePruning(List.of(host), cluster.host(3), "backup run --wait docs").orThrow();
+  assertThat(inContainer("cat /data/file; echo later > /data/file")).isEqualTo("saved\n");
+
+  VolumePruneIT.whilePruning(List.of(host), cluster.host(3), "volume restore docs_data").orThrow();
+
+  assertThat(inContainer("cat /data/file")).isEqualTo("saved\n");
+}
+
+private void assertClusterStateIsReadable() {
     host.docker(
             "run",
             "--rm",
