@@ -118,7 +118,7 @@ final class FaultInjector {
         world.invariants().onVolumeDeleted(host, volume);
         if (world.random().withProbability(0.3)) {
           note(host.name(), "a user creates volume " + volume.name + " again");
-          host.engine().createVolume(volume.name);
+          host.engine().createCopy(volume.name, "").recreated = true;
         }
       }
     }

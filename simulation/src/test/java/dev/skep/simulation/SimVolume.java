@@ -22,6 +22,10 @@ final class SimVolume {
   final Set<String> exchanges = new HashSet<>();
 
   boolean incomplete;
+
+  /** Whether a user created the volume after deleting one, and no restore has filled it since. */
+  boolean recreated;
+
   @Nullable VolumeStamp stamp;
 
   /** The node that wrote the stamp. A host that joins again is another node. */

@@ -126,6 +126,8 @@ final class SimVolumeRestore extends SimLeaderActivity {
       volume.content = other.content;
       other.content = previous;
       volume.exchanges.add(id);
+      // A user can also replace the staging volume just before the exchange.
+      volume.recreated = other.recreated;
     }
   }
 

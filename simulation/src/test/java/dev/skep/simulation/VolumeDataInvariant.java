@@ -128,7 +128,11 @@ final class VolumeDataInvariant implements Invariant {
     }
   }
 
+  /** A volume that a user has replaced counts as deleted. */
   private Optional<SimVolume> find(Id node, String name) {
-    return world.hostOf(node).flatMap(host -> host.engine().volume(name));
+    return world
+        .hostOf(node)
+        .flatMap(host -> host.engine().volume(name))
+        .filter(volume -> !volume.recreated);
   }
 }

@@ -44,6 +44,11 @@ class VolumeSimulationTest implements FeatureSimulation {
         "restore cleanup Delete");
   }
 
+  @Test
+  void restoreDoesNotSwitchToARecreatedStagingVolume() {
+    checkSeed(5);
+  }
+
   @Override
   public Set<String> run(SimWorld world) {
     Scenario scenario = new Scenario(world);

@@ -93,7 +93,7 @@ record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
     long deadline = System.nanoTime() + request.timeout().toNanos();
     remove(request.name());
     String container = start(request);
-try {
+    try {
       if (request.archive().length() > 0) {
         engine.run(docker ->
             docker
@@ -112,23 +112,25 @@ try {
   }
 
   /** Until the container runs, a prune can remove it or its image. The caller can then retry. */
-private String start(Request request) throws RuntimeFailure {
-  try {
-    String container = engine.createContainer(createCommand(request));
+  private String start(Request request) throws RuntimeFailure {
     try {
-      engine.run(docker -> docker.startContainerCmd(container));
-    } catch (RuntimeFailure e) {
-      removeUninterruptibly(container);
-      throw e;
+      String container = engine.createContainer(createCommand(request));
+      try {
+        engine.run(docker -> docker.startContainerCmd(container));
+      } catch (RuntimeFailure e) {
+        removeUninterruptibly(container);
+        throw e;
+      }
+      return container;
+    } catch (RuntimeFailure.Rejected e) {
+      int status = EngineApiException.statusOf(e);
+      throw status == HTTP_NOT_FOUND || status == HTTP_CONFLICT
+          ? new RuntimeFailure.Unavailable(e.message(), e)
+          : e;
     }
-    return container;
-  } catch (RuntimeFailure.Rejected e) {
-    int status = EngineApiException.statusOf(e);
-    throw status == HTTP_NOT_FOUND || status == HTTP_CONFLICT ? new RuntimeFailure.Unavailable(e.message(), e) : e;
   }
-}
 
-private static CreateContainer createCommand(Request request) {
+  private static CreateContainer createCommand(Request request) {
     CreateContainer command = new CreateContainer(request.image());
     command
         .withName(request.name())
@@ -163,11 +165,11 @@ private static CreateContainer createCommand(Request request) {
   }
 
   /** A separate thread completes the removal even if this one is interrupted. */
-private void removeUninterruptibly(String container) {
-  CompletableFuture.runAsync(() -> tryRemove(container), Thread::startVirtualThread).join();
-}
+  private void removeUninterruptibly(String container) {
+    CompletableFuture.runAsync(() -> tryRemove(container), Thread::startVirtualThread).join();
+  }
 
-private void tryRemove(String container) {
+  private void tryRemove(String container) {
     try {
       remove(container);
     } catch (RuntimeFailure e) {

@@ -1,6 +1,5 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.wire.agent.AssignedVolume;
 import static dev.skep.agent.Tasks.file;
 import static dev.skep.agent.Tasks.fullAssignment;
 import static dev.skep.agent.Tasks.incrementalAssignment;
@@ -13,6 +12,7 @@ import dev.skep.agent.Tasks;
 import dev.skep.api.model.ContainerSpecBuilder;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;
@@ -136,35 +136,40 @@ class DockerRuntimeHostIT {
   }
 
   @Test
-void protectedVolumeSurvivesPrunesAfterAPowerLossAndWithoutAnAgent() throws IOException {
-  engine.docker("volume", "create", "kept").orThrow();
-  engine.docker("volume", "create", "unused").orThrow();
-  node.agent.assignVolumes(List.of(new AssignedVolume("kept", true, null, AssignedVolume.Requirement.NONE, List.of(), "")));
-  await().atMost(TIMEOUT).until(() -> !engine.docker("ps", "-q", "--filter=volume=kept").text().isEmpty());
-  node.close();
+  void protectedVolumeSurvivesPrunesAfterAPowerLossAndWithoutAnAgent() throws IOException {
+    engine.docker("volume", "create", "kept").orThrow();
+    engine.docker("volume", "create", "unused").orThrow();
+    node.agent.assignVolumes(
+        List.of(
+            new AssignedVolume(
+                "kept", true, null, AssignedVolume.Requirement.NONE, List.of(), "")));
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> !engine.docker("ps", "-q", "--filter=volume=kept").text().isEmpty());
+    node.close();
 
-  host.stopEngine();
-  host.restartEngine();
-  assertThat(pruneAndListVolumes()).as("after an engine restart").isEqualTo("kept");
+    host.stopEngine();
+    host.restartEngine();
+    assertThat(pruneAndListVolumes()).as("after an engine restart").isEqualTo("kept");
 
-  host.killHard();
-  host.boot();
-  assertThat(pruneAndListVolumes()).as("after a power loss").isEqualTo("kept");
+    host.killHard();
+    host.boot();
+    assertThat(pruneAndListVolumes()).as("after a power loss").isEqualTo("kept");
 
-  node = engine.start();
-  node.agent.releaseVolumes();
-  assertThat(engine.docker("images").orThrow().text()).doesNotContain(PauseImage.NAME);
-  engine.docker("volume", "rm", "kept").orThrow();
-}
+    node = engine.start();
+    node.agent.releaseVolumes();
+    assertThat(engine.docker("images").orThrow().text()).doesNotContain(PauseImage.NAME);
+    engine.docker("volume", "rm", "kept").orThrow();
+  }
 
-private static String pruneAndListVolumes() {
-  engine.docker("system", "prune", "--all", "--force", "--volumes").orThrow();
-  // From version 23, the first command keeps named volumes. Earlier versions reject this one.
-  engine.docker("volume", "prune", "--all", "--force");
-  return engine.docker("volume", "ls", "--quiet").orThrow().text();
-}
+  private static String pruneAndListVolumes() {
+    engine.docker("system", "prune", "--all", "--force", "--volumes").orThrow();
+    // From version 23, the first command keeps named volumes. Earlier versions reject this one.
+    engine.docker("volume", "prune", "--all", "--force");
+    return engine.docker("volume", "ls", "--quiet").orThrow().text();
+  }
 
-@Test
+  @Test
   void reportsEngineOutageAndResumesAfterRecovery() {
     AssignedTask before = pause(1);
     AssignedTask duringOutage = pause(2);

@@ -129,14 +129,18 @@ public final class RestorePlanner {
       return abort(
           ReasonCode.VOLUME_USED_BY_CONTAINER.of(observed.containers().getFirst(), hostname()));
     }
-    return observed.staging().isEmpty() ? abortAfterDeletion() : new RestoreStep.Advance(restore);
+    return observed.staging().isEmpty() || isStagingRecreated(observed)
+        ? abortAfterDeletion()
+        : new RestoreStep.Advance(restore);
   }
 
   private RestoreStep switchData(Observation observed) {
     Stage stage = progress.stage();
     String ownCopy = restore.id().toString();
     Optional<StoredVolume> staging = observed.staging();
-    if (observed.volume().isEmpty()) {
+    if (stage.isBefore(Stage.EXCHANGED) && isStagingRecreated(observed)) {
+      return abortAfterDeletion();
+    } else if (observed.volume().isEmpty()) {
       return stage.isBefore(Stage.CREATED) && staging.isPresent()
           ? new RestoreStep.Create(ownCopy)
           : abortAfterDeletion();
@@ -156,6 +160,11 @@ public final class RestorePlanner {
     return node().filter(it -> !it.description().lacksLocalVolume(restore.volume())).isPresent()
         ? new RestoreStep.Complete(restore, hadVolume && staging.isPresent())
         : new RestoreStep.Wait();
+  }
+
+  /** A staging volume that no restore has created does not have the download. */
+  private static boolean isStagingRecreated(Observation observed) {
+    return observed.staging().filter(staging -> staging.copy().isEmpty()).isPresent();
   }
 
   /** The exchange renames directories, which works only for volumes without driver options. */

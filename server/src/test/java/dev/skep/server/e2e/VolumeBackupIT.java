@@ -138,18 +138,19 @@ public class VolumeBackupIT {
   }
 
   @Test
-@Tag("soak")
-void backupAndRestoreSucceedWhileTheEngineIsPruned() {
-  inContainer("echo saved > /data/file");
-  VolumePruneIT.whilePruning(List.of(host), cluster.host(3), "backup run --wait docs").orThrow();
-  assertThat(inContainer("cat /data/file; echo later > /data/file")).isEqualTo("saved\n");
+  @Tag("soak")
+  void backupAndRestoreSucceedWhileTheEngineIsPruned() {
+    inContainer("echo saved > /data/file");
+    VolumePruneIT.whilePruning(List.of(host), cluster.host(3), "backup run --wait docs").orThrow();
+    assertThat(inContainer("cat /data/file; echo later > /data/file")).isEqualTo("saved\n");
 
-  VolumePruneIT.whilePruning(List.of(host), cluster.host(3), "volume restore docs_data").orThrow();
+    VolumePruneIT.whilePruning(List.of(host), cluster.host(3), "volume restore docs_data")
+        .orThrow();
 
-  assertThat(inContainer("cat /data/file")).isEqualTo("saved\n");
-}
+    assertThat(inContainer("cat /data/file")).isEqualTo("saved\n");
+  }
 
-private void assertClusterStateIsReadable() {
+  private void assertClusterStateIsReadable() {
     host.docker(
             "run",
             "--rm",
