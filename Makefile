@@ -16,6 +16,13 @@ MVN ?= mvn
 MVN_FLAGS ?= --batch-mode
 
 DEMO = "$$JAVA_HOME/bin/java" -cp testbed/target/classes dev.skep.testbed.demo.Demo
+CHAOS = "$$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED \
+  --sun-misc-unsafe-memory-access=allow \
+  -cp "server/target/test-classes:server/target/classes:$$(cat server/target/test.classpath)" \
+  dev.skep.server.e2e.chaos.Chaos
+
+# The first round of this seed reboots and prunes the database's node during a move, an apply, a bad commit and a rollback.
+E2E_SEED = 57
 
 # Evaluated once per recipe that builds, so that `make help` works without a JDK.
 JDK = .mvn/ensure-tools $(firstword $(MVN)) && export JAVA_HOME="$$(.mvn/find-jdk)"
@@ -49,13 +56,12 @@ test: ## Run the unit tests, the simulations, and a three-manager cluster (needs
 lint: ## Check the formatting, and run Error Prone and NullAway
 	@$(MAVEN) -q -T 1C -Plint test-compile
 
-e2e: require-root ## Run the integration tests with real hosts, Docker Engines, and disks (needs root)
+e2e: require-root ## Run the integration tests with real hosts, Docker Engines, and disks, and one chaos round (needs root)
 	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2
+	@$(JDK) && server/src/dist/assemble && $(CHAOS) target/dist/skep $(E2E_SEED) 0 target
 
 chaos: require-root $(if $(DIST),build,dist) ## Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; DIST=DIR tests another build)
-	@$(JDK) && "$$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -cp "server/target/test-classes:$$(cat server/target/test.classpath)" \
-	  dev.skep.server.e2e.chaos.Chaos '$(or $(DIST),target/dist/skep)' "$(SEED)" '$(MINUTES)' target
+	@$(JDK) && $(CHAOS) '$(or $(DIST),target/dist/skep)' "$(SEED)" '$(MINUTES)' target
 
 test-one: ## Run one test class or method (TEST=RestartControllerTest, TEST=NetworksIT)
 	@[ -n '$(TEST)' ] || { echo 'specify a test, as in: make test-one TEST=RestartControllerTest' >&2; exit 2; }

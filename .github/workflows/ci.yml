@@ -36,7 +36,7 @@ jobs:
           - {arch: amd64, runner: ubuntu-24.04}
           - {arch: arm64, runner: ubuntu-24.04-arm}
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 45
+    timeout-minutes: 55
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
@@ -53,4 +53,6 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: e2e-reports-${{ matrix.arch }}
-          path: "*/target/failsafe-reports/"
+          path: |
+            */target/failsafe-reports/
+            target/chaos-reports/

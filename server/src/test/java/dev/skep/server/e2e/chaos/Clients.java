@@ -65,7 +65,7 @@ final class Clients implements AutoCloseable {
             recorder.add(new Status(start, Instant.now(), host.name(), problems(status))));
   }
 
-  /** A running job is no problem. Ignoring it subjects more of the run to the checks. */
+  /** A running job is not a problem. Ignoring it subjects more of the run to the checks. */
   private static List<Problem> problems(JsonNode status) {
     return status
         .path("problems")

@@ -3,7 +3,7 @@ package dev.skep.server.e2e.chaos;
 import dev.skep.server.e2e.chaos.Event.RecoveryWait;
 import java.util.List;
 
-/** When the faults stop, the cluster recovers by itself, or by the remedies that it prints. */
+/** When the faults stop, the cluster recovers automatically, or with its printed remedies. */
 final class RecoveryCheck implements Check {
   @Override
   public List<Violation> violations(History history) {

@@ -38,7 +38,7 @@ final class Workload implements AutoCloseable {
   static final String BACKUP = "ledger";
   static final String SOURCE = "site";
 
-  /** The entrypoint of a broken version, which exits with an error at once. */
+  /** The entrypoint of a broken version, which fails immediately. */
   private static final String BROKEN_ENTRYPOINT = "/bin/false";
 
   private final ChaosCluster cluster;
