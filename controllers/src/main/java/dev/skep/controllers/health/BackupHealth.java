@@ -17,45 +17,39 @@ final class BackupHealth {
 
   static HealthView of(ClusterState state, ScheduledBackup backup) {
     Instant updated = backup.meta().updatedAt();
+    String retry = "skep backup run " + backup.meta().name();
+    String verify = "skep backup run --verify " + backup.meta().name();
     return BackupTargets.findMissingSecret(state, backup.spec())
         .map(message -> HealthView.degraded("SecretNotFound", message, updated))
         .or(() -> backup.activeRestores().findFirst().map(restore -> restoring(state, restore)))
+        .or(() -> findFailure(backup.history(), "BackupFailed", "run", retry))
         .or(() ->
-            findFailure(backup.history(), "BackupFailed", "run ")
-                .map(failed -> withRetry(failed, backup.history(), backup.meta().name())))
-        .or(() ->
-            findFailure(backup.verification().history(), "VerificationFailed", "verification ")
-                .map(failed ->
-                    withRetry(
-                        failed,
-                        backup.verification().history(),
-                        "--verify " + backup.meta().name())))
+            findFailure(
+                backup.verification().history(), "VerificationFailed", "verification", verify))
         .or(() ->
             findUnavailableVolume(state, backup)
                 .map(message -> HealthView.degraded("VolumeUnavailable", message, updated)))
         .orElseGet(() -> healthy(backup, updated));
   }
 
-  private static Optional<HealthView> findFailure(JobHistory history, String reason, String noun) {
+  /**
+   * Reports a failure, which lasts until the next attempt succeeds. The command that starts one
+   * comes first, because the advice in the recorded cause may no longer apply.
+   */
+  private static Optional<HealthView> findFailure(
+      JobHistory history, String reason, String noun, String retry) {
+    boolean retrying =
+        history.find(JobHistory.State.RUNNING).isPresent()
+            || history.find(JobHistory.State.QUEUED).isPresent();
+    String remedy = retrying ? "" : " (retry with '" + retry + "')";
     return history
         .lastFinished()
         .filter(run -> run.state() != JobHistory.State.SUCCEEDED)
         .map(run ->
             HealthView.degraded(
                 reason,
-                noun + run.number() + ": " + run.message(),
+                "%s %d failed%s: %s".formatted(noun, run.number(), remedy, run.message()),
                 Objects.requireNonNull(run.finishedAt())));
-  }
-
-  /** Adds the remedy for a failure that otherwise lasts until the next due time. */
-  private static HealthView withRetry(HealthView failed, JobHistory history, String arguments) {
-    boolean retrying =
-        history.find(JobHistory.State.RUNNING).isPresent()
-            || history.find(JobHistory.State.QUEUED).isPresent();
-    String remedy = "; to try again, run 'skep backup run " + arguments + "'";
-    return retrying
-        ? failed
-        : HealthView.degraded(failed.reason(), failed.message() + remedy, failed.since());
   }
 
   private static Optional<String> findUnavailableVolume(

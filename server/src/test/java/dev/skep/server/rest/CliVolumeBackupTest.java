@@ -488,7 +488,7 @@ class CliVolumeBackupTest {
             "Degraded",
             "VerificationFailed",
             "not verified",
-            "'skep backup run --verify " + name + "'");
+            "failed (retry with 'skep backup run --verify " + name + "'): ");
 
     assertThat(cli.runOk("backup", "run", "--verify", "--wait", name))
         .contains("verified snapshot " + backup().lastSnapshots().getFirst().id());
