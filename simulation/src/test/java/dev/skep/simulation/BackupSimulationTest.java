@@ -38,7 +38,7 @@ class BackupSimulationTest implements FeatureSimulation {
   void snapshotsAreConsistentAndServicesStartAgainDespiteFaults() {
     checkSeeds(
         2,
-        3,
+        5,
         "run succeeded",
         "run failed",
         "run timed-out",

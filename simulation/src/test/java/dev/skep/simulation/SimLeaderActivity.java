@@ -128,8 +128,9 @@ abstract class SimLeaderActivity {
     return connect(node).engine().volume(name).map(SimVolume::inspect);
   }
 
+  /** Like the real store, this ignores a container that was created but never started. */
   final List<String> containers(Id node, String name) {
-    return connect(node).engine().isInUse(name) ? List.of("task") : List.of();
+    return connect(node).engine().hasWriter(name) ? List.of("task") : List.of();
   }
 
   final SimVolume createCopy(Id node, String name, String copy) {

@@ -45,8 +45,8 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
   }
 
   /**
-   * Evaluates a sync whose outcome is open. A degraded service that can recover by itself fails the
-   * commit only after the source's timeout.
+   * Evaluates a sync whose outcome is open. A degraded service that can recover automatically fails
+   * the commit only after the source's timeout.
    */
   public static RolloutProgress of(ClusterHealth health, GitSource source, GitSync sync) {
     RolloutOutcome recorded =

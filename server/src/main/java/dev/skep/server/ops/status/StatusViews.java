@@ -149,8 +149,8 @@ public final class StatusViews {
   }
 
   /**
-   * Adds the command that ends the condition of a failed update, which never ends by itself. A
-   * stack from Git is not rolled back, because its source's condition names the remedy.
+   * Adds the command that ends the condition of a failed update, which does not end automatically.
+   * A stack from Git is not rolled back, because its source's condition names the remedy.
    */
   private static HealthView withRemedy(ClusterState state, Service service, HealthView health) {
     Optional<Stack> stack = state.stackByName(ClusterHealth.stackName(service));
