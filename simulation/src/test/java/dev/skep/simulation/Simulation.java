@@ -1,8 +1,12 @@
 package dev.skep.simulation;
 
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.RolloutProgress;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -158,7 +162,8 @@ final class Simulation {
       List<String> problems = ConvergenceCheck.problems(world);
       if (!problems.isEmpty()
           || hasTaskInBackOff(world.consensus().state())
-          || hasUnassignedTaskInBackOff(world)) {
+          || hasUnassignedTaskInBackOff(world)
+          || hasRecoveringRevision(world.consensus().state())) {
         convergedSince = world.eventQueue().millis();
       }
       convergedSince = Math.max(convergedSince, world.lastCommitAt());
@@ -177,6 +182,22 @@ final class Simulation {
       }
     }
     return convergedSince - start;
+  }
+
+  /**
+   * A failed stack revision converges when its restarted tasks have run for long enough, which can
+   * take longer than the quiet period, as in seed 1229800033.
+   */
+  private static boolean hasRecoveringRevision(ClusterState state) {
+    ClusterHealth settled =
+        new ClusterHealth(state, state.time().plus(ClusterHealth.MAX_SETTLE_TIME));
+    return state
+        .resources(Kind.STACK)
+        .map(Stack.class::cast)
+        .filter(stack -> !stack.isRemoving())
+        .flatMap(stack -> stack.current().stream())
+        .filter(latest -> latest.status().outcome().isFailure())
+        .anyMatch(latest -> !RolloutProgress.statusOf(settled, latest).equals(latest.status()));
   }
 
   /** A job can wait for its next attempt for longer than the quiet period, as in seed 339. */
