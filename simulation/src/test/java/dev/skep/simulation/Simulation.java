@@ -223,12 +223,13 @@ final class Simulation {
   }
 
   /**
-   * Returns whether a flapping node, a stalled image pull or an old task justifies a longer period
-   * without commits.
+   * Returns whether a flapping node, a recovering stack revision, a stalled image pull or an old
+   * task justifies a longer period without commits.
    */
   private static boolean isDelayExpected(SimWorld world) {
     ClusterState state = world.consensus().state();
     return state.nodes().anyMatch(node -> node.status().heldUntil() != null)
+        || hasRecoveringRevision(state)
         || state.tasks().anyMatch(task -> ServiceConvergenceCheck.waitsForOldTask(state, task))
         || world.hosts().stream().anyMatch(host -> host.engine().hasStalledPull());
   }
