@@ -21,7 +21,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -160,6 +163,37 @@ class DockerRuntimeHostIT {
     node.agent.releaseVolumes();
     assertThat(engine.docker("images").orThrow().text()).doesNotContain(PauseImage.NAME);
     engine.docker("volume", "rm", "kept").orThrow();
+  }
+
+  @Test
+  void volumeThatAManagerIsDeletingIsNotProtectedAgain() throws Exception {
+    Set<String> volumes = Set.of("first", "deleted");
+    volumes.forEach(name -> engine.docker("volume", "create", name).orThrow());
+    try (DockerEngine client =
+        new DockerEngine("unix://" + engine.socket(), DockerEngine.Timeouts.defaults())) {
+      VolumeGuard agent = new VolumeGuard(client);
+      agent.protect(volumes);
+      new VolumeGuard(client).exclude(new PauseContainers(client).list().getFirst(), "deleted");
+
+      FutureTask<Boolean> repair =
+          new FutureTask<>(() -> {
+            agent.protect(volumes);
+            return true;
+          });
+      Thread thread = Thread.ofPlatform().start(repair);
+      await()
+          .atMost(TIMEOUT)
+          .until(() ->
+              repair.isDone()
+                  || Stream.of(thread.getStackTrace())
+                      .anyMatch(frame -> frame.getMethodName().equals("awaitDeletions")));
+      engine.docker("volume", "rm", "deleted").orThrow();
+      repair.get();
+
+      assertThat(pruneAndListVolumes()).isEqualTo("first");
+      agent.removeAll();
+      engine.docker("volume", "rm", "first").orThrow();
+    }
   }
 
   private static String pruneAndListVolumes() {

@@ -72,6 +72,10 @@ final class EngineUnderTest implements AutoCloseable {
     sharedMemoryDirectory = Files.createTempDirectory(Path.of("/dev/shm"), "skep-agent-it");
   }
 
+  Path socket() {
+    return socket;
+  }
+
   /** An agent and its runtime, wired together in the same way as in skepd. */
   final class RunningAgent implements AutoCloseable {
     final DockerRuntime runtime;
