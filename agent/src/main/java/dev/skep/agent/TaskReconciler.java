@@ -113,7 +113,7 @@ final class TaskReconciler {
   synchronized void assign(@Nullable AssignedTask task) {
     record.assign(task);
     // Cancel a running pull, which could otherwise delay the task's shutdown by minutes.
-    if (pullThread != null && !record.needsContainer()) {
+    if (pullThread != null && !record.needsImage()) {
       pullThread.interrupt();
     }
   }
@@ -334,7 +334,7 @@ final class TaskReconciler {
 
   private boolean createAfterPull(AssignedTask task) throws RuntimeFailure {
     Optional<String> pullError = pullImage(task);
-    if (pullError.isEmpty() || !record.needsContainer()) {
+    if (pullError.isEmpty() || !record.needsImage()) {
       return false;
     }
     taskExecutor
@@ -349,7 +349,7 @@ final class TaskReconciler {
    */
   private Optional<String> pullImage(AssignedTask task) throws RuntimeFailure {
     synchronized (this) {
-      if (!record.needsContainer()) {
+      if (!record.needsImage()) {
         return Optional.empty();
       }
       pullThread = Thread.currentThread();

@@ -108,6 +108,11 @@ final class TaskRecord {
     return assigned != null && TaskGoal.of(assigned.desired()) != TaskGoal.STOP;
   }
 
+  /** Returns whether the task may still get a new container. */
+  synchronized boolean needsImage() {
+    return needsContainer() && TaskState.RUNNING.isAfter(effectiveStatus().state());
+  }
+
   /** Returns whether the task's desired state is running and it has not terminated. */
   synchronized boolean shouldRun() {
     return assigned != null
@@ -177,6 +182,7 @@ final class TaskRecord {
     interruption = "";
     observationValid = false;
     failure = null;
+    assigned = Objects.requireNonNull(assigned).withStarted(false);
     lastStatus = Task.Status.of(TaskState.ASSIGNED, "");
   }
 
@@ -382,7 +388,7 @@ final class TaskRecord {
   synchronized TaskContext toContext(String waitingFor) {
     return new TaskContext(
         assigned == null ? TaskGoal.DISCARD : TaskGoal.of(assigned.desired()),
-        lastStatus,
+        effectiveStatus(),
         observed.withMemoryLimit(
             assigned == null || signaledAt != null
                 ? 0
@@ -404,5 +410,15 @@ final class TaskRecord {
         rebooted ? REBOOT : interruption,
         assigned != null && assigned.oneTime(),
         pausedSince);
+  }
+
+  /**
+   * Returns the last status, or the later one that the managers have from an earlier agent process.
+   * The cache is written with a delay, and can be lost.
+   */
+  private Task.Status effectiveStatus() {
+    return assigned != null && assigned.started() && TaskState.RUNNING.isAfter(lastStatus.state())
+        ? Task.Status.of(TaskState.RUNNING, "started")
+        : lastStatus;
   }
 }

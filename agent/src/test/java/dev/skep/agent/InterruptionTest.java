@@ -27,6 +27,7 @@ class InterruptionTest {
   private static final AssignedTask JOB = task(3).withOneTime(true).withDesired(TaskState.COMPLETE);
   private static final AssignedTask MIGRATION = task(4).withOneTime(true);
   private static final String REBOOT_FAILURE = "failed: task: interrupted by a reboot of its host";
+  private static final String REMOVED = "failed: task: the container was removed externally";
 
   private final AssignmentCache cache;
   private final SimulatedNode node;
@@ -105,6 +106,7 @@ class InterruptionTest {
 
   @Test
   void bootWithoutLeaderRestartsOnlyUnpinnedServices() throws RuntimeFailure {
+    node.agent.assign(fullAssignment(WEB.withStarted(true), DATABASE, JOB, MIGRATION));
     node.reboot(cache, 0);
     node.advance(RESTORE_DELAY.multipliedBy(10));
 
@@ -165,6 +167,41 @@ class InterruptionTest {
     node.agent.assign(fullAssignment(secretive));
 
     assertInterrupted(secretive);
+  }
+
+  @Test
+  void startedTaskEndsIfItsContainerAndTheCacheAreLost() throws RuntimeFailure {
+    SimulatedNode booted = new SimulatedNode();
+
+    booted.agent.assign(fullAssignment(WEB.withStarted(true), JOB.withStarted(true)));
+
+    assertThat(booted.state(WEB)).isEqualTo(REMOVED);
+    assertThat(booted.state(JOB)).isEqualTo(REMOVED);
+    assertThat(booted.runtime.list()).isEmpty();
+  }
+
+  @Test
+  void startedTaskIsAdoptedIfOnlyTheCacheIsLost() {
+    node.replaceAgent(AssignmentCache.none());
+
+    node.agent.assign(fullAssignment(WEB.withStarted(true)));
+
+    assertThat(node.state(WEB)).isEqualTo("running");
+    assertThat(node.status(WEB).container()).isNotNull();
+  }
+
+  @Test
+  void waitingTaskEndsWhenTheReportOfAnEarlierAgentIsCommitted() {
+    AssignedTask secretive =
+        task(5, container -> container.secrets(List.of(Tasks.file("db", "db", "0", "0", 0444))));
+    AssignedTask prepared = task(6).withDesired(TaskState.READY);
+    node.agent.assign(fullAssignment(secretive, prepared));
+
+    node.agent.assign(fullAssignment(secretive.withStarted(true), task(6).withStarted(true)));
+
+    assertThat(node.state(secretive)).isEqualTo(REMOVED);
+    assertThat(node.state(prepared))
+        .isEqualTo("failed: task: the container was replaced externally");
   }
 
   @Test

@@ -81,7 +81,10 @@ public final class Tasks {
         spec,
         hostPorts,
         List.of(),
-        "");
+        "",
+        false,
+        false,
+        false);
   }
 
   /** Returns an overlay network with the subnet {@code 10.77.<number>.0/24}. */
@@ -146,28 +149,20 @@ public final class Tasks {
 
   /** Returns a copy of the task that is attached to the networks. */
   public static AssignedTask onNetwork(AssignedTask task, Overlay... networks) {
-    return new AssignedTask(
-        task.id(),
-        task.service(),
-        task.serviceName(),
-        task.serviceLabels(),
-        task.slot(),
-        task.node(),
-        task.desired(),
-        task.spec()
-            .withNetworks(
-                Stream.of(networks)
-                    .map(network -> new TaskSpec.NetworkAttachment(network.name(), List.of()))
-                    .toList()),
-        task.hostPorts(),
-        Stream.of(networks)
-            .map(network ->
-                new NetworkAddress(
-                    network.id(),
-                    network.name(),
-                    network.subnets().getFirst().range().first().plus(100 + task.slot())))
-            .toList(),
-        "");
+    return task.withSpec(
+            task.spec()
+                .withNetworks(
+                    Stream.of(networks)
+                        .map(network -> new TaskSpec.NetworkAttachment(network.name(), List.of()))
+                        .toList()))
+        .withAddresses(
+            Stream.of(networks)
+                .map(network ->
+                    new NetworkAddress(
+                        network.id(),
+                        network.name(),
+                        network.subnets().getFirst().range().first().plus(100 + task.slot())))
+                .toList());
   }
 
   /** Returns a reference to a secret or config. Its digest is derived from the name. */

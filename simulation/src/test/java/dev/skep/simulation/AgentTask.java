@@ -125,7 +125,7 @@ final class AgentTask {
       transitionTo(TaskState.SHUTDOWN, "shutdown", "");
       return;
     }
-    if (state.isAfter(TaskState.PREPARING)) {
+    if (state.isAfter(TaskState.PREPARING) || assigned.started()) {
       transitionTo(TaskState.FAILED, "", "task: the container was removed externally");
       return;
     }
@@ -151,6 +151,8 @@ final class AgentTask {
       engine.remove(assigned.id());
     } else if (!shouldRun()) {
       transitionTo(TaskState.SHUTDOWN, "shutdown", "");
+    } else if (assignmentReceived && assigned.started()) {
+      transitionTo(TaskState.FAILED, "", "task: the container was replaced externally");
     } else if (assignmentReceived && !state.isTerminal()) {
       // Wait for an assignment, because a previous agent process may have created the container and
       // then been instructed not to run it.

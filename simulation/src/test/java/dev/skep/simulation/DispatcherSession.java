@@ -183,7 +183,8 @@ final class DispatcherSession {
               List.of(),
               "",
               OneTimeWork.isPerformedBy(state, task.service()),
-              VolumeUse.isPinned(state, task));
+              VolumeUse.isPinned(state, task),
+              task.state() == TaskState.RUNNING);
         });
   }
 

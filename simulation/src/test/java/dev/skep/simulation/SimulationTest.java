@@ -52,6 +52,16 @@ class SimulationTest {
     assertThat(Simulation.run(912290970, Trace.DEFAULT_LIMIT).problem()).isEmpty();
   }
 
+  @Test
+  void runningTaskEndsIfItsNodeLosesTheContainerAndTheVolume() {
+    assertThat(Simulation.run(1229900599, Trace.DEFAULT_LIMIT).problem()).isEmpty();
+  }
+
+  @Test
+  void globalJobWithoutRetriesStaysFailedAfterItsNodeReturns() {
+    assertThat(Simulation.run(1229900600, Trace.DEFAULT_LIMIT).problem()).isEmpty();
+  }
+
   private static void printSummary(Campaign campaign) {
     Campaign.Totals totals = campaign.totals();
     System.out.printf(

@@ -52,18 +52,7 @@ class LeaseManagerTest {
 
   private static AssignedTask task(int number, IsolationPolicy isolation) {
     AssignedTask task = Tasks.task(number);
-    return new AssignedTask(
-        task.id(),
-        task.service(),
-        task.serviceName(),
-        task.serviceLabels(),
-        task.slot(),
-        task.node(),
-        task.desired(),
-        task.spec().withIsolation(isolation),
-        task.hostPorts(),
-        List.of(),
-        "");
+    return task.withSpec(task.spec().withIsolation(isolation));
   }
 
   private LeaseRequest requestLeases() {

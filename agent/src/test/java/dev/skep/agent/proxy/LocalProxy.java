@@ -51,7 +51,10 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
           ProxyService.spec(Ingress.Spec.DEFAULTS).task(),
           List.of(),
           List.of(),
-          "");
+          "",
+          false,
+          false,
+          false);
 
   /** An address of its own, because the ports are fixed and test processes run in parallel. */
   final String address =

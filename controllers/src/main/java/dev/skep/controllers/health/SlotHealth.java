@@ -209,6 +209,8 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     String error = DockerTaskErrors.withoutPrefix(terminated.status().error());
     if (!error.isEmpty()) {
       return error;
+    } else if (terminated.eviction() == Task.EvictionCause.NODE_LOST) {
+      return "the task's node went down, so its outcome is unknown";
     }
     return terminated.state() == TaskState.COMPLETE
         ? "the container exited with code 0"

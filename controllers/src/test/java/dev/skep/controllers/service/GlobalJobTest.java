@@ -72,6 +72,20 @@ class GlobalJobTest {
   }
 
   @Test
+  void taskThatMayHaveRunOnALostNodeIsNotRepeatedWithoutARetry() {
+    ClusterFixture fixture =
+        job(SpecModifier.restart(Condition.NONE)).tasks("work", "a complete@a", "b preparing@b");
+    fixture.node("b", Node.State.DOWN).reconcile(JOB, WORK);
+    fixture.reportTask(fixture.newestTask("work", "b"), TaskState.SHUTDOWN);
+
+    fixture.node("b", Node.State.READY).reconcile(JOB, WORK);
+
+    assertThat(fixture.tasks("work")).containsExactly("a complete@a", "b shutdown@b -> shutdown");
+    assertThat(fixture.waitReason(WORK))
+        .isEqualTo("job: node b failed; the restart policy allows no further attempts");
+  }
+
+  @Test
   void specChangeStartsNewRunThatWaitsForOldTaskOnEachNode() {
     ClusterFixture fixture = job().tasks("work", "a complete@a", "b running@b");
     fixture.updateService("work", SpecModifier.image("work:2")).reconcile(JOB, WORK);

@@ -28,7 +28,10 @@ class ContainerMetricsTest {
         Samples.spec("web", 1).task(),
         List.of(),
         List.of(),
-        "");
+        "",
+        false,
+        false,
+        false);
   }
 
   private static ContainerCounters seconds(long cpu) {

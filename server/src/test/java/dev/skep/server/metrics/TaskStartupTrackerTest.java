@@ -33,7 +33,10 @@ class TaskStartupTrackerTest {
         Samples.spec("web", 1).task(),
         List.of(),
         List.of(),
-        "");
+        "",
+        false,
+        false,
+        false);
   }
 
   private void assign(boolean complete, TaskState desired, long nanos) {

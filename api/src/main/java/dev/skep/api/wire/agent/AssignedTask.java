@@ -31,6 +31,8 @@ import java.util.Map;
  *     work}, so that its node must never start it twice
  * @param pinned whether the task uses a pinned volume, so that its node must not start it without a
  *     manager
+ * @param started whether the managers count the task as running. They ignore reports of earlier
+ *     states, so a node that has no running container for it must end the task.
  */
 @Withers
 public record AssignedTask(
@@ -46,42 +48,14 @@ public record AssignedTask(
     List<NetworkAddress> addresses,
     String login,
     boolean oneTime,
-    boolean pinned)
+    boolean pinned,
+    boolean started)
     implements AssignedTaskBuilder.With {
   public AssignedTask {
     serviceLabels = Map.copyOf(serviceLabels);
     hostPorts = List.copyOf(hostPorts);
     addresses = List.copyOf(addresses);
     login = Immutable.string(login);
-  }
-
-  /** Creates the assignment of a task that keeps running and is not pinned. */
-  public AssignedTask(
-      Id id,
-      Id service,
-      String serviceName,
-      Map<String, String> serviceLabels,
-      int slot,
-      Id node,
-      TaskState desired,
-      TaskSpec spec,
-      List<ServiceSpec.PublishedPort> hostPorts,
-      List<NetworkAddress> addresses,
-      String login) {
-    this(
-        id,
-        service,
-        serviceName,
-        serviceLabels,
-        slot,
-        node,
-        desired,
-        spec,
-        hostPorts,
-        addresses,
-        login,
-        false,
-        false);
   }
 
   /**

@@ -28,6 +28,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -83,8 +84,19 @@ final class AssignmentView {
                   .map(PayloadVersion::digest)
                   .orElse(""),
               OneTimeWork.isPerformedBy(state, task.service()),
-              VolumeUse.isPinned(state, task));
+              VolumeUse.isPinned(state, task),
+              task.state() == TaskState.RUNNING);
         });
+  }
+
+  /**
+   * Returns whether an update of a task requires its assignment to be sent again. That includes its
+   * start, because the agent process that reported it may have been replaced since.
+   */
+  static boolean changesAssignment(Task before, Task after) {
+    return before.desired() != after.desired()
+        || !Objects.equals(before.node(), after.node())
+        || (before.state() != TaskState.RUNNING && after.state() == TaskState.RUNNING);
   }
 
   /** Returns the active tasks that a change to another object can make pinned or one-time. */
@@ -138,7 +150,10 @@ final class AssignmentView {
               spec.task(),
               List.of(),
               List.of(),
-              login(state, service.id(), spec.task()).map(PayloadVersion::digest).orElse(""));
+              login(state, service.id(), spec.task()).map(PayloadVersion::digest).orElse(""),
+              false,
+              false,
+              false);
         })
         .toList();
   }

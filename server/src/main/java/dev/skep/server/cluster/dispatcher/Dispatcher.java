@@ -35,7 +35,6 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -242,7 +241,7 @@ public final class Dispatcher implements AutoCloseable {
       case Change.Created(Task task) -> mark(task.node(), task);
       case Change.Deleted(Task task) -> mark(task.node(), task);
       case Change.Updated(Task before, Task after) -> {
-        if (before.desired() != after.desired() || !Objects.equals(before.node(), after.node())) {
+        if (AssignmentView.changesAssignment(before, after)) {
           mark(before.node(), after);
           mark(after.node(), after);
         }

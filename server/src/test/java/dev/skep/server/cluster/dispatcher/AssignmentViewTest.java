@@ -11,6 +11,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.store.CommitResult;
+import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import org.junit.jupiter.api.Test;
 
@@ -60,5 +61,20 @@ class AssignmentViewTest {
 
     assertThat(assignment(assign("db")).pinned()).isTrue();
     assertThat(assignment(assign("web")).pinned()).isFalse();
+  }
+
+  @Test
+  void taskIsSentAgainWhenItIsRecordedAsRunning() {
+    Id task = assign("web");
+    Task assigned = cluster.store.state().task(task).orElseThrow();
+    assertThat(assignment(task).started()).isFalse();
+
+    cluster.commit(
+        new Mutation.ReportTask(task, ClusterFixture.M1, Task.Status.of(TaskState.RUNNING, "")));
+
+    Task running = cluster.store.state().task(task).orElseThrow();
+    assertThat(assignment(task).started()).isTrue();
+    assertThat(AssignmentView.changesAssignment(assigned, running)).isTrue();
+    assertThat(AssignmentView.changesAssignment(running, running)).isFalse();
   }
 }
