@@ -99,7 +99,10 @@ final class SimBackupRun extends SimLeaderActivity {
           submit(
               "prune",
               (state, request) ->
-                  BackupAdmission.recordPrune(state, request, operation, step.targets(), error));
+                  error.isEmpty()
+                      ? BackupAdmission.recordPrune(state, request, operation, step.targets(), "")
+                      : BackupAdmission.deferPrune(
+                          state, request, operation, step.targets(), error));
         });
       }
     }

@@ -39,7 +39,8 @@ final class BackupRules {
         // Neither repository would have all snapshots of the run.
         after =
             BackupAdmission.failRun(tx, after, "its repository was changed")
-                .withLastSnapshots(List.of());
+                .withLastSnapshots(List.of())
+                .withRetentionDeferredSince(null);
       }
       tx.updateIfChanged(before, after);
       return after;

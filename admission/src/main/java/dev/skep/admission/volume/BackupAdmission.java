@@ -23,6 +23,7 @@ import dev.skep.api.value.Kind;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
@@ -31,6 +32,9 @@ import java.util.function.UnaryOperator;
  * changes nothing.
  */
 public final class BackupAdmission {
+  /** Time after which a lock that defers the retention policy fails the run. */
+  public static final Duration MAX_RETENTION_DELAY = Duration.ofDays(1);
+
   private BackupAdmission() {}
 
   /** Returns the backup with the given name or ID, or rejects the request. */
@@ -199,8 +203,35 @@ public final class BackupAdmission {
         state,
         request,
         run,
-        backup ->
-            changeResults(backup, targets, it -> it.withPruned(error.isEmpty()).withError(error)));
+        backup -> {
+          ScheduledBackup after =
+              changeResults(backup, targets, it -> it.withPruned(error.isEmpty()).withError(error));
+          // With a directory, each node can have its own repository and its own locks.
+          return after.results().stream().allMatch(it -> it.pruned() || !it.complete())
+              ? after.withRetentionDeferredSince(null)
+              : after;
+        });
+  }
+
+  /**
+   * Records that a lock prevented the retention policy from being applied to targets.
+   *
+   * @param error the targets' error if that has been so for {@link #MAX_RETENTION_DELAY}
+   */
+  public static AdmittedRequest deferPrune(
+      ClusterState state, Request request, Id run, List<String> targets, String error) {
+    Instant now = request.receivedAt();
+    return update(
+        state,
+        request,
+        run,
+        backup -> {
+          Instant since = Objects.requireNonNullElse(backup.retentionDeferredSince(), now);
+          boolean overdue = !now.isBefore(since.plus(MAX_RETENTION_DELAY));
+          return changeResults(
+                  backup, targets, it -> it.withDeferred(true).withError(overdue ? error : ""))
+              .withRetentionDeferredSince(since);
+        });
   }
 
   private static ScheduledBackup changeResults(

@@ -23,7 +23,10 @@ import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests backup runs and restores of a volume named {@code data}, which a task uses on node a. */
 class BackupAdmissionTest {
@@ -181,5 +184,27 @@ class BackupAdmissionTest {
     cluster.and(List.of(new Mutation.Put(Samples.backup("all", "*"))));
     assertThatThrownBy(() -> VolumeRestoreAdmission.selectBackup(cluster.state(), "", "data"))
         .hasMessageContaining("several backups");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"23, ''", "24, locked"})
+  void deferredRetentionFailsTheRunOnlyAfterADay(int hours, String error) {
+    Id run = startRun();
+    SavedSnapshot snapshot = new SavedSnapshot("data", "1", A.id(), Instant.EPOCH, false);
+    cluster.request((state, request) ->
+        BackupAdmission.record(
+            state, request, run, List.of(ScheduledBackup.Result.saved(snapshot))));
+    Operation defer =
+        (state, request) ->
+            BackupAdmission.deferPrune(state, request, run, List.of("data"), "locked");
+    cluster.request(defer);
+    Instant since =
+        Objects.requireNonNull(backup().retentionDeferredSince()).minus(Duration.ofHours(hours));
+    cluster.and(List.of(new Mutation.Put(backup().withRetentionDeferredSince(since))));
+
+    cluster.request(defer);
+
+    assertThat(backup().results().getFirst().error()).isEqualTo(error);
+    assertThat(backup().retentionDeferredSince()).isEqualTo(since);
   }
 }

@@ -23,7 +23,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -134,9 +133,7 @@ record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
     CreateContainer command = new CreateContainer(request.image());
     command
         .withName(request.name())
-        // restic deletes the locks of its hostname unless it can see their process, which it never
-        // can across containers.
-        .withHostName(UUID.randomUUID().toString())
+        .withHostName(request.hostname())
         .withUser("0:0")
         .withEntrypoint("sh", "-c", SUPERVISOR)
         .withCmd(String.valueOf(request.timeout().toSeconds() + 1))

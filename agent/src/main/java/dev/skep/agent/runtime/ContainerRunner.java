@@ -18,6 +18,7 @@ public interface ContainerRunner {
    * {@code /run/skep}.
    *
    * @param name the container's name. An earlier container with this name is stopped first.
+   * @param hostname the hostname in the container, of at most 64 characters
    * @param command the command, which receives SIGINT if it is stopped
    * @param environment the variables, which are neither stored nor shown by {@code docker inspect}
    * @param mounts the volumes and host directories. A volume without a name is removed with the
@@ -26,6 +27,7 @@ public interface ContainerRunner {
    */
   record Request(
       String name,
+      String hostname,
       String image,
       List<String> command,
       Map<String, String> environment,

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param lastSnapshots the latest complete snapshot of each target in the current repository,
  *     oldest first and at most {@link #MAX_LAST_SNAPSHOTS}
  * @param verification the status of the verifications
+ * @param retentionDeferredSince the time since which locks have kept the runs from applying the
+ *     retention policy, or null
  */
 @Withers
 public record ScheduledBackup(
@@ -34,7 +36,8 @@ public record ScheduledBackup(
     List<VolumeRestore> restores,
     @Nullable Instant lastSuccess,
     List<SavedSnapshot> lastSnapshots,
-    Verification verification)
+    Verification verification,
+    @Nullable Instant retentionDeferredSince)
     implements Resource, ScheduledBackupBuilder.With {
   /** The source of the events of backups and restores. */
   public static final String EVENT_SOURCE = "backup";
@@ -60,7 +63,15 @@ public record ScheduledBackup(
   /** Creates a backup that has never run. Its schedule starts when it is committed. */
   public static ScheduledBackup of(Metadata meta, BackupSpec spec) {
     return new ScheduledBackup(
-        meta, spec, JobHistory.EMPTY, List.of(), List.of(), null, List.of(), Verification.NONE);
+        meta,
+        spec,
+        JobHistory.EMPTY,
+        List.of(),
+        List.of(),
+        null,
+        List.of(),
+        Verification.NONE,
+        null);
   }
 
   /** Returns the run in progress. */
@@ -114,7 +125,7 @@ public record ScheduledBackup(
   public List<SavedSnapshot> unpruned() {
     return spec.retention().isEmpty()
         ? List.of()
-        : snapshotsOf(result -> result.complete() && !result.pruned());
+        : snapshotsOf(result -> result.complete() && !result.pruned() && !result.deferred());
   }
 
   private List<SavedSnapshot> snapshotsOf(Predicate<Result> condition) {
@@ -155,6 +166,7 @@ public record ScheduledBackup(
    * @param snapshot the snapshot, or null unless restic has read all files
    * @param complete whether the repository records that the snapshot is complete
    * @param pruned whether the retention policy has been applied
+   * @param deferred whether a lock has deferred the retention policy to a later run
    * @param error the cause of a failure to save, to mark or to prune, or empty
    */
   @Withers
@@ -163,6 +175,7 @@ public record ScheduledBackup(
       @Nullable SavedSnapshot snapshot,
       boolean complete,
       boolean pruned,
+      boolean deferred,
       String error)
       implements ScheduledBackupResultBuilder.With {
     public Result {
@@ -173,12 +186,12 @@ public record ScheduledBackup(
      * Returns the result for a snapshot that has all files, and is yet to be marked as complete.
      */
     public static Result saved(SavedSnapshot snapshot) {
-      return new Result(snapshot.target(), snapshot, false, false, "");
+      return new Result(snapshot.target(), snapshot, false, false, false, "");
     }
 
     /** Returns the result for a target that has no complete snapshot. */
     public static Result failed(String target, String error) {
-      return new Result(target, null, false, false, error);
+      return new Result(target, null, false, false, false, error);
     }
   }
 }

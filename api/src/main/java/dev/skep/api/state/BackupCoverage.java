@@ -9,6 +9,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -44,12 +45,14 @@ public final class BackupCoverage {
             .collect(Collectors.toSet());
   }
 
-  /** Returns what a backup does not save, and whether its repository is on a volume's own disk. */
+  /** Returns what a backup does not save, and the problems of its repository that fail no run. */
   public static List<String> warnings(ClusterState state, ScheduledBackup backup) {
     List<BackupSpec> backups = state.backups().map(ScheduledBackup::spec).toList();
-    return Stream.concat(
+    return Stream.of(
             findLocalRepository(state, backup).stream(),
+            findDeferredRetention(backup).stream(),
             omissions(state, backup.spec(), backups, servicesOf(state)).stream())
+        .flatMap(warnings -> warnings)
         .toList();
   }
 
@@ -93,6 +96,14 @@ public final class BackupCoverage {
             ("the repository is on the same disk as volume %s%s, so a failure of that disk or node"
                     + " destroys both; use S3, SFTP, or a network file system")
                 .formatted(volume, others));
+  }
+
+  private static Optional<String> findDeferredRetention(ScheduledBackup backup) {
+    return Optional.ofNullable(backup.retentionDeferredSince())
+        .filter(_ -> !backup.spec().retention().isEmpty())
+        .map(since ->
+            "the removal of old snapshots has been deferred since %s, because the repository was locked; the next run tries again"
+                .formatted(since.truncatedTo(ChronoUnit.SECONDS)));
   }
 
   private List<String> check(Map<Id, ServiceSpec> services) {

@@ -523,7 +523,8 @@ class DashboardIT {
                 List.of(restore),
                 null,
                 List.of(),
-                Verification.NONE)));
+                Verification.NONE,
+                null)));
 
     show("backups");
     browser.awaitText("never");

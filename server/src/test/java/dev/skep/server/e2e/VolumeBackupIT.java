@@ -215,8 +215,8 @@ public class VolumeBackupIT {
             .text();
     try {
       cluster.await("the lock", () -> !host.exec("ls", repository + "/locks").text().isEmpty());
-      assertThat(cli("backup run --wait docs").stderr())
-          .contains("saved, but old snapshots were not removed", "same disk");
+      assertThat(cli("backup run --wait docs").orThrow().stderr())
+          .contains("removal of old snapshots has been deferred", "same disk");
     } finally {
       host.docker("rm", "--force", other).orThrow();
     }
@@ -230,6 +230,42 @@ public class VolumeBackupIT {
             repository.toString())
         .orThrow();
     assertThat(cli("backup run --verify --wait docs").stdout()).contains("not verified");
+  }
+
+  @Test
+  @Tag("soak")
+  void runRemovesTheExclusiveLockOfAKilledContainerOnAnotherNode() {
+    cli("backup run --wait docs").orThrow();
+    Host other = cluster.host(2);
+    String id = cli("node inspect --format {{.ID}} " + other.name()).orThrow().text();
+    Path repository = directory.resolve("repository");
+    // Like a prune, a change of the password has an exclusive lock. It waits for the empty pipe.
+    String container =
+        other
+            .docker(
+                "run",
+                "--detach",
+                "--network=none",
+                "--hostname=" + id + "-" + id,
+                "--volume=" + repository + ":/r",
+                "--env=RESTIC_PASSWORD=" + PASSWORD,
+                "--entrypoint=sh",
+                resticImage,
+                "-c",
+                "for i in $(seq 500); do (:); done; sleep 600 | restic -r /r key passwd --new-password-file /dev/stdin")
+            .orThrow()
+            .text();
+    try {
+      cluster.await(
+          "the lock", () -> host.exec("ls", repository + "/locks").text().matches("[0-9a-f]{64}"));
+    } finally {
+      other.docker("rm", "--force", container).orThrow();
+    }
+
+    assertThat(cli("backup run --wait docs").orThrow().stderr()).doesNotContain("deferred");
+
+    assertThat(volumeSnapshots()).hasSize(2);
+    assertThat(host.exec("ls", repository + "/locks").text()).isEmpty();
   }
 
   private List<String> volumeSnapshots() {

@@ -446,6 +446,51 @@ class CliVolumeBackupTest {
     assertThat(snapshotStatuses()).containsOnly("complete");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lockOfAnEndedRunIsRemovedOnItsNode(boolean exclusive) throws IOException {
+    deployWithSnapshot();
+    restic.lock(OTHER + "-" + Id.derive(backup().id(), "run 1"), exclusive);
+
+    for (int i = 0; i < 3; i++) {
+      assertThat(error(0, "backup", "run", "--wait", name)).doesNotContain("deferred");
+    }
+
+    assertThat(restic.commands()).containsOnlyOnce("unlock");
+    assertThat(restic.snapshotsOf(name)).containsExactly(NEWER, NEWER, NEWER);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lockOfAnotherClientDefersRetention(boolean otherCluster) throws IOException {
+    deployWithSnapshot();
+    restic.lock(otherCluster ? Id.derive(SELF, "node") + "-" + backup().id() : "laptop", false);
+    cli.runOk("backup", "run", "--wait", name);
+    cli.runOk("backup", "run", "--wait", name);
+
+    assertThat(error(0, "backup", "run", "--wait", name)).contains("has been deferred since");
+    assertThat(restic.commands()).doesNotContain("unlock");
+    assertThat(restic.snapshotsOf(name)).hasSize(4);
+
+    restic.reset();
+    cli.runOk("backup", "run", "--wait", name);
+    assertThat(restic.snapshotsOf(name)).hasSize(3);
+    assertThat(backup().retentionDeferredSince()).isNull();
+  }
+
+  @Test
+  void runWaitsForAnExclusiveLockBeforeItSaves() throws IOException {
+    deploy(STOP);
+    restic.afterNext(
+        "open",
+        _ -> new Exit(1, "", "repository is already locked exclusively by PID 7 on laptop"));
+
+    cli.runOk("backup", "run", name);
+
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    assertThat(restic.commands()).startsWith("open", "open", "backup");
+  }
+
   @Test
   void otherVolumeIsSavedWhileACommandHangs() throws IOException {
     String other = name + "-other";

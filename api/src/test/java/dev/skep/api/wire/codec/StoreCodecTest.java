@@ -397,7 +397,8 @@ class StoreCodecTest {
                 new Verification(
                     JobHistory.EMPTY.enqueue(time),
                     List.of(new Verification.Result("db-1", "1a2b3c4d", "damaged")),
-                    time))));
+                    time),
+                null)));
     all.add(new Mutation.Put(volume.withHold(new Volume.Hold(operation, time))));
     all.add(new Mutation.Put(volume.withHold(new Volume.Hold(operation, null))));
     Reason canceled = ReasonCode.VOLUME_OPERATION_CANCELED.of();

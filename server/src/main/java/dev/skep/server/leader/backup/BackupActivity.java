@@ -46,6 +46,11 @@ final class BackupActivity implements LeaderTask.Activity {
   /** Maximum retries of a step, which take about a minute. Nodes reconnect within seconds. */
   static final int MAX_RETRIES = 30;
 
+  /** Maximum retries while an exclusive lock prevents the opening of the repository. */
+  private static final int MAX_LOCK_RETRIES = 10;
+
+  private static final String NOT_PRUNED = "saved, but old snapshots were not removed: ";
+
   private final TermContext context;
   private final NodeVolumes.Connector connector;
   private final BackupTask.Manager manager;
@@ -60,6 +65,9 @@ final class BackupActivity implements LeaderTask.Activity {
 
   /** The result of the previous step if it was an inspection. */
   private Map<String, VolumeStatus> inspected = Map.of();
+
+  /** The containers whose locks have been removed. */
+  private final Set<LockOwner> unlocked = new HashSet<>();
 
   private int retries;
 
@@ -87,7 +95,11 @@ final class BackupActivity implements LeaderTask.Activity {
       try {
         perform(state, backup.get(), observed, step);
       } catch (RuntimeException e) {
-        fail(step, VolumeException.failureOf(e));
+        if (e instanceof RepositoryLockedException && step instanceof BackupStep.Prune) {
+          deferPrune(step, NOT_PRUNED + e.getMessage());
+        } else {
+          fail(step, VolumeException.failureOf(e));
+        }
       }
       return NextStep.NOW;
     } catch (InterruptedException e) {
@@ -109,7 +121,7 @@ final class BackupActivity implements LeaderTask.Activity {
     } else if (step instanceof BackupStep.MarkComplete) {
       recordMark(step, "cannot mark the snapshot as complete: " + error);
     } else if (step instanceof BackupStep.Prune) {
-      recordPrune(step, "saved, but old snapshots were not removed: " + error);
+      recordPrune(step, NOT_PRUNED + error);
     } else {
       record(step.targets().stream().map(target -> Result.failed(target, error)).toList());
     }
@@ -210,10 +222,38 @@ final class BackupActivity implements LeaderTask.Activity {
         opened.add(id);
       }
     } catch (VolumeException e) {
+      if (e instanceof RepositoryLockedException locked) {
+        if (locked.owner().isPresent() && unlock(backup, locked.owner().get())) {
+          return;
+        } else if (!opened.contains(id) && ++retries <= MAX_LOCK_RETRIES) {
+          context.sleep(RETRY_DELAY);
+          return;
+        }
+      }
       if (!opened.contains(id) && !e.isUnreachable()) {
         unusable.put(id, e);
       }
       throw e;
+    }
+  }
+
+  /**
+   * Removes the locks of a container of this cluster that no other operation is waiting for.
+   * Returns false if they remain, for example because the container's node is unreachable.
+   */
+  private boolean unlock(ScheduledBackup backup, LockOwner owner) throws InterruptedException {
+    ClusterState state = context.confirmedState();
+    if (unlocked.contains(owner)
+        || (!owner.operation().equals(run)
+            && BackupAdmission.ownerOf(state, owner.operation()).isPresent())) {
+      return false;
+    }
+    try (NodeVolumes node = NodeVolumes.connect(connector, state, owner.node())) {
+      new ResticClient(context.cluster(), backup, node, owner.operation()).unlock();
+      return unlocked.add(owner);
+    } catch (VolumeException _) {
+      // The caller reports the lock, which expires even if the node never returns.
+      return false;
     }
   }
 
@@ -279,6 +319,11 @@ final class BackupActivity implements LeaderTask.Activity {
   private void recordPrune(BackupStep step, String error) throws InterruptedException {
     commit((state, request) ->
         BackupAdmission.recordPrune(state, request, run, step.targets(), error));
+  }
+
+  private void deferPrune(BackupStep step, String error) throws InterruptedException {
+    commit(
+        (state, request) -> BackupAdmission.deferPrune(state, request, run, step.targets(), error));
   }
 
   /** Commits progress, but only in this term, because the next leader repeats the step. */

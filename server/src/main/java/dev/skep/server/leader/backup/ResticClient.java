@@ -87,9 +87,18 @@ public record ResticClient(
     return ResticOutput.listing(restic(List.of("snapshots"), List.of(), Bytes.EMPTY, timeout));
   }
 
-  /** Checks the credentials, creates the repository if there is none, and removes stale locks. */
+  /**
+   * Checks the credentials, creates the repository if there is none, and removes expired locks.
+   *
+   * @throws RepositoryLockedException if an exclusive lock remains
+   */
   void open() {
     restic(List.of("open"), List.of(), Bytes.EMPTY, SHORT_TIMEOUT);
+  }
+
+  /** Stops the operation's container on the node, and removes the locks that it has left. */
+  void unlock() {
+    restic(List.of("unlock"), List.of(), Bytes.EMPTY, SHORT_TIMEOUT);
   }
 
   /** Saves a volume, and fails if it does not exist. */
@@ -219,7 +228,11 @@ public record ResticClient(
     }
     ContainerRunner.Exit exit = run(arguments, environment, mounts, archive, timeout);
     if (exit.code() != 0) {
-      throw node.failure(ResticOutput.describeFailure(exit, secrets.values()), false);
+      VolumeException failure =
+          node.failure(ResticOutput.describeFailure(exit, secrets.values()), false);
+      throw ResticOutput.findLockHost(exit)
+          .<VolumeException>map(host -> new RepositoryLockedException(failure, host))
+          .orElse(failure);
     }
     return exit.stdout();
   }
@@ -262,7 +275,14 @@ public record ResticClient(
         Stream.concat(Stream.of("sh", "-c", SCRIPT, "sh"), arguments.stream()).toList();
     ContainerRunner.Request request =
         new ContainerRunner.Request(
-            containerName(operation), image, command, environment, mounts, archive, timeout);
+            containerName(operation),
+            new LockOwner(node.id(), operation).hostname(),
+            image,
+            command,
+            environment,
+            mounts,
+            archive,
+            timeout);
     return node.get(store -> store.containers().run(request));
   }
 

@@ -34,6 +34,8 @@ final class ResticOutput {
   private static final String ON_VOLUME_DISK = "the repository is on the volume's file system";
 
   private static final Pattern SAVED = Pattern.compile("(?m)^snapshot ([0-9a-f]{8}) saved$");
+  private static final Pattern LOCKED =
+      Pattern.compile("repository is already locked (?:exclusively )?by PID \\d+ on (\\S*)");
   private static final int MAX_ERROR_LENGTH = 300;
   private static final int MAX_ERROR_LINES = 2;
 
@@ -130,6 +132,11 @@ final class ResticOutput {
         .orElse("");
   }
 
+  /** Returns the hostname in the lock that blocked a command, or empty for any other failure. */
+  static Optional<String> findLockHost(ContainerRunner.Exit exit) {
+    return LOCKED.matcher(exit.stderr()).results().findFirst().map(match -> match.group(1));
+  }
+
   /** Explains a failure without quoting any of the secrets. */
   static String describeFailure(ContainerRunner.Exit exit, Collection<String> secrets) {
     String output = exit.stderr();
@@ -154,7 +161,7 @@ final class ResticOutput {
 
   private static String summarize(ContainerRunner.Exit exit) {
     if (exit.stderr().contains("repository is already locked")) {
-      return "the repository is locked; a lock expires 30 minutes after its process has ended";
+      return "the repository is locked by a client that may still be working; wait for that client or its node, or for the lock to expire 30 minutes after the client has ended";
     } else if (exit.stderr().contains("Host key verification failed")) {
       return "the server's host key is not in 'repository.knownHosts'";
     } else if (exit.stderr().contains("unable to start the sftp session")) {

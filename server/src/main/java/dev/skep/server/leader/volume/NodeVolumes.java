@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * VolumeException} that names the node.
  */
 public final class NodeVolumes implements AutoCloseable {
+  private final Id id;
   private final String hostname;
   private final VolumeStore store;
 
@@ -48,6 +49,7 @@ public final class NodeVolumes implements AutoCloseable {
 
   /** Connects to a node. An unreachable engine may not be noticed until the first call. */
   public NodeVolumes(Connector connector, Node node) {
+    this.id = node.id();
     this.hostname = node.meta().name();
     try {
       this.store = connector.connect(node.id());
@@ -64,6 +66,11 @@ public final class NodeVolumes implements AutoCloseable {
             .node(node)
             .orElseThrow(
                 () -> new VolumeException("node " + node + " has left the cluster", false)));
+  }
+
+  /** Returns the ID of the node. */
+  public Id id() {
+    return id;
   }
 
   /** Runs a call and returns its result. */

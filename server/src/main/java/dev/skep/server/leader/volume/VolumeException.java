@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Thrown when an operation on a node's volume fails. The message is intended for the user. */
-public final class VolumeException extends RuntimeException {
+public class VolumeException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private static final Logger LOG = LoggerFactory.getLogger(VolumeException.class);

@@ -24,6 +24,13 @@ probe() {
   return 1
 } 2>/dev/null
 
+# Precedes the commands that create a lock. `restic unlock` keeps a lock of its own hostname if the lock's process ID is
+# in use, and signals that process. Each container counts from 1, so this skips the IDs that a later `unlock` can see.
+skip_pids() {
+  i=0
+  while [ $((i += 1)) -le 500 ]; do (:); done
+}
+
 # Restores a snapshot into a directory, and compares the files with the snapshot.
 download() {
   # Versions before 0.15 fill the holes of sparse files.
@@ -52,6 +59,12 @@ case $command in
       esac
     }
     restic unlock
+    # An exclusive lock must fail this command, before a service is stopped.
+    skip_pids
+    restic cat config >/dev/null
+    ;;
+  unlock)
+    restic unlock
     ;;
   snapshots)
     probe >&2
@@ -63,16 +76,19 @@ case $command in
     if [ -d "$RESTIC_REPOSITORY" ] && [ -d "$1" ] && [ "$(stat -c %d "$RESTIC_REPOSITORY")" = "$(stat -c %d "$1")" ]; then
       echo "the repository is on the volume's file system"
     fi
+    skip_pids
     restic backup --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" "$@"
     ;;
   mark)
     # A marker is a snapshot of its own, because `restic tag` fails while any other client has a lock. Each has its own
     # path, so that a manual `restic forget` keeps it.
+    skip_pids
     for id; do
       echo "$id" | restic backup --quiet --force --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" --stdin --stdin-filename "complete-$id"
     done
     ;;
   prune)
+    skip_pids
     restic forget --quiet "$@"
     restic prune --quiet
     ;;

@@ -35,7 +35,7 @@ class BackupTaskTest {
                 .withSpec(backup.spec().withRetention(Map.of("last", 1)))
                 .withHistory(queued.replace(queued.runs().getFirst().start(Instant.now())))
                 // The planner cannot prune after a result that has no snapshot.
-                .withResults(List.of(new Result("data", null, true, false, "")))));
+                .withResults(List.of(new Result("data", null, true, false, false, "")))));
     leader.run(
         new BackupTask(
             _ -> {

@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the commands of {@code restic.sh} on {@link FakeVolumeStore}s. All backups share one
@@ -32,6 +33,15 @@ public final class FakeRestic {
   private final Set<String> exchanged = ConcurrentHashMap.newKeySet();
 
   private int nextId;
+
+  /** The repository's only lock, or null. */
+  private volatile @Nullable Lock lock;
+
+  private record Lock(String hostname, boolean exclusive) {
+    boolean blocks(String command) {
+      return command.equals("prune") || (exclusive && command.matches("open|backup|mark"));
+    }
+  }
 
   private record Snapshot(String id, String host, String path, List<String> tags, byte[] archive) {
     String json() {
@@ -67,6 +77,12 @@ public final class FakeRestic {
   public void reset() {
     commands.clear();
     interceptors.clear();
+    lock = null;
+  }
+
+  /** Locks the repository until a reset, or until a container with the hostname unlocks it. */
+  public void lock(String hostname, boolean exclusive) {
+    lock = new Lock(hostname, exclusive);
   }
 
   /** Returns the content of a volume's snapshots, oldest first. */
@@ -87,6 +103,17 @@ public final class FakeRestic {
           @Override
           public Exit run(Request request) throws RuntimeFailure {
             List<String> arguments = request.command().stream().skip(SHELL_ARGUMENTS).toList();
+            @Nullable Lock held = lock;
+            if (held != null
+                && arguments.getFirst().matches("open|unlock")
+                && held.hostname().equals(request.hostname())) {
+              lock = null;
+            } else if (held != null && held.blocks(arguments.getFirst())) {
+              return new Exit(
+                  1,
+                  "",
+                  "repository is already locked by PID 512 on " + held.hostname() + " by root");
+            }
             return finish(arguments.getFirst(), perform(volumes, request, arguments));
           }
 
@@ -116,7 +143,7 @@ public final class FakeRestic {
   private synchronized String perform(
       FakeVolumeStore volumes, Request request, List<String> arguments) {
     return switch (arguments.getFirst()) {
-      case "open", "verify" -> "";
+      case "open", "unlock", "verify" -> "";
       case "prune" -> {
         snapshots.removeIf(snapshot -> arguments.contains(snapshot.id()));
         yield "";
