@@ -20,6 +20,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.AbandonedVolumes;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.PreviousSpec;
@@ -214,6 +215,8 @@ public final class ServiceAdmission {
                         .formatted(service.meta().name())));
     TransactionBuilder tx = new TransactionBuilder(request, "service rollback");
     checkNetworks(state, tx, previous);
+    AbandonedVolumes.ofRollback(state, service, previous)
+        .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
     ServiceSpec current = state.spec(service.id()).orElseThrow();
     boolean replacesTasks = !previous.hasSameTaskConfig(current);
     ServiceRevision next = tx.createRevision(service, previous);

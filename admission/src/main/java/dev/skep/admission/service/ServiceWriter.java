@@ -10,6 +10,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.AbandonedVolumes;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
@@ -71,7 +72,8 @@ public final class ServiceWriter {
     ServiceRevision next = tx.createRevision(service, spec);
     List<String> known = VolumeWarnings.of(service.id(), current);
     warn(tx, VolumeWarnings.of(service.id(), spec).stream().filter(text -> !known.contains(text)));
-    VolumeWarnings.ofAbandonedVolumes(state, service.id(), current, spec).forEach(tx::warn);
+    AbandonedVolumes.ofUpdate(state, service.id(), current, spec)
+        .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
     Service revised =
         replacesTasks || resumesRollout(service, current, spec)
             ? service.startRollout(next)

@@ -10,12 +10,14 @@ import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
+import dev.skep.api.Id;
 import dev.skep.api.model.Autoscale;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.AbandonedVolumes;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -110,13 +112,48 @@ class VolumeWarningsTest {
     ServiceSpec autoscaled =
         spec.withAutoscale(new Autoscale(1, 3, 70, 0, 0, Duration.ZERO, Duration.ZERO));
 
-    assertThat(
-            VolumeWarnings.ofAbandonedVolumes(fixture.state(), Samples.id("db"), spec, autoscaled))
+    assertThat(AbandonedVolumes.ofUpdate(fixture.state(), Samples.id("db"), spec, autoscaled))
         .singleElement()
-        .matches(AdmissionWarning::requiresForce);
-    assertThat(
-            VolumeWarnings.ofAbandonedVolumes(
-                fixture.state(), Samples.id("db"), autoscaled, autoscaled))
+        .asString()
+        .contains("would no longer be pinned");
+    assertThat(AbandonedVolumes.ofUpdate(fixture.state(), Samples.id("db"), autoscaled, autoscaled))
         .isEmpty();
+  }
+
+  @Test
+  void rollbackThatUnpinsOrUnmountsABoundVolumeRequiresForce() {
+    Metadata meta = Metadata.of(Samples.id("data"), "data", Map.of());
+    fixture.and(List.of(new Mutation.Put(Volume.bound(meta, Samples.node("a")))));
+    apply(1);
+    apply(1, volume("data"));
+    assertThat(rollbackHarms()).singleElement().asString().contains("would mount no volume");
+
+    apply(3, volume("data"));
+    apply(1, volume("data"));
+    assertThat(rollbackHarms()).singleElement().asString().contains("would no longer be pinned");
+  }
+
+  @Test
+  void rollbackThatKeepsTheScaleOfOtherMountsRequiresForce() {
+    Metadata meta = Metadata.of(Samples.id("data"), "data", Map.of());
+    fixture.and(List.of(new Mutation.Put(Volume.bound(meta, Samples.node("a")))));
+    apply(1, volume("data"));
+    Id shared = fixture.service("db").revision();
+    apply(1, volume("db-{{.Task.Slot}}"));
+    apply(3, volume("db-{{.Task.Slot}}"));
+    // Scaling keeps the rollback target while a rollout is incomplete.
+    fixture.and(List.of(new Mutation.Put(fixture.service("db").withPreviousRevision(shared))));
+
+    assertThat(rollbackHarms()).singleElement().asString().contains("would no longer be pinned");
+  }
+
+  private List<String> rollbackHarms() {
+    return fixture
+        .evaluate((state, r) -> ServiceAdmission.rollback(state, r, "db"))
+        .warnings()
+        .stream()
+        .filter(AdmissionWarning::requiresForce)
+        .map(AdmissionWarning::message)
+        .toList();
   }
 }

@@ -512,6 +512,10 @@ public enum ReasonCode {
 
   // ---- update failures
 
+  ROLLBACK_ABANDONS_VOLUME(
+      "The update has failed, and is paused because its rollback would take a bound volume from the service.",
+      "",
+      "{causes}; not rolled back, because the previous spec would start tasks without the data of a bound volume"),
   TASK_FAILED(
       "A new task has terminated within the monitoring period. `task` is its ID.",
       "task, error",

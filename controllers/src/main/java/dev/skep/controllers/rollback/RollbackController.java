@@ -6,6 +6,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.AbandonedVolumes;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -27,8 +28,10 @@ public final class RollbackController implements Controller<Id, RollbackControll
    *
    * @param update the status of the failed update
    * @param target the spec to restore, or empty if a rollback is not possible
+   * @param abandonsData whether the target would take a bound volume from the service
    */
-  public record View(Service service, UpdateStatus update, Optional<RollbackSpec> target) {}
+  public record View(
+      Service service, UpdateStatus update, Optional<RollbackSpec> target, boolean abandonsData) {}
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -47,9 +50,16 @@ public final class RollbackController implements Controller<Id, RollbackControll
   public Optional<View> observe(ClusterState state, Observations observations, Id key) {
     return state
         .service(key)
-        .flatMap(service ->
-            failedUpdate(service)
-                .map(update -> new View(service, update, RollbackSpec.of(state, service))));
+        .flatMap(service -> failedUpdate(service).map(update -> view(state, service, update)));
+  }
+
+  private static View view(ClusterState state, Service service, UpdateStatus update) {
+    Optional<RollbackSpec> target = RollbackSpec.of(state, service);
+    boolean abandonsData =
+        target
+            .filter(it -> !AbandonedVolumes.ofRollback(state, service, it.spec()).isEmpty())
+            .isPresent();
+    return new View(service, update, target, abandonsData);
   }
 
   private static Optional<UpdateStatus> failedUpdate(Service service) {
@@ -65,7 +75,10 @@ public final class RollbackController implements Controller<Id, RollbackControll
         .flatMap(target -> target.dependencies().stream())
         .forEach(dependency -> unchanged.add(Precondition.unchanged(dependency)));
     List<Mutation> mutations =
-        view.target().map(target -> rollBack(view, target, now)).orElseGet(() -> pause(view));
+        view.target()
+            .filter(_ -> !view.abandonsData())
+            .map(target -> rollBack(view, target, now))
+            .orElseGet(() -> pause(view));
     return Plan.of(unchanged, mutations);
   }
 
@@ -90,7 +103,13 @@ public final class RollbackController implements Controller<Id, RollbackControll
   }
 
   private List<Mutation> pause(View view) {
-    UpdateStatus paused = view.update().paused(view.update().reason());
+    Reason failure = view.update().reason();
+    UpdateStatus paused =
+        view.update()
+            .paused(
+                view.abandonsData()
+                    ? ReasonCode.ROLLBACK_ABANDONS_VOLUME.of().causedBy(failure)
+                    : failure);
     return List.of(
         new Mutation.ReportUpdate(view.service().id(), paused),
         event(view.service(), "UpdatePaused", paused.reason()));

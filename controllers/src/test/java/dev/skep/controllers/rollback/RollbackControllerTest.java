@@ -4,10 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.State;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.TransactionOutcome;
@@ -15,6 +20,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -105,6 +111,44 @@ class RollbackControllerTest {
   void scalingBeforeRollbackDoesNotClearFailure() {
     failUpdate().updateService("web", SpecModifier.replicas(3)).reconcile(UPDATE, WEB);
     assertThat(status().state()).isEqualTo(State.FAILED);
+  }
+
+  /** Adds a volume to a service with one replica, and binds it. */
+  private static ClusterFixture withAddedVolume() {
+    ClusterFixture cluster =
+        ClusterFixture.nodes("a")
+            .service("web", 1, SpecModifier.onFailure(FailureAction.ROLLBACK, 0))
+            .updateService("web", SpecModifier.volume("data"));
+    Metadata meta = Metadata.of(Samples.id("data"), "data", Map.of());
+    return cluster.put(Volume.bound(meta, Samples.node("a")));
+  }
+
+  private static UpdateStatus failAndReconcile(ClusterFixture cluster) {
+    Reason failure = ReasonCode.TASK_FAILED.of("t", "");
+    UpdateStatus failed =
+        UpdateStatus.rollingBack(cluster.service("web").revision(), cluster.now(), failure)
+            .awaitingRollback(failure);
+    cluster.apply(new Mutation.ReportUpdate(WEB, failed)).reconcile(ROLLBACK, WEB);
+    return Objects.requireNonNull(cluster.service("web").update());
+  }
+
+  @Test
+  void rollsBackTheUpdateThatAddedAVolume() {
+    assertThat(failAndReconcile(withAddedVolume()).state()).isEqualTo(State.ROLLBACK_STARTED);
+  }
+
+  @Test
+  void pausesAForcedUpdateWhoseRollbackWouldUnmountABoundVolume() {
+    ClusterFixture cluster = withAddedVolume();
+    Id withoutVolume = cluster.service("web").previousRevision();
+    // Admission keeps the rollback target of a forced update.
+    cluster.updateService("web", spec -> spec.withTask(spec.task().withForceUpdate(1)));
+    cluster.put(cluster.service("web").withPreviousRevision(withoutVolume));
+
+    UpdateStatus status = failAndReconcile(cluster);
+
+    assertThat(status.state()).isEqualTo(State.PAUSED);
+    assertThat(status.message()).contains("task t; not rolled back", "bound volume");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
@@ -243,10 +244,11 @@ public final class ServiceOperations {
   }
 
   /**
-   * Replaces a service's spec, provided that the service still has the given version.
+   * Replaces a service's spec, provided that the service still has the given version. A change that
+   * takes a bound volume from the service is rejected.
    *
    * @param edit computes the spec from the state at commit time; empty to restore the previous spec
-   * @return warnings about the consequences for which the native API would require force
+   * @return warnings about the other consequences for which the native API would require force
    */
   public CompletionStage<List<String>> replace(
       String ref,
@@ -256,11 +258,17 @@ public final class ServiceOperations {
     ChangeRequest change = authorizer.changeStacks();
     CompletionStage<AdmissionFunction> admission =
         edit.isPresent()
-            ? CompletableFuture.completedStage((state, request) ->
-                ServiceAdmission.updateOrTouch(state, request, ref, edit.get().apply(state)))
+            ? CompletableFuture.completedStage(
+                keepingVolumes(
+                    "'skep service update --force', 'skep service scale --force', or 'skep stack deploy --force'",
+                    (state, request) ->
+                        ServiceAdmission.updateOrTouch(
+                            state, request, ref, edit.get().apply(state))))
             : imageCheck.addTo(
                 change.cluster().store(),
-                (state, request) -> ServiceAdmission.rollback(state, request, ref));
+                keepingVolumes(
+                    "'skep service rollback --force " + ref + "'",
+                    (state, request) -> ServiceAdmission.rollback(state, request, ref)));
     return admission
         .thenCompose(replacement ->
             submit(
@@ -273,6 +281,25 @@ public final class ServiceOperations {
                   return replacement.evaluate(state, request);
                 })))
         .thenApply(result -> ImpactReview.harms(result.admitted()));
+  }
+
+  /**
+   * Returns an operation that rejects a change that abandons a volume, which is the only
+   * consequence for which {@link ServiceAdmission} requires force.
+   *
+   * @param commands the commands that can force the change
+   */
+  private static AdmissionFunction keepingVolumes(String commands, AdmissionFunction admission) {
+    return (state, request) -> {
+      AdmittedRequest admitted = admission.evaluate(state, request);
+      List<String> harms = ImpactReview.harms(admitted);
+      if (!harms.isEmpty()) {
+        throw Rejection.failedPrecondition(
+            "%s. The service was not changed. To make this change anyway, use %s"
+                .formatted(String.join("\n", harms), commands));
+      }
+      return admitted;
+    };
   }
 
   private static CompletionStage<SubmitResult> submit(

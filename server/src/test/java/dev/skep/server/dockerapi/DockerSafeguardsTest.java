@@ -11,13 +11,14 @@ import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.rest.InMemoryManager;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the Docker API accepts harmful changes as Swarm does, but warns or keeps a copy. */
+/** Tests that the Docker API rejects changes that lose data, and accepts other harmful ones. */
 class DockerSafeguardsTest {
   private static final String WEB =
       """
@@ -89,17 +90,52 @@ class DockerSafeguardsTest {
   /** Creates the service db, and waits until it uses its volume on node-2. */
   private void runDatabase() {
     docker.post("/services/create", DB.formatted(1));
+    awaitBinding();
+  }
+
+  private void awaitBinding() {
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
         .until(() -> state().volumes().anyMatch(volume -> !volume.provisional()));
   }
 
   @Test
-  void scalingAPinnedServiceSucceedsWithWarning() {
+  void changeThatAbandonsABoundVolumeIsRejected() {
+    runDatabase();
+    String unmounted = DB.formatted(1).replaceFirst("\"Mounts\":\\[.*?]", "\"Mounts\":[]");
+    String renamed = DB.formatted(1).replace("\"data\"", "\"dta\"");
+
+    for (String spec : List.of(DB.formatted(2), unmounted, renamed)) {
+      Response response = update("/services/db", spec);
+      assertThat(response.status()).isEqualTo(400);
+      assertThat(response.body().at("message").text())
+          .contains("volume data", "is lost", "'skep service update --force'");
+    }
+    assertThat(state().serviceByName("db").orElseThrow().number()).isEqualTo(1);
+  }
+
+  @Test
+  void changesThatKeepABoundVolumeSucceed() {
     runDatabase();
 
-    assertThat(update("/services/db", DB.formatted(2)).body().at("Warnings").strings())
-        .anyMatch(warning -> warning.contains("would no longer be pinned to volume data"));
+    for (String spec :
+        List.of(DB.formatted(1).replace("db:1", "db:2"), DB.formatted(0), DB.formatted(1))) {
+      assertThat(update("/services/db", spec).status()).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void rollbackThatUnpinsABoundVolumeIsRejected() {
+    docker.post("/services/create", DB.formatted(2));
+    update("/services/db", DB.formatted(1));
+    awaitBinding();
+    long version = docker.get("/services/db").body().at("Version").at("Index").number();
+
+    Response response =
+        docker.post("/services/db/update?rollback=previous&version=" + version, DB.formatted(1));
+
+    assertThat(response.body().at("message").text())
+        .contains("would no longer be pinned", "'skep service rollback --force db'");
   }
 
   @Test
