@@ -3,6 +3,7 @@ package dev.skep.testbed;
 import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.process.Wait;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -40,6 +41,23 @@ final class ControlGroups {
         throw new TestBedException(
             "cgroup %s is still in use; see its cgroup.procs file".formatted(tree));
       }
+    }
+  }
+
+  /**
+   * Resumes the paused containers in the named cgroup. In cgroup v1, a frozen process does not exit
+   * on SIGKILL until it is thawed.
+   */
+  static void thaw(String name) {
+    thaw(ROOT.resolve("freezer").resolve(name));
+  }
+
+  private static void thaw(Path group) {
+    try (Stream<Path> children = Files.list(group)) {
+      children.filter(Files::isDirectory).forEach(ControlGroups::thaw);
+      Files.writeString(group.resolve("freezer.state"), "THAWED");
+    } catch (IOException | UncheckedIOException _) {
+      // The cgroup does not exist, or the engine has just removed it.
     }
   }
 

@@ -250,8 +250,10 @@ public final class Host {
     }
     bed.bridge().unplug(name);
     init.get().signal("KILL");
+    String controlGroup = bed.controlGroup() + "/" + name;
+    ControlGroups.thaw(controlGroup);
     files.awaitExit();
-    ControlGroups.remove(bed.controlGroup() + "/" + name);
+    ControlGroups.remove(controlGroup);
   }
 
   /**

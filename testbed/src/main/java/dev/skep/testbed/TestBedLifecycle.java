@@ -91,6 +91,7 @@ final class TestBedLifecycle {
           // Once this test bed has stopped, another one may reuse its network interface name.
           files.addresses().ifPresent(VirtualSwitch::disconnectOutside);
           alive.signal("KILL");
+          ControlGroups.thaw(controlGroup(alive));
         });
     boolean exited =
         Wait.until(

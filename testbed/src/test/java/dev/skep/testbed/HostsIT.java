@@ -156,6 +156,8 @@ class HostsIT {
   void hardKillSendsNoTcpResetAndPreservesDisk() throws IOException {
     Host second = testBed.host(2);
     startWebServer(second, "--restart", "always");
+    second.docker("run", "-d", "--name=paused", reference("skep/pause:1")).orThrow();
+    second.docker("pause", "paused").orThrow();
     second.exec("cp", "/etc/hostname", second.disk().toString()).orThrow();
     HostProcess bystander = second.start(ProcessSpec.of("bystander", "sleep", "600"));
     // This server accepts connections but never sends data, so the client can observe only a close

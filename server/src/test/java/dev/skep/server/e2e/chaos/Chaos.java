@@ -17,6 +17,7 @@ import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
+import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,6 +83,7 @@ public final class Chaos {
     Path directory = Files.createTempDirectory("chaos");
     TestBed bed =
         TestBed.builder(directory.resolve("bed"))
+            .hosts(ChaosCluster.HOSTS)
             .engines(Engines.configuredOr(Engines.MIXED))
             .registry(true)
             .liveRestore(false)
@@ -97,6 +99,8 @@ public final class Chaos {
                 Instant.now(), "the run was aborted: " + Throwables.getStackTraceAsString(e)));
       }
       saveLogs(cluster, report);
+    } catch (TestBedException e) {
+      violations.add(new Violation(Instant.now(), "the test bed failed: " + e.getMessage()));
     } finally {
       Command.of("rm", "-rf", directory.toString()).run();
     }
@@ -206,6 +210,7 @@ public final class Chaos {
       case NODE_1 -> cluster.bed().host(1);
       case NODE_2 -> cluster.bed().host(2);
       case NODE_3 -> cluster.bed().host(3);
+      case WORKER -> cluster.bed().host(ChaosCluster.HOSTS);
     };
   }
 

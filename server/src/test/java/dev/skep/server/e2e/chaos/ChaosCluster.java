@@ -32,10 +32,13 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Three managers that run a built distribution on a test bed, and the ways to reach them from
- * outside: the distribution's CLI, the REST API, and the engines' sockets.
+ * Three managers and a worker that run a built distribution on a test bed, and the ways to reach
+ * them from outside: the distribution's CLI, the REST API, and the engines' sockets.
  */
 final class ChaosCluster implements AutoCloseable {
+  /** The number of hosts. The last one is the worker. */
+  static final int HOSTS = 4;
+
   /** The limit of each wait. Only a real failure exceeds it, however busy the machine is. */
   static final Duration TIMEOUT = Duration.ofMinutes(4);
 
@@ -65,7 +68,7 @@ final class ChaosCluster implements AutoCloseable {
     this.tools = bed.directory().resolve("tools");
   }
 
-  /** Starts the daemons, and waits until every host is a manager. */
+  /** Starts the daemons, and waits until every host has joined. */
   void form() {
     Path systemctl =
         write(
@@ -75,13 +78,18 @@ final class ChaosCluster implements AutoCloseable {
     hosts().parallelStream().forEach(this::startDaemon);
     Host first = bed.host(1);
     skep(first, "swarm", "init").orThrow();
-    String token = skep(first, "swarm", "join-token", "--quiet", "manager").orThrow().text();
     for (Host host : otherThan(first)) {
+      boolean manager = managers().contains(host);
+      String role = manager ? "manager" : "worker";
+      String token = skep(first, "swarm", "join-token", "--quiet", role).orThrow().text();
       // On a busy machine, the command can time out while the join continues.
       skep(host, "swarm", "join", "--token", token, first.address() + ":2377");
       await(
           host + " to join",
-          () -> get(host, "/status").filter(ChaosCluster::hasQuorum).isPresent());
+          () ->
+              manager
+                  ? get(host, "/status").filter(ChaosCluster::hasQuorum).isPresent()
+                  : get(first, "/nodes/" + host.name()).isPresent());
     }
   }
 
@@ -99,6 +107,10 @@ final class ChaosCluster implements AutoCloseable {
 
   List<Host> hosts() {
     return bed.hosts();
+  }
+
+  List<Host> managers() {
+    return hosts().subList(0, HOSTS - 1);
   }
 
   List<Host> otherThan(Host host) {
@@ -174,7 +186,7 @@ final class ChaosCluster implements AutoCloseable {
   /** Runs the CLI against a manager that has a quorum, if there is one. */
   ExecResult skep(String... arguments) {
     return skep(
-        hosts().stream()
+        managers().stream()
             .filter(host -> get(host, "/nodes").isPresent())
             .findFirst()
             .orElse(bed.host(1)),
@@ -244,7 +256,7 @@ final class ChaosCluster implements AutoCloseable {
 
   /** Returns a resource from the first manager that provides it. */
   Optional<JsonNode> getFromAny(String path) {
-    return hosts().stream().flatMap(host -> get(host, path).stream()).findFirst();
+    return managers().stream().flatMap(host -> get(host, path).stream()).findFirst();
   }
 
   static void await(String description, BooleanSupplier condition) {

@@ -42,8 +42,10 @@ final class Clients implements AutoCloseable {
     this.cluster = cluster;
     this.recorder = recorder;
     this.rootCertificate = cluster.skep("swarm", "ca").orThrow().stdout();
-    for (Host host : cluster.hosts()) {
+    for (Host host : cluster.managers()) {
       repeat(host, STATUS_INTERVAL, () -> sampleStatus(host));
+    }
+    for (Host host : cluster.hosts()) {
       repeat(host, LEDGER_INTERVAL, () -> append(host));
       repeat(host, PAGE_INTERVAL, () -> request(host, "web.internal", "/"));
       repeat(host, PAGE_INTERVAL, () -> request(host, "site.internal", "/"));

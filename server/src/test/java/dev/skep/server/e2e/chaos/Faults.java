@@ -51,7 +51,7 @@ final class Faults {
     workload.cluster().daemon(host).resume();
   }
 
-  /** Separates a host from both others or from one of them, or drops only what it sends. */
+  /** Separates a host from all others or from one of them, or drops only what it sends. */
   private static void partition(Workload workload, Host host, Step step) {
     TestBed bed = workload.cluster().bed();
     List<Host> others = workload.cluster().otherThan(host);

@@ -27,7 +27,8 @@ final class Schedule {
     LEADER,
     NODE_1,
     NODE_2,
-    NODE_3
+    NODE_3,
+    WORKER
   }
 
   /**
