@@ -144,14 +144,11 @@ public final class Checkout {
   /**
    * Returns whether a path leads to a directory.
    *
+   * @throws NoSuchFileException if the commit does not have the path
    * @throws IOException if it leads out of the repository or into a submodule
    */
   boolean isDirectory(String path) throws IOException {
-    try {
-      return find(path).type() == FileMode.TYPE_TREE;
-    } catch (NoSuchFileException e) {
-      return false;
-    }
+    return find(path).type() == FileMode.TYPE_TREE;
   }
 
   /**

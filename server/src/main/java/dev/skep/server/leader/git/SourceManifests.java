@@ -160,6 +160,9 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
                 ? Optional.of("symbolic links to directories are not followed; link each file")
                 : Optional.empty();
       };
+    } catch (NoSuchFileException e) {
+      // The author's checkout may have the target as an ignored or uncommitted directory.
+      return Optional.of("the target of the symbolic link is not in the commit; remove the link");
     } catch (IOException e) {
       return Optional.of(
           "the symbolic link cannot be followed (" + e.getMessage() + "); remove the link");

@@ -100,7 +100,8 @@ class SourceManifestsTest {
           prod/ignored      | -> ../lib        | none
           prod/assets       | -> ../assets     | none
           prod/README       | -> ../lib/x.yml  | none
-          prod/README       | -> missing       | none
+          prod/blog         | -> ../missing    | is not in the commit
+          prod/ignored      | -> ../missing    | none
           prod/blog.yml     | version https://git-lfs.github.com/spec/v1 | Git LFS
           prod/shop/web.env | version https://git-lfs.github.com/spec/v1 | Git LFS
           prod/.skepignore  | version https://git-lfs.github.com/spec/v1 | Git LFS
