@@ -177,6 +177,19 @@ class CliLostVolumeTest {
   }
 
   @Test
+  void statusReportsTheDeletedVolumeOfAServiceWithoutTasks() throws IOException {
+    saveSnapshot();
+    run("service scale --detach shop_db=0");
+    Polling.until(() -> state().tasks().noneMatch(Task::occupiesNode));
+
+    manager.volumes(OTHER).remove("data");
+
+    run(firstCommand(awaitProblem("a new task would be waiting for volume data")));
+    Polling.until(() -> problem().isEmpty());
+    assertThat(manager.volumes(OTHER).inspect("data")).isPresent();
+  }
+
+  @Test
   void statusLeadsFromALostNodeToTheRestoredDatabase() throws IOException {
     saveSnapshot();
     failOtherNode();

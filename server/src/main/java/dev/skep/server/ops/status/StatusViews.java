@@ -6,8 +6,11 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ServiceRoute;
+import dev.skep.api.state.VolumeRecovery;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.HealthView;
@@ -70,10 +73,23 @@ public final class StatusViews {
       NodeChecks checks) {
     ClusterState state = health.state();
     List<Problem> nodes = state.nodes().map(node -> entry(node, health.of(node, alarms))).toList();
+    List<Volume> lostVolumes =
+        state
+            .volumes()
+            .filter(Volume::isMissingOrOutdated)
+            .sorted(Comparator.comparing(Volume::name))
+            .toList();
     List<Problem> services =
         state
             .activeServices()
-            .map(service -> entry(service, withRemedy(state, service, health.of(service))))
+            .map(service -> {
+              HealthView condition = health.of(service);
+              return entry(
+                  service,
+                  lostVolume(state, lostVolumes, service)
+                      .filter(_ -> condition.is(HealthView.HEALTHY))
+                      .orElseGet(() -> withRemedy(state, service, condition)));
+            })
             .toList();
     Map<String, HealthView> stackFindings = findingsByStack(state, checks);
     Stream<HealthView> stacks =
@@ -146,6 +162,26 @@ public final class StatusViews {
       }
     }
     return problems;
+  }
+
+  /**
+   * Returns the condition of a service that mounts a lost volume. An idle job or a service without
+   * replicas has no waiting task that would reveal the loss.
+   */
+  private static Optional<HealthView> lostVolume(
+      ClusterState state, List<Volume> lostVolumes, Service service) {
+    return lostVolumes.stream()
+        .filter(volume ->
+            VolumeUse.isMountedBy(
+                service.id(), state.spec(service.id()).orElseThrow(), volume.name()))
+        .flatMap(volume ->
+            VolumeRecovery.findDataProblem(state, volume).stream()
+                .map(reason ->
+                    HealthView.degraded(
+                        "VolumeUnavailable",
+                        "a new task would be " + reason.message(),
+                        volume.meta().updatedAt())))
+        .findFirst();
   }
 
   /**
