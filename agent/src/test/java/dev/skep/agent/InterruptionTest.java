@@ -27,6 +27,8 @@ class InterruptionTest {
   private static final AssignedTask JOB = task(3).withOneTime(true).withDesired(TaskState.COMPLETE);
   private static final AssignedTask MIGRATION = task(4).withOneTime(true);
   private static final String REBOOT_FAILURE = "failed: task: interrupted by a reboot of its host";
+  private static final String UNKNOWN_OUTCOME =
+      "; the outcome is unknown, because exit code 0 may be a response to the stop signal";
   private static final String REMOVED = "failed: task: the container was removed externally";
 
   private final AssignmentCache cache;
@@ -59,8 +61,9 @@ class InterruptionTest {
 
     assertInterrupted(WEB);
     assertInterrupted(DATABASE);
-    assertThat(node.state(JOB)).isEqualTo(REBOOT_FAILURE);
-    assertThat(node.state(MIGRATION)).isEqualTo(REBOOT_FAILURE);
+    String expected = REBOOT_FAILURE + (exitCode == 0 ? UNKNOWN_OUTCOME : "");
+    assertThat(node.state(JOB)).isEqualTo(expected);
+    assertThat(node.state(MIGRATION)).isEqualTo(expected);
   }
 
   @ParameterizedTest
@@ -71,7 +74,7 @@ class InterruptionTest {
 
     assertInterrupted(WEB);
     assertThat(node.state(JOB))
-        .isEqualTo("failed: task: interrupted by a restart of the Docker Engine");
+        .startsWith("failed: task: interrupted by a restart of the Docker Engine");
   }
 
   @Test
@@ -80,7 +83,7 @@ class InterruptionTest {
     node.runtime.stopExternally(WEB.id());
 
     assertThat(node.state(JOB))
-        .isEqualTo("failed: task: interrupted by a stop request to the Docker Engine");
+        .isEqualTo("failed: task: interrupted by a stop request to the Docker Engine" + UNKNOWN_OUTCOME);
     assertThat(node.state(WEB)).as("restarted in any case, as in Swarm").isEqualTo("complete");
   }
 
@@ -105,6 +108,17 @@ class InterruptionTest {
   }
 
   @Test
+  void jobThatFinishesUnobservedBeforeARebootHasAnUnknownOutcome() {
+    node.agent.close();
+    node.runtime.exit(JOB.id(), 0);
+    node.reboot(cache, 143);
+    connect();
+
+    assertThat(node.state(JOB)).isEqualTo(REBOOT_FAILURE + UNKNOWN_OUTCOME);
+    assertThat(node.state(MIGRATION)).isEqualTo(REBOOT_FAILURE);
+  }
+
+  @Test
   void bootWithoutLeaderRestartsOnlyUnpinnedServices() throws RuntimeFailure {
     node.agent.assign(fullAssignment(WEB.withStarted(true), DATABASE, JOB, MIGRATION));
     node.reboot(cache, 0);
@@ -120,7 +134,7 @@ class InterruptionTest {
     assertThat(node.agent.startPinnedTasks()).isEmpty();
     assertThat(node.state(WEB)).isEqualTo("running");
     assertInterrupted(DATABASE);
-    assertThat(node.state(JOB)).isEqualTo(REBOOT_FAILURE);
+    assertThat(node.state(JOB)).startsWith(REBOOT_FAILURE);
   }
 
   @ParameterizedTest

@@ -59,6 +59,10 @@ public final class TaskStateMachine {
 
   private static final String CONTAINER_REMOVED = "task: the container was removed externally";
 
+  /** The engine records the same for a process that completed and for one that it stopped. */
+  private static final String UNKNOWN_OUTCOME =
+      "; the outcome is unknown, because exit code 0 may be a response to the stop signal";
+
   private TaskStateMachine() {}
 
   /**
@@ -194,9 +198,11 @@ public final class TaskStateMachine {
   /** Ends a task whose container was stopped from outside. Only one-time work counts as failed. */
   private static TaskAction reportInterruption(TaskContext context, Instant time) {
     String message = "interrupted by " + context.interruption();
+    boolean mayHaveCompleted =
+        context.observed() instanceof Exited exited && exited.exitCode() == 0;
+    String error = "task: " + message + (mayHaveCompleted ? UNKNOWN_OUTCOME : "");
     return context.oneTime()
-        ? report(
-            context, time, TaskState.FAILED, message, "task: " + message, StatusCause.INTERRUPTED)
+        ? report(context, time, TaskState.FAILED, message, error, StatusCause.INTERRUPTED)
         : report(context, time, TaskState.SHUTDOWN, message, "", StatusCause.INTERRUPTED);
   }
 

@@ -123,10 +123,14 @@ class InterruptedContainersIT {
     node.awaitState(job, "complete");
   }
 
+  private void awaitInterruption(AssignedTask job, String prefix) {
+    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(node.state(job)).startsWith(prefix));
+  }
+
   private void stopRequestInterruptsTheTask() {
     AssignedTask job = startJob();
     engine.docker("stop", job.name()).orThrow();
-    node.awaitState(job, INTERRUPTED + "a stop request to the Docker Engine");
+    awaitInterruption(job, INTERRUPTED + "a stop request to the Docker Engine");
   }
 
   private void exitDuringEngineOutageCompletesTheTask() {
@@ -141,18 +145,18 @@ class InterruptedContainersIT {
   private void engineRestartInterruptsTheTask() throws IOException {
     AssignedTask observed = startJob();
     host.restartEngine();
-    node.awaitState(observed, BY_ENGINE);
+    awaitInterruption(observed, BY_ENGINE);
 
     AssignedTask crashed = startJob();
     host.killEngine();
     host.restartEngine();
-    node.awaitState(crashed, BY_ENGINE);
+    awaitInterruption(crashed, BY_ENGINE);
 
     AssignedTask unobserved = startJob();
     node.close();
     host.restartEngine();
     startAgent(unobserved);
-    node.awaitState(unobserved, BY_ENGINE);
+    awaitInterruption(unobserved, BY_ENGINE);
     assertThat(engine.inspect(unobserved, "{{.State.ExitCode}}")).isEqualTo("0");
   }
 
@@ -177,7 +181,7 @@ class InterruptedContainersIT {
 
     node = engine.start(cache);
 
-    node.awaitState(job, INTERRUPTED + "a reboot of its host");
+    awaitInterruption(job, INTERRUPTED + "a reboot of its host");
     node.awaitState(pinned, "shutdown");
     assertThat(engine.docker("ps", "-q").orThrow().text()).isEmpty();
     assertThat(node.agent.startPinnedTasks()).containsExactly(pinned.name());
