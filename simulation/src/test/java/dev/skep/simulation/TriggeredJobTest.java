@@ -238,6 +238,8 @@ class TriggeredJobTest {
     assertThat(states()).containsExactly(State.FAILED);
     assertThat(state.tasks()).hasSize(3).allMatch(task -> task.revision().equals(revision));
     assertThat(healthReason()).isEqualTo("JobRunFailed");
+    assertThat(new ClusterHealth(state, now).of(service()).message())
+        .endsWith("; see 'skep job logs " + service().meta().name() + " --run 1'");
   }
 
   @Test

@@ -71,7 +71,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
           ? healthy("Completed", "", task.status().at())
           : degraded(
               spec.isJob() ? "JobFailed" : "TaskFailed",
-              describe(task) + "; the restart policy allows no further attempts",
+              "%s; the restart policy allows no further attempts; see '%s'".formatted(describe(task), diagnosticCommand(task)),
               task.meta().updatedAt());
     }
     Optional<Reason> waitReason = state.waitReason(task.id());
@@ -203,6 +203,11 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   private boolean isStable(Task task, FailureSeries failures) {
     return task.state() == TaskState.RUNNING
         && !now.isBefore(failures.stableAt(task, spec.update().monitor()));
+  }
+
+  /** Returns a read-only command that helps to explain a failure. Only a container has logs. */
+  private String diagnosticCommand(Task failed) {
+    return (failed.status().container() == null ? "skep service ps --no-trunc " : "skep service logs --tail 50 ") + spec.name();
   }
 
   private static String describe(Task terminated) {

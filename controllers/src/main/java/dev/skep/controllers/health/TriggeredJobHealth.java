@@ -24,13 +24,17 @@ final class TriggeredJobHealth {
     JobHistory history = service.jobHistoryOrEmpty();
     return history
         .lastFinished()
-        .flatMap(TriggeredJobHealth::failure)
+        .flatMap(run -> failure(service.meta().name(), run))
         .or(() -> history.find(State.RUNNING).map(TriggeredJobHealth::running))
         .orElseGet(() -> idle(history, service.meta().createdAt()));
   }
 
-  private static Optional<HealthView> failure(Run run) {
-    String message = "run " + run.number() + ": " + run.message();
+  private static Optional<HealthView> failure(String job, Run run) {
+    String command =
+        run.startedAt() == null
+            ? "skep job history " + job
+            : "skep job logs " + job + " --run " + run.number();
+    String message = "run " + run.number() + ": " + run.message() + "; see '" + command + "'";
     Instant since = Objects.requireNonNull(run.finishedAt());
     return switch (run.state()) {
       case FAILED -> Optional.of(degraded("JobRunFailed", message, since));
