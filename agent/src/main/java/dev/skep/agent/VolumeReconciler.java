@@ -200,7 +200,9 @@ final class VolumeReconciler implements AutoCloseable {
       if (!names.isEmpty() && protectionWatch == null) {
         protectionWatch = runtime.watchVolumeProtection(repair::request);
       }
-      runtime.protectVolumes(names);
+      if (!runtime.protectVolumes(names)) {
+        repair.request();
+      }
     }
   }
 

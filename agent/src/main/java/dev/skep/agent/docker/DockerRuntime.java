@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import java.time.Instant;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_CONFLICT;
@@ -206,8 +207,8 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   @Override
-  public void protectVolumes(Set<String> names) throws RuntimeFailure {
-    guard.protect(names);
+  public boolean protectVolumes(Set<String> names) throws RuntimeFailure {
+    return guard.protect(names, Instant.now());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import org.jspecify.annotations.Nullable;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
@@ -84,7 +85,7 @@ public final class DockerVolumeStore implements VolumeStore {
             .withReadOnly(true);
     for (int attempt = 1; ; attempt++) {
       // The container is not started, so that a prune removes it if this process fails.
-      String container = helpers.create(Role.ARCHIVE, List.of(mount));
+      String container = helpers.create(Role.ARCHIVE, List.of(mount), Map.of());
       try {
         return readStamp(container);
       } catch (RuntimeFailure.Rejected e) {
@@ -174,6 +175,8 @@ public final class DockerVolumeStore implements VolumeStore {
    * containers are listed before the check, so those of a later volume are never removed.
    */
   private void remove(String name, Predicate<StoredVolume> expected) throws RuntimeFailure {
+    @Nullable String marker = null;
+    try {
     for (int attempt = 1; ; attempt++) {
       List<Container> containers = containersOf(name);
       Optional<StoredVolume> volume = inspect(name);
@@ -183,14 +186,22 @@ public final class DockerVolumeStore implements VolumeStore {
         throw new RuntimeFailure.Rejected("another operation has changed volume " + name);
       }
       requireRemovable(name, containers);
+      if (marker == null && containers.stream().anyMatch(Role.GUARD::includes)) {
+        marker = new VolumeGuard(engine).markDeletion(name);
+      }
       try {
         removeWithContainers(volume.get(), containers);
         return;
       } catch (RuntimeFailure.Rejected e) {
-        // The agent may have started a new guard in the meantime.
+        // The agent may have started a new guard before it saw the marker.
         if (attempt == PauseContainers.MAX_ATTEMPTS) {
           throw e;
         }
+      }
+    }
+    } finally {
+      if (marker != null) {
+        helpers.remove(marker);
       }
     }
   }

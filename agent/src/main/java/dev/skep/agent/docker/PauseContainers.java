@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import java.util.HashMap;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_CONFLICT;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
@@ -41,6 +42,8 @@ record PauseContainers(DockerEngine engine) {
     GUARD("skep-volume-guard-"),
     /** Keeps an incomplete copy and its marker together. */
     COPY(Volume.HELPER_PREFIX + "copy-"),
+    /** Marks a volume that a manager is deleting. */
+    DELETION(Volume.HELPER_PREFIX + "deletion-"),
     /** Gives access to files, which the Engine API offers only through a container. */
     ARCHIVE(Volume.HELPER_PREFIX);
 
@@ -82,7 +85,7 @@ record PauseContainers(DockerEngine engine) {
   /** Creates and starts a container, and returns its ID. */
   String run(Role role, List<Mount> mounts) throws RuntimeFailure {
     for (int attempt = 1; ; attempt++) {
-      String container = create(role, mounts);
+      String container = create(role, mounts, Map.of());
       try {
         engine.run(docker -> docker.startContainerCmd(container));
         return container;
@@ -97,14 +100,14 @@ record PauseContainers(DockerEngine engine) {
   }
 
   /** Creates a container without starting it, and returns its ID. */
-  String create(Role role, List<Mount> mounts) throws RuntimeFailure {
+  String create(Role role, List<Mount> mounts, Map<String, String> labels) throws RuntimeFailure {
     for (int attempt = 1; ; attempt++) {
       try {
         if (engine.find("/images/" + PauseImage.NAME + "/json", Object.class).isEmpty()) {
           String architecture = orEmpty(engine.query(DockerClient::versionCmd).getArch());
           engine.importImage(PauseImage.NAME, PauseImage.archive(architecture));
         }
-        return engine.createContainer(command(role, mounts));
+        return engine.createContainer(command(role, mounts, labels));
       } catch (RuntimeFailure.Rejected e) {
         // A prune can remove the image at any point until a container uses it.
         if (attempt == MAX_ATTEMPTS) {
@@ -114,12 +117,14 @@ record PauseContainers(DockerEngine engine) {
     }
   }
 
-  private static CreateContainer command(Role role, List<Mount> mounts) {
+  private static CreateContainer command(Role role, List<Mount> mounts, Map<String, String> extraLabels) {
+    Map<String, String> labels = new HashMap<>(extraLabels);
+    labels.put(LABEL, role.label());
     boolean archive = role == Role.ARCHIVE;
     CreateContainer command = new CreateContainer(PauseImage.NAME);
     command
         .withName(role.prefix + UUID.randomUUID())
-        .withLabels(Map.of(LABEL, role.label()))
+        .withLabels(labels)
         .withCmd(PauseImage.PROGRAM)
         .withUser(NOBODY)
         // The first process of a container ignores SIGTERM, which would delay the engine's

@@ -1,5 +1,10 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+import static dev.skep.agent.docker.EngineModel.orZero;
+
+import java.util.Map;
+import java.time.Instant;
 import com.github.dockerjava.api.model.Container;
 import dev.skep.agent.docker.PauseContainers.Role;
 import dev.skep.agent.docker.VolumeListing.Entry;
@@ -17,18 +22,19 @@ import java.util.concurrent.locks.LockSupport;
  * <p>A container's mounts cannot change, so a new guard starts before the previous one is removed.
  * A client removes only the guards that it listed before it started its own. The agent and a
  * manager can therefore replace the guard at the same time.
+ *
+ * <p>A manager {@linkplain #markDeletion marks} a volume before it excludes it. Otherwise, the agent
+ * would protect the volume again before the manager could delete it.
  */
 final class VolumeGuard {
-  /** Maximum time that a manager gets to delete a volume that it has excluded. */
-  private static final Duration DELETION_TIMEOUT = Duration.ofSeconds(10);
+  /** Age at which a deletion marker expires, because its manager has probably failed. */
+  static final Duration DELETION_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+  /** The label of a deletion marker that holds the volume's name. */
+  private static final String VOLUME_LABEL = "dev.skep.volume";
 
   private final DockerEngine engine;
   private final PauseContainers containers;
-
-  /** The volumes that the previous call of {@link #protect} left protected. */
-  private Set<String> guarded = Set.of();
 
   VolumeGuard(DockerEngine engine) {
     this.engine = engine;
@@ -38,16 +44,16 @@ final class VolumeGuard {
   /**
    * Protects those of the given volumes that exist, and no others. It also removes the archive
    * containers that an interrupted move has left on other volumes.
+   *
+   * @param now the time on the engine's host
+   * @return false if a deletion is in progress, in which case the call must be repeated
    */
-  synchronized void protect(Set<String> names) throws RuntimeFailure {
+  synchronized boolean protect(Set<String> names, Instant now) throws RuntimeFailure {
     List<Container> existing = containers.list();
-    if (awaitDeletions(existing)) {
-      existing = containers.list();
-    }
-    guarded = Set.of();
+    Set<String> deleting = pendingDeletions(existing, now);
     Set<String> prunable = new HashSet<>();
     for (String name : names) {
-      if (Entry.find(engine, name).filter(Entry::isPrunable).isPresent()) {
+      if (!deleting.contains(name) && Entry.find(engine, name).filter(Entry::isPrunable).isPresent()) {
         prunable.add(name);
       }
     }
@@ -55,7 +61,6 @@ final class VolumeGuard {
     if (guards.size() != 1 || !isRunningWith(guards.getFirst(), prunable)) {
       replace(guards, prunable);
     }
-    guarded = prunable;
     for (Container container : existing) {
       if (Role.ARCHIVE.includes(container)
           && !names.containsAll(PauseContainers.volumesOf(container))) {
@@ -65,31 +70,32 @@ final class VolumeGuard {
     if (names.isEmpty() && !existing.isEmpty()) {
       containers.removeImage();
     }
+    return deleting.isEmpty();
+  }
+
+  /** Returns the volumes that are marked for deletion, and removes the expired markers. */
+  private Set<String> pendingDeletions(List<Container> existing, Instant now) throws RuntimeFailure {
+    Set<String> names = new HashSet<>();
+    for (Container marker : existing.stream().filter(Role.DELETION::includes).toList()) {
+      Duration age = Duration.between(Instant.ofEpochSecond(orZero(marker.getCreated())), now);
+      // The age is negative if the clock was set back.
+      if (age.abs().compareTo(DELETION_TIMEOUT) < 0) {
+        names.add(orEmpty(marker.getLabels()).getOrDefault(VOLUME_LABEL, ""));
+      } else {
+        containers.remove(marker.getId());
+      }
+    }
+    return names;
   }
 
   /**
-   * Waits for the deletion of the volumes that a manager has {@linkplain #exclude excluded}, which
-   * would fail if they were protected again. Returns whether there were any.
+   * Keeps the agent from protecting a volume until the marker is removed or expires. The marker is a
+   * container that never starts.
+   *
+   * @return the marker's container ID
    */
-  private boolean awaitDeletions(List<Container> existing) throws RuntimeFailure {
-    List<String> excluded =
-        guarded.stream()
-            .filter(name ->
-                existing.stream()
-                    .filter(Role.GUARD::includes)
-                    .anyMatch(guard -> !PauseContainers.volumesOf(guard).contains(name)))
-            .toList();
-    long deadline = System.nanoTime() + DELETION_TIMEOUT.toNanos();
-    for (String name : excluded) {
-      Optional<Entry> volume = Entry.find(engine, name);
-      while (volume.isPresent()
-          && System.nanoTime() - deadline < 0
-          && !Thread.currentThread().isInterrupted()
-          && Entry.find(engine, name).equals(volume)) {
-        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-      }
-    }
-    return !excluded.isEmpty();
+  String markDeletion(String name) throws RuntimeFailure {
+    return containers.create(Role.DELETION, List.of(), Map.of(VOLUME_LABEL, name));
   }
 
   private static boolean isRunningWith(Container guard, Set<String> volumes) {

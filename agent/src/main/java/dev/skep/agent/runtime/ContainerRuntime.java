@@ -73,8 +73,12 @@ public interface ContainerRuntime extends AutoCloseable {
   /**
    * Makes the given volumes, and no others, survive a prune, also while the agent is not running.
    * Volumes that do not exist are ignored.
+   *
+   * @return false if a manager is deleting a volume, which stays unprotected until a later call
    */
-  default void protectVolumes(Set<String> names) throws RuntimeFailure {}
+  default boolean protectVolumes(Set<String> names) throws RuntimeFailure {
+    return true;
+  }
 
   /**
    * Calls the listener, on any thread, whenever another client may have changed the effect of

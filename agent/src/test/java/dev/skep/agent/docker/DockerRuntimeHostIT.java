@@ -1,5 +1,7 @@
 package dev.skep.agent.docker;
 
+import dev.skep.agent.runtime.RuntimeFailure;
+import java.time.Instant;
 import static dev.skep.agent.Tasks.file;
 import static dev.skep.agent.Tasks.fullAssignment;
 import static dev.skep.agent.Tasks.incrementalAssignment;
@@ -166,34 +168,48 @@ class DockerRuntimeHostIT {
   }
 
   @Test
-  void volumeThatAManagerIsDeletingIsNotProtectedAgain() throws Exception {
+  void volumeIsNotProtectedWhileItsDeletionIsMarked() throws Exception {
     Set<String> volumes = Set.of("first", "deleted");
     volumes.forEach(name -> engine.docker("volume", "create", name).orThrow());
-    try (DockerEngine client =
-        new DockerEngine("unix://" + engine.socket(), DockerEngine.Timeouts.defaults())) {
+    String address = "unix://" + engine.socket();
+    try (DockerEngine client = new DockerEngine(address, DockerEngine.Timeouts.defaults());
+        DockerVolumeStore manager = new DockerVolumeStore(address)) {
       VolumeGuard agent = new VolumeGuard(client);
-      agent.protect(volumes);
-      new VolumeGuard(client).exclude(new PauseContainers(client).list().getFirst(), "deleted");
+      Instant start = Instant.now();
+      new VolumeGuard(client).markDeletion("deleted");
 
-      FutureTask<Boolean> repair =
+      assertThat(agent.protect(volumes, start)).isFalse();
+      assertThat(containersOf("first")).isNotEmpty();
+      assertThat(containersOf("deleted")).isEmpty();
+
+      Instant expiry = Instant.now().plus(VolumeGuard.DELETION_TIMEOUT);
+      assertThat(agent.protect(volumes, expiry)).isTrue();
+      assertThat(containersOf("deleted")).as("after the manager has failed").isNotEmpty();
+
+      FutureTask<Boolean> deletion =
           new FutureTask<>(() -> {
-            agent.protect(volumes);
+            manager.remove("deleted");
             return true;
           });
-      Thread thread = Thread.ofPlatform().start(repair);
-      await()
-          .atMost(TIMEOUT)
-          .until(() ->
-              repair.isDone()
-                  || Stream.of(thread.getStackTrace())
-                      .anyMatch(frame -> frame.getMethodName().equals("awaitDeletions")));
-      engine.docker("volume", "rm", "deleted").orThrow();
-      repair.get();
+      Thread.ofVirtual().start(deletion);
+      while (!deletion.isDone()) {
+        try {
+          agent.protect(volumes, Instant.now());
+        } catch (RuntimeFailure.Rejected _) {
+          // The volume was deleted during the call, which an agent repeats.
+        }
+      }
+      deletion.get();
 
+      assertThat(agent.protect(volumes, Instant.now())).as("no marker remains").isTrue();
       assertThat(pruneAndListVolumes()).isEqualTo("first");
       agent.removeAll();
       engine.docker("volume", "rm", "first").orThrow();
     }
+  }
+
+  private static String containersOf(String volume) {
+    return engine.docker("ps", "-aq", "--filter=volume=" + volume).orThrow().text();
   }
 
   private static String pruneAndListVolumes() {
