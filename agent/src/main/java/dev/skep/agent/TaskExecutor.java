@@ -160,6 +160,16 @@ final class TaskExecutor {
     return volumes.verify(task);
   }
 
+  /** Stamps the task's new volumes, and returns whether it can start. */
+  boolean stampVolumes(Id task) throws RuntimeFailure {
+    return volumes.stampBeforeStart(task);
+  }
+
+  /** Returns why the task's volumes delay its start, or an empty string if they do not. */
+  String volumeHoldReason(Id task) {
+    return volumes.holdReason(task);
+  }
+
   /** Returns whether the node has the task's image. */
   boolean hasImage(AssignedTask task) throws RuntimeFailure {
     return runtime.hasImage(task);

@@ -247,7 +247,8 @@ final class TaskReconciler {
   private TaskContext buildContext() {
     AssignedTask task = record.assigned();
     record.updateLeaseStatus(updateLease(task));
-    return record.toContext(task == null ? "" : taskExecutor.describeMissing(task));
+    return record.toContext(
+        task == null ? "" : taskExecutor.describeMissing(task), taskExecutor.volumeHoldReason(id));
   }
 
   private LeaseStatus updateLease(@Nullable AssignedTask task) {
@@ -290,13 +291,17 @@ final class TaskReconciler {
     // The container refers to its volumes, so they cannot be replaced after this check.
     if (!taskExecutor.hasBoundVolumes(id)) {
       taskExecutor.runtime().remove(record.handle());
-      record.recordRemovedBeforeStart();
+      record.recordSkippedStart();
+      return;
+    }
+    if (!taskExecutor.stampVolumes(id)) {
+      record.recordSkippedStart();
       return;
     }
     Optional<Failure> failure = taskExecutor.start(record.handle());
     if (failure.isPresent()
         && taskExecutor.observe(record.handle()) instanceof ObservedContainer.Absent) {
-      record.recordRemovedBeforeStart();
+      record.recordSkippedStart();
     } else {
       failure.ifPresent(record::recordFailure);
     }

@@ -311,8 +311,8 @@ final class TaskRecord {
     }
   }
 
-  /** Records that the last start call had no effect, because the container no longer existed. */
-  synchronized void recordRemovedBeforeStart() {
+  /** Records that the last start action did not start the container, which may no longer exist. */
+  synchronized void recordSkippedStart() {
     startCalls--;
     invalidateObservation();
   }
@@ -384,8 +384,10 @@ final class TaskRecord {
    *
    * @param waitingFor the dependencies that must arrive before the container can be created, or an
    *     empty string if there are none
+   * @param volumeHold why the task's volumes delay its start, or an empty string
    */
-  synchronized TaskContext toContext(String waitingFor) {
+  synchronized TaskContext toContext(String waitingFor, String volumeHold) {
+    String hold = volumeHold.isEmpty() ? leaseStatus.holdReason() : volumeHold;
     return new TaskContext(
         assigned == null ? TaskGoal.DISCARD : TaskGoal.of(assigned.desired()),
         effectiveStatus(),
@@ -404,7 +406,7 @@ final class TaskRecord {
         noEarlierStart && startCalls == 0 && !seenStarted,
         healthCheckMessage,
         released,
-        unconfirmed ? "waiting for a manager to confirm the assignment" : leaseStatus.holdReason(),
+        unconfirmed ? "waiting for a manager to confirm the assignment" : hold,
         observed instanceof ObservedContainer.Present ? leaseStatus.fenceReason() : "",
         leaseStatus.killImmediately(),
         rebooted ? REBOOT : interruption,

@@ -42,13 +42,19 @@ final class VolumeReconciler implements AutoCloseable {
   /** The names of the volumes whose latest verification failed. */
   private final Set<String> mismatched = ConcurrentHashMap.newKeySet();
 
-  /** Held while the runtime's protection changes. */
+  /** The names of the volumes whose stamps the leader must record before a task starts. */
+  private final Set<String> unconfirmed = ConcurrentHashMap.newKeySet();
+
+  /** Held while the runtime's protection or a stamp changes. */
   private final Object protectionLock = new Object();
 
   private volatile List<AssignedVolume> assigned = List.of();
 
   /** Whether the instructions are in effect. Until then, stamps and protection stay as they are. */
   private volatile boolean active;
+
+  /** Whether the instructions come from a manager instead of the cache. */
+  private volatile boolean fromManager;
 
   private volatile ContainerRuntime.@Nullable Watch protectionWatch;
   private volatile @Nullable VolumeInventory inventory;
@@ -84,10 +90,14 @@ final class VolumeReconciler implements AutoCloseable {
     boolean changed = !active || !withoutTasks(previous).equals(withoutTasks(volumes));
     assigned = volumes;
     active = true;
+    fromManager = true;
     boolean anyWaiting =
-        !mismatched.isEmpty() || previous.stream().anyMatch(volume -> !volume.waitFor().isEmpty());
+        !mismatched.isEmpty()
+            || !unconfirmed.isEmpty()
+            || previous.stream().anyMatch(volume -> !volume.waitFor().isEmpty());
     if (changed) {
       mismatched.clear();
+      unconfirmed.clear();
       refresh();
     }
     if (anyWaiting) {
@@ -143,6 +153,51 @@ final class VolumeReconciler implements AutoCloseable {
       }
     }
     return true;
+  }
+
+  /**
+   * Protects and stamps the new volumes of a task whose container exists, and returns whether it
+   * can start. If it cannot, {@link #holdReason} names them until the instructions change. A task
+   * does not wait for a stamp that cannot be written or reported.
+   */
+  boolean stampBeforeStart(Id task) throws RuntimeFailure {
+    List<AssignedVolume> pending = unstampedVolumesOf(task).toList();
+    if (pending.isEmpty() || !fromManager) {
+      return true;
+    }
+    // The reconciliation repeats these steps, and logs their errors.
+    List<String> errors = new ArrayList<>();
+    List<String> awaited = new ArrayList<>();
+    attempt("protect the volumes from a prune", errors, this::protect);
+    for (AssignedVolume volume : pending) {
+      attempt(
+          "check volume " + volume.name(),
+          errors,
+          () -> {
+            check(volume);
+            // Only a full listing shows whether the stamp can be reported.
+            if (volume.awaitsConfirmation(runtime.volumes())) {
+              awaited.add(volume.name());
+            }
+          });
+    }
+    unconfirmed.addAll(awaited);
+    refresh();
+    return awaited.isEmpty();
+  }
+
+  /** Returns why a task's container must not start yet, or an empty string. Does not block. */
+  String holdReason(Id task) {
+    return unstampedVolumesOf(task)
+        .filter(volume -> unconfirmed.contains(volume.name()))
+        .map(volume -> "waiting for a manager to record volume " + volume.name())
+        .findFirst()
+        .orElse("");
+  }
+
+  private Stream<AssignedVolume> unstampedVolumesOf(Id task) {
+    return volumesOf(task)
+        .filter(volume -> volume.requirement() != AssignedVolume.Requirement.STAMPED);
   }
 
   private Stream<AssignedVolume> volumesOf(Id task) {
@@ -210,10 +265,12 @@ final class VolumeReconciler implements AutoCloseable {
   private void check(AssignedVolume volume) throws RuntimeFailure {
     String name = volume.name();
     @Nullable VolumeStamp stamp = volume.stamp();
-    if (stamp != null
-        && volume.requirement() != AssignedVolume.Requirement.STAMPED
-        && volume.needsStamp(runtime.volume(name))) {
-      runtime.stampVolume(name, stamp);
+    synchronized (protectionLock) {
+      if (stamp != null
+          && volume.requirement() != AssignedVolume.Requirement.STAMPED
+          && volume.needsStamp(runtime.volume(name))) {
+        runtime.stampVolume(name, stamp);
+      }
     }
     if (mismatched.contains(name) && volume.isSatisfiedBy(runtime.volume(name))) {
       mismatched.remove(name);

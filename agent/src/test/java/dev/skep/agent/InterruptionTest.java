@@ -83,7 +83,8 @@ class InterruptionTest {
     node.runtime.stopExternally(WEB.id());
 
     assertThat(node.state(JOB))
-        .isEqualTo("failed: task: interrupted by a stop request to the Docker Engine" + UNKNOWN_OUTCOME);
+        .isEqualTo(
+            "failed: task: interrupted by a stop request to the Docker Engine" + UNKNOWN_OUTCOME);
     assertThat(node.state(WEB)).as("restarted in any case, as in Swarm").isEqualTo("complete");
   }
 

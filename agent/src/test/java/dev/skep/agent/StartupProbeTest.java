@@ -227,7 +227,7 @@ class StartupProbeTest {
   }
 
   private String message() {
-    return record.toContext("").healthCheckMessage();
+    return record.toContext("", "").healthCheckMessage();
   }
 
   private static Running starting(@Nullable Duration engineStartInterval) {

@@ -4,7 +4,9 @@ import static dev.skep.agent.Tasks.fullAssignment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
+import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.VolumeInventory;
@@ -83,8 +85,9 @@ class VolumeReconcilerTest {
   private void createAndStamp() {
     bind(Requirement.NONE, STAMP, writer(1));
     node.agent.assign(fullAssignment(writer(1)));
-    assertThat(node.state(writer(1))).isEqualTo("running");
     assertThat(stamps()).containsExactly(entry("data", STAMP));
+    bind(Requirement.STAMPED, STAMP, writer(1));
+    assertThat(node.state(writer(1))).isEqualTo("running");
     node.agent.assign(fullAssignment());
   }
 
@@ -97,6 +100,33 @@ class VolumeReconcilerTest {
     assertThat(node.status(task).state().isAfter(TaskState.STARTING)).isFalse();
     assertThat(node.status(task).message())
         .isEqualTo("waiting for the current data of volume data");
+  }
+
+  @Test
+  void firstTaskStartsOnlyAfterTheLeaderHasRecordedTheStamp() throws RuntimeFailure {
+    bind(Requirement.NONE, STAMP, writer(1));
+    node.agent.assign(fullAssignment(writer(1)));
+    bind(Requirement.EXISTS, STAMP, writer(1));
+    node.advance(Duration.ofMinutes(1));
+
+    assertThat(node.runtime.observe(ContainerHandle.of(writer(1))))
+        .isInstanceOf(ObservedContainer.Created.class);
+    assertThat(node.status(writer(1)).message())
+        .isEqualTo("waiting for a manager to record volume data");
+
+    bind(Requirement.STAMPED, STAMP, writer(1));
+    assertThat(node.state(writer(1))).isEqualTo("running");
+  }
+
+  @Test
+  void taskDoesNotWaitForAVolumeThatCannotBeStamped() {
+    Mount shared = volume("data", "/data").withVolumeOptions(Map.of("type", "nfs"));
+    AssignedTask task = Tasks.task(1, container -> container.mounts(List.of(shared)));
+
+    bind(Requirement.NONE, STAMP, task);
+    node.agent.assign(fullAssignment(task));
+
+    assertThat(node.state(task)).isEqualTo("running");
   }
 
   @Test
@@ -126,8 +156,9 @@ class VolumeReconcilerTest {
 
     VolumeStamp accepted = new VolumeStamp(STAMP.volume(), 11, "a", true);
     bind(Requirement.EXISTS, accepted, writer(2));
-    assertThat(node.state(writer(2))).isEqualTo("running");
     assertThat(stamps()).containsExactly(entry("data", accepted));
+    bind(Requirement.STAMPED, accepted, writer(2));
+    assertThat(node.state(writer(2))).isEqualTo("running");
   }
 
   @Test

@@ -21,6 +21,7 @@ final class AgentTask {
   private final SimWatchdog watchdog;
   private final SimProcess process;
   private final BooleanSupplier hasBoundVolumes;
+  private final BooleanSupplier stampVolumes;
   private final BiConsumer<Id, Status> report;
   private AssignedTask assigned;
   private TaskState state = TaskState.ASSIGNED;
@@ -35,6 +36,7 @@ final class AgentTask {
       SimHost host,
       SimProcess process,
       BooleanSupplier hasBoundVolumes,
+      BooleanSupplier stampVolumes,
       BiConsumer<Id, Status> report) {
     this.assigned = assigned;
 
@@ -43,6 +45,7 @@ final class AgentTask {
     this.assignedAt = engine.container(assigned.id()).isPresent() ? 0 : watchdog.clock();
     this.process = process;
     this.hasBoundVolumes = hasBoundVolumes;
+    this.stampVolumes = stampVolumes;
     this.report = report;
   }
 
@@ -159,7 +162,8 @@ final class AgentTask {
       transitionTo(TaskState.READY, "prepared", "");
       if (assigned.desired().isAfter(TaskState.READY)
           && watchdog.mayStart(assigned)
-          && hasBoundVolumes.getAsBoolean()) {
+          && hasBoundVolumes.getAsBoolean()
+          && stampVolumes.getAsBoolean()) {
         transitionTo(TaskState.STARTING, "starting", "");
         engine.start(assigned.id(), assigned.desired() == TaskState.COMPLETE);
       }

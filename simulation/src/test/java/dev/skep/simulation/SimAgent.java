@@ -134,7 +134,12 @@ final class SimAgent {
 
   private AgentTask task(AssignedTask assigned) {
     return new AgentTask(
-        assigned, host, process, () -> hasBoundVolumes(assigned.id()), this::report);
+        assigned,
+        host,
+        process,
+        () -> hasBoundVolumes(assigned.id()),
+        () -> stampVolumes(assigned.id()),
+        this::report);
   }
 
   private void reconcile() {
@@ -144,10 +149,24 @@ final class SimAgent {
     List.copyOf(tasks.keySet()).forEach(this::advanceTask);
   }
 
-  private boolean hasBoundVolumes(Id task) {
+  private Stream<AssignedVolume> volumesOf(Id task) {
     return Stream.ofNullable(volumes)
         .flatMap(List::stream)
-        .filter(volume -> volume.tasks().contains(task))
+        .filter(volume -> volume.tasks().contains(task));
+  }
+
+  /** Stamps the task's new volumes, and returns whether the leader has recorded all stamps. */
+  private boolean stampVolumes(Id task) {
+    if (volumes != null
+        && volumesOf(task).anyMatch(volume -> volume.needsStamp(host.engine().inventory()))) {
+      host.engine().reconcileVolumes(node, volumes);
+    }
+    return volumesOf(task)
+        .noneMatch(volume -> volume.awaitsConfirmation(host.engine().inventory()));
+  }
+
+  private boolean hasBoundVolumes(Id task) {
+    return volumesOf(task)
         .allMatch(volume ->
             volume.waitFor().isEmpty() && volume.isSatisfiedBy(host.engine().inventory()));
   }

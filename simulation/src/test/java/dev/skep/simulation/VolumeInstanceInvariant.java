@@ -47,6 +47,15 @@ final class VolumeInstanceInvariant implements Invariant {
 
   @Override
   public void checkContainers(ClusterState state, List<SimHost> hosts) {
+    for (Volume volume : state.volumes().filter(it -> !it.stamped()).toList()) {
+      for (SimHost host : hosts) {
+        if (host.node().equals(volume.node()) && host.engine().hasWriter(volume.name())) {
+          throw new InvariantViolation(
+              "no task starts before its volume's stamp is recorded",
+              volume.name() + " on " + host.name());
+        }
+      }
+    }
     for (Volume volume : state.volumes().filter(it -> deleted.contains(it.stamp())).toList()) {
       for (SimHost host : hosts) {
         if (host.name().equals(volume.hostname()) && host.engine().hasWriter(volume.name())) {

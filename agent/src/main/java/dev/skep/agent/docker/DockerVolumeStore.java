@@ -1,6 +1,5 @@
 package dev.skep.agent.docker;
 
-import org.jspecify.annotations.Nullable;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
@@ -26,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The volumes of a Docker Engine, which may be on another node.
@@ -177,28 +177,28 @@ public final class DockerVolumeStore implements VolumeStore {
   private void remove(String name, Predicate<StoredVolume> expected) throws RuntimeFailure {
     @Nullable String marker = null;
     try {
-    for (int attempt = 1; ; attempt++) {
-      List<Container> containers = containersOf(name);
-      Optional<StoredVolume> volume = inspect(name);
-      if (volume.isEmpty()) {
-        return;
-      } else if (!expected.test(volume.get())) {
-        throw new RuntimeFailure.Rejected("another operation has changed volume " + name);
-      }
-      requireRemovable(name, containers);
-      if (marker == null && containers.stream().anyMatch(Role.GUARD::includes)) {
-        marker = new VolumeGuard(engine).markDeletion(name);
-      }
-      try {
-        removeWithContainers(volume.get(), containers);
-        return;
-      } catch (RuntimeFailure.Rejected e) {
-        // The agent may have started a new guard before it saw the marker.
-        if (attempt == PauseContainers.MAX_ATTEMPTS) {
-          throw e;
+      for (int attempt = 1; ; attempt++) {
+        List<Container> containers = containersOf(name);
+        Optional<StoredVolume> volume = inspect(name);
+        if (volume.isEmpty()) {
+          return;
+        } else if (!expected.test(volume.get())) {
+          throw new RuntimeFailure.Rejected("another operation has changed volume " + name);
+        }
+        requireRemovable(name, containers);
+        if (marker == null && containers.stream().anyMatch(Role.GUARD::includes)) {
+          marker = new VolumeGuard(engine).markDeletion(name);
+        }
+        try {
+          removeWithContainers(volume.get(), containers);
+          return;
+        } catch (RuntimeFailure.Rejected e) {
+          // The agent may have started a new guard before it saw the marker.
+          if (attempt == PauseContainers.MAX_ATTEMPTS) {
+            throw e;
+          }
         }
       }
-    }
     } finally {
       if (marker != null) {
         helpers.remove(marker);

@@ -1,6 +1,5 @@
 package dev.skep.agent.docker;
 
-import java.util.HashMap;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_CONFLICT;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
@@ -16,6 +15,7 @@ import com.github.dockerjava.api.model.RestartPolicy;
 import dev.skep.agent.docker.EngineModel.CreateContainer;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.Volume;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -117,7 +117,8 @@ record PauseContainers(DockerEngine engine) {
     }
   }
 
-  private static CreateContainer command(Role role, List<Mount> mounts, Map<String, String> extraLabels) {
+  private static CreateContainer command(
+      Role role, List<Mount> mounts, Map<String, String> extraLabels) {
     Map<String, String> labels = new HashMap<>(extraLabels);
     labels.put(LABEL, role.label());
     boolean archive = role == Role.ARCHIVE;

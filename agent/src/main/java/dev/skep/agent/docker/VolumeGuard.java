@@ -3,18 +3,16 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static dev.skep.agent.docker.EngineModel.orZero;
 
-import java.util.Map;
-import java.time.Instant;
 import com.github.dockerjava.api.model.Container;
 import dev.skep.agent.docker.PauseContainers.Role;
 import dev.skep.agent.docker.VolumeListing.Entry;
 import dev.skep.agent.runtime.RuntimeFailure;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Protects volumes from a prune with one running container that mounts all of them.
@@ -23,8 +21,8 @@ import java.util.concurrent.locks.LockSupport;
  * A client removes only the guards that it listed before it started its own. The agent and a
  * manager can therefore replace the guard at the same time.
  *
- * <p>A manager {@linkplain #markDeletion marks} a volume before it excludes it. Otherwise, the agent
- * would protect the volume again before the manager could delete it.
+ * <p>A manager {@linkplain #markDeletion marks} a volume before it excludes it. Otherwise, the
+ * agent would protect the volume again before the manager could delete it.
  */
 final class VolumeGuard {
   /** Age at which a deletion marker expires, because its manager has probably failed. */
@@ -53,7 +51,8 @@ final class VolumeGuard {
     Set<String> deleting = pendingDeletions(existing, now);
     Set<String> prunable = new HashSet<>();
     for (String name : names) {
-      if (!deleting.contains(name) && Entry.find(engine, name).filter(Entry::isPrunable).isPresent()) {
+      if (!deleting.contains(name)
+          && Entry.find(engine, name).filter(Entry::isPrunable).isPresent()) {
         prunable.add(name);
       }
     }
@@ -74,7 +73,8 @@ final class VolumeGuard {
   }
 
   /** Returns the volumes that are marked for deletion, and removes the expired markers. */
-  private Set<String> pendingDeletions(List<Container> existing, Instant now) throws RuntimeFailure {
+  private Set<String> pendingDeletions(List<Container> existing, Instant now)
+      throws RuntimeFailure {
     Set<String> names = new HashSet<>();
     for (Container marker : existing.stream().filter(Role.DELETION::includes).toList()) {
       Duration age = Duration.between(Instant.ofEpochSecond(orZero(marker.getCreated())), now);
@@ -89,8 +89,8 @@ final class VolumeGuard {
   }
 
   /**
-   * Keeps the agent from protecting a volume until the marker is removed or expires. The marker is a
-   * container that never starts.
+   * Keeps the agent from protecting a volume until the marker is removed or expires. The marker is
+   * a container that never starts.
    *
    * @return the marker's container ID
    */

@@ -1,7 +1,5 @@
 package dev.skep.agent.docker;
 
-import dev.skep.agent.runtime.RuntimeFailure;
-import java.time.Instant;
 import static dev.skep.agent.Tasks.file;
 import static dev.skep.agent.Tasks.fullAssignment;
 import static dev.skep.agent.Tasks.incrementalAssignment;
@@ -11,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.skep.agent.AssignmentCache;
 import dev.skep.agent.Tasks;
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpecBuilder;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -22,11 +21,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;

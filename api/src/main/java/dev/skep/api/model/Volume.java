@@ -178,8 +178,10 @@ public record Volume(
   /** Returns a copy that is bound to the same instance under the new node ID of its host. */
   public Volume takenOverBy(Node successor) {
     @Nullable VolumeStamp found = successor.description().volumeStamp(name());
+    // The successor can have reported the first stamp before it took over.
+    boolean reported = stamped || (found != null && found.isSameInstance(stamp()));
     Volume moved =
-        boundTo(successor).withGeneration(generation).withStamped(stamped).withNewer(newer);
+        boundTo(successor).withGeneration(generation).withStamped(reported).withNewer(newer);
     return moved.withMissing(stamped ? !matches(found) : missing);
   }
 

@@ -270,6 +270,15 @@ class VolumeRulesTest {
   }
 
   @Test
+  void takeoverRecordsAStampThatOnlyTheSuccessorHasReported() {
+    bindAndStamp();
+    list("c", data().stamp());
+
+    assertThat(data().withStamped(false).takenOverBy(state.node(id("c")).orElseThrow()).stamped())
+        .isTrue();
+  }
+
+  @Test
   void takeoverChecksTheInstance() {
     bindAndStamp();
     list("b");

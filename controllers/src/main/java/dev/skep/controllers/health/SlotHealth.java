@@ -71,7 +71,8 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
           ? healthy("Completed", "", task.status().at())
           : degraded(
               spec.isJob() ? "JobFailed" : "TaskFailed",
-              "%s; the restart policy allows no further attempts; see '%s'".formatted(describe(task), diagnosticCommand(task)),
+              "%s; the restart policy allows no further attempts; see '%s'"
+                  .formatted(describe(task), diagnosticCommand(task)),
               task.meta().updatedAt());
     }
     Optional<Reason> waitReason = state.waitReason(task.id());
@@ -205,9 +206,12 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
         && !now.isBefore(failures.stableAt(task, spec.update().monitor()));
   }
 
-  /** Returns a read-only command that helps to explain a failure. Only a container has logs. */
+  /** Returns a read-only command that helps to explain a failure. A rejected task has no logs. */
   private String diagnosticCommand(Task failed) {
-    return (failed.status().container() == null ? "skep service ps --no-trunc " : "skep service logs --tail 50 ") + spec.name();
+    return (failed.state() == TaskState.REJECTED
+            ? "skep service ps --no-trunc "
+            : "skep service logs --tail 50 ")
+        + spec.name();
   }
 
   private static String describe(Task terminated) {

@@ -55,6 +55,15 @@ public record AssignedVolume(
   }
 
   /**
+   * Returns whether the copy has the stamp, but the leader has not recorded that yet. No task may
+   * start until it has, because a volume that is re-created earlier receives the same stamp.
+   */
+  public boolean awaitsConfirmation(VolumeInventory found) {
+    return requirement != Requirement.STAMPED
+        && withRequirement(Requirement.STAMPED).isSatisfiedBy(found);
+  }
+
+  /**
    * Returns whether the node must write the {@link #stamp}. It never replaces the stamp of a later
    * generation, and never turns a re-created volume into the bound instance.
    */

@@ -462,7 +462,8 @@ class ClusterHealthTest {
     List<Change> changes = crash(job, 1);
 
     assertService("migrate", "Degraded JobFailed");
-    assertThat(condition("migrate").message()).endsWith("see 'skep service logs --tail 50 migrate'");
+    assertThat(condition("migrate").message())
+        .endsWith("see 'skep service logs --tail 50 migrate'");
     assertService("web", "Degraded DependencyFailed");
     assertThat(condition("web").message()).startsWith("tasks still run revision 1 (web:1); ");
     assertThat(health().of(store.state().stackByName("shop").orElseThrow()).message())
