@@ -9,6 +9,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.network.IpCapacityCheck;
+import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.stack.StackAdmission;
@@ -89,6 +90,7 @@ public final class ApplySetAdmission {
     set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);
     SourceRules.check(state, tx);
     BackupRules.checkCount(state, tx);
+    BackupPasswords.warnIfLost(state, tx);
     BackupRules.warnAboutOmissions(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
@@ -183,11 +185,15 @@ public final class ApplySetAdmission {
     removeAll(found);
   }
 
-  /** Removes members of the set. Stacks are removed first, because they use the other objects. */
+  /**
+   * Removes members of the set. Stacks and backups are removed first, because they use the other
+   * objects.
+   */
   private void removeAll(List<Resource> toRemove) {
     List<Resource> ordered = new ArrayList<>(toRemove);
     ordered.sort(
         Comparator.comparing((Resource resource) -> resource.kind() != Kind.STACK)
+            .thenComparing(resource -> resource.kind() != Kind.BACKUP)
             .thenComparing(Resource::kind)
             .thenComparing(resource -> resource.meta().name()));
     for (Resource resource : ordered) {
@@ -220,8 +226,13 @@ public final class ApplySetAdmission {
    * becomes unused.
    */
   private void deleteWhenUnused(Resource resource) {
-    List<ResourceReferences.Reference> uses =
-        ResourceConsumers.after(state, tx).blockingGc(resource);
+    ResourceReferences references = ResourceConsumers.after(state, tx);
+    references
+        .checkBackups(resource)
+        .ifPresent(use -> {
+          throw Rejection.failedPrecondition(use);
+        });
+    List<ResourceReferences.Reference> uses = references.blockingGc(resource);
     uses.stream()
         .filter(use ->
             use.active() && use.retentionReason() == ResourceReferences.RetentionReason.CURRENT)

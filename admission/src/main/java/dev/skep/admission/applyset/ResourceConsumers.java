@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Determines which services and tasks use a network, secret or config after a transaction is
- * committed.
+ * Determines which services, tasks and backups use a network, secret or config after a transaction
+ * is committed.
  */
 final class ResourceConsumers {
   private ResourceConsumers() {}
@@ -35,7 +35,8 @@ final class ResourceConsumers {
             ofType(Service.class, Stream.ofNullable(written.get(id)))
                 .findFirst()
                 .or(() -> state.service(id)),
-        state::tasksOfService);
+        state::tasksOfService,
+        () -> tx.backupsAfter(state));
   }
 
   private static <T extends Resource> Stream<T> ofType(Class<T> type, Stream<Resource> resources) {

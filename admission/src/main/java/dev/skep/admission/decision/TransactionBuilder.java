@@ -7,6 +7,7 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -246,6 +247,19 @@ public final class TransactionBuilder {
         .filter(assigned -> !assigned.isEmpty())
         .map(assigned -> spec.withPorts(spec.endpoint().resolvePorts(assigned)))
         .orElse(spec);
+  }
+
+  /** Returns the backups that exist after the transaction. */
+  public Stream<ScheduledBackup> backupsAfter(ClusterState state) {
+    return Stream.concat(
+            written(ScheduledBackup.class),
+            state.backups().filter(it -> written(Kind.BACKUP, it.meta().name()).isEmpty()))
+        .filter(it -> !deletes(it));
+  }
+
+  /** Returns whether the transaction deletes a resource. */
+  public boolean deletes(Resource resource) {
+    return mutations().contains(new Mutation.Delete(resource.kind(), resource.id()));
   }
 
   /** Returns the mutations in order. */

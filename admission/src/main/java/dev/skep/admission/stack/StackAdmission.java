@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.network.IpCapacityCheck;
+import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.Id;
@@ -60,6 +61,7 @@ public final class StackAdmission {
           "stack " + name + " was removed, and only its last state can be restored",
           "Run 'skep rollback stack %s' without --to.".formatted(name));
     }
+    BackupPasswords.warnIfLost(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
     return removed

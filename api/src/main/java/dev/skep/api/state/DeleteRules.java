@@ -6,6 +6,7 @@ import dev.skep.api.model.Config;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -78,6 +79,7 @@ record DeleteRules(StateDraft draft) {
     return new ResourceReferences(
         () -> draft.all(Kind.SERVICE_REVISION).map(ServiceRevision.class::cast),
         draft::findService,
-        draft::tasksOfService);
+        draft::tasksOfService,
+        () -> draft.all(Kind.BACKUP).map(ScheduledBackup.class::cast));
   }
 }

@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -19,8 +20,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the services that refer to a network, secret, or config. The state machine, garbage
- * collection, and admission all use this class to decide whether such an object can be deleted.
+ * Finds the services that refer to a network, secret, or config, and the backups that refer to a
+ * secret. The state machine, garbage collection, and admission all use this class to decide whether
+ * such an object can be deleted.
  *
  * <p>It scans all retained service revisions. The query is rare, and an index would slow down every
  * commit.
@@ -28,11 +30,13 @@ import org.jspecify.annotations.Nullable;
  * @param revisions supplies all retained revisions of all services
  * @param services looks up a service by ID
  * @param tasks returns the tasks of a service
+ * @param backups supplies all backups
  */
 public record ResourceReferences(
     Supplier<Stream<ServiceRevision>> revisions,
     Function<Id, Optional<Service>> services,
-    Function<Id, Stream<Task>> tasks) {
+    Function<Id, Stream<Task>> tasks,
+    Supplier<Stream<ScheduledBackup>> backups) {
 
   /**
    * The reason for retaining a service revision that refers to a network, secret, or config.
@@ -63,12 +67,13 @@ public record ResourceReferences(
     return new ResourceReferences(
         () -> state.resources(Kind.SERVICE_REVISION).map(ServiceRevision.class::cast),
         state::service,
-        state::tasksOfService);
+        state::tasksOfService,
+        state::backups);
   }
 
   /**
-   * Returns all references to a network, secret, or config, sorted by retention reason and then by
-   * service name.
+   * Returns all references of services to a network, secret, or config, sorted by retention reason
+   * and then by service name.
    */
   public List<Reference> of(Resource resource) {
     return revisions
@@ -132,6 +137,7 @@ public record ResourceReferences(
    */
   public List<Resource> unreferenced(List<Resource> resources) {
     Set<Resource> unreferenced = new LinkedHashSet<>(resources);
+    unreferenced.removeIf(resource -> checkBackups(resource).isPresent());
     revisions
         .get()
         .forEach(revision ->
@@ -156,9 +162,10 @@ public record ResourceReferences(
    * Returns whether all references that prevent the deletion of an object are about to be removed.
    */
   public boolean isBeingReleased(Resource resource) {
-    return blockingDeletion(resource).stream()
-        .noneMatch(reference ->
-            reference.active() && reference.retentionReason() != RetentionReason.RUNNING);
+    return checkBackups(resource).isEmpty()
+        && blockingDeletion(resource).stream()
+            .noneMatch(reference ->
+                reference.active() && reference.retentionReason() != RetentionReason.RUNNING);
   }
 
   /**
@@ -166,6 +173,25 @@ public record ResourceReferences(
    * be.
    */
   public Optional<String> checkDeletion(Resource resource) {
+    return checkBackups(resource).or(() -> checkServices(resource));
+  }
+
+  /** Returns a user-facing message if the object is a secret of a backup's repository. */
+  public Optional<String> checkBackups(Resource resource) {
+    String name = resource.meta().name();
+    return resource.kind() != Kind.SECRET
+        ? Optional.empty()
+        : backups
+            .get()
+            .filter(backup -> backup.spec().repository().secrets().containsValue(name))
+            .map(backup -> backup.meta().name())
+            .min(Comparator.naturalOrder())
+            .map(backup ->
+                "secret '%s' is in use by backup %s, which cannot read its snapshots without it; change or delete the backup first"
+                    .formatted(name, backup));
+  }
+
+  private Optional<String> checkServices(Resource resource) {
     return blockingDeletion(resource).stream()
         .findFirst()
         .map(reference ->

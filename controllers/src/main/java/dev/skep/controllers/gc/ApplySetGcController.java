@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Task;
@@ -56,7 +57,11 @@ public final class ApplySetGcController implements Controller<Id, ApplySetGcCont
     return switch (change) {
       case Change.Created(ApplySet set) -> Set.of(set.id());
       case Change.Updated(ApplySet ignored, ApplySet set) -> Set.of(set.id());
+      case Change.Updated(ScheduledBackup before, ScheduledBackup after)
+          when !before.spec().equals(after.spec()) ->
+          setsWithPendingDeletions(state);
       case Change.Deleted(Service _),
+          Change.Deleted(ScheduledBackup _),
           Change.Updated(Service _, Service _),
           Change.Deleted(ServiceRevision _) ->
           setsWithPendingDeletions(state);

@@ -2,6 +2,7 @@ package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Stack;
@@ -55,6 +56,10 @@ public final class PruneController implements Controller<Id, PruneController.Vie
               .flatMap(id -> Stream.ofNullable(id).flatMap(r -> state.serviceRevision(r).stream()))
               .flatMap(revision -> affectedStacks(revision, state))
               .collect(Collectors.toSet());
+      case Change.Deleted(ScheduledBackup backup) -> affectedStacks(backup, state);
+      case Change.Updated(ScheduledBackup before, ScheduledBackup after)
+          when !before.spec().equals(after.spec()) ->
+          affectedStacks(before, state);
       case Change.Deleted(Service service) -> stackOf(service, state).collect(Collectors.toSet());
       case Change.Deleted(ServiceRevision revision) ->
           affectedStacks(revision, state).collect(Collectors.toSet());
@@ -64,6 +69,14 @@ public final class PruneController implements Controller<Id, PruneController.Vie
       case Change.Deleted(Task task) when !task.state().isTerminal() -> affectedStacks(task, state);
       default -> Set.of();
     };
+  }
+
+  private static Set<Id> affectedStacks(ScheduledBackup backup, ClusterState state) {
+    return backup.spec().repository().secrets().values().stream()
+        .flatMap(name -> state.idByName(Kind.SECRET, name).stream())
+        .flatMap(id -> state.resource(Kind.SECRET, id).stream())
+        .flatMap(secret -> stackOf(secret, state))
+        .collect(Collectors.toSet());
   }
 
   private static Set<Id> affectedStacks(Task task, ClusterState state) {

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Deletes a removed stack after its last service has been deleted, together with the networks,
- * secrets and configs that have its label. Objects that other services use are kept.
+ * secrets and configs that have its label. Objects that other services or backups use are kept.
  */
 public final class StackGcController implements Controller<Id, StackGcController.View> {
   private static final List<Kind> OWNED_KINDS = List.of(Kind.NETWORK, Kind.SECRET, Kind.CONFIG);
@@ -71,7 +71,7 @@ public final class StackGcController implements Controller<Id, StackGcController
     return OWNED_KINDS.stream()
         .flatMap(state::resources)
         .filter(stack::owns)
-        .filter(resource -> usage.blockingDeletion(resource).isEmpty())
+        .filter(resource -> usage.checkDeletion(resource).isEmpty())
         .toList();
   }
 

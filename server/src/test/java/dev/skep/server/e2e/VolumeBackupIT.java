@@ -87,6 +87,7 @@ public class VolumeBackupIT {
   void removeEverything() {
     cli("delete -f " + directory.resolve("backup.yml")).orThrow();
     cli("secret rm restic").orThrow();
+    cli("secret rm restic-guess");
     cli("stack rm docs").orThrow();
     cli("volume ls -q")
         .stdout()
@@ -101,7 +102,7 @@ public class VolumeBackupIT {
   }
 
   @Test
-  void restoreReplacesTheFilesAndKeepsThePreviousOnes() {
+  void restoreReplacesTheFilesAndKeepsThePreviousOnes() throws IOException {
     String files =
         inContainer("touch /data/a.tmp\n" + VolumeMoveIT.CREATE_FILES + VolumeMoveIT.LIST_FILES)
             .replaceAll(".*a\\.tmp.*\n", "");
@@ -169,10 +170,13 @@ public class VolumeBackupIT {
         .contains("valid");
   }
 
-  private void assertWrongPasswordStopsNothing() {
+  private void assertWrongPasswordStopsNothing() throws IOException {
     List<String> before = containers(host, "docs_app");
-    cli("secret rm restic").orThrow();
-    skepWithInput("guess", host, "secret", "create", "restic", "-").orThrow();
+    assertThat(cli("secret rm restic").stderr()).contains("in use by backup docs");
+    skepWithInput("guess", host, "secret", "create", "restic-guess", "-").orThrow();
+    Path file = directory.resolve("backup.yml");
+    Files.writeString(file, Files.readString(file).replace("password: restic", "password: restic-guess"));
+    cli("apply -f " + file).orThrow();
 
     assertThat(cli("backup run --wait docs").succeeded()).isFalse();
 

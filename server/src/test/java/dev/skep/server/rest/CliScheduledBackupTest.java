@@ -154,6 +154,62 @@ class CliScheduledBackupTest {
     assertThat(cli.skep("status").out()).contains("nightly");
   }
 
+  private static String secret(String name, String value) {
+    return "---\napiVersion: skep.dev/v1\nkind: Secret\nmetadata: {name: %s}\nspec: {file: %s.txt}\n"
+        .formatted(name, value);
+  }
+
+  private CliFixture.CliResult applyUnforced(String manifest) throws IOException {
+    cli.write("old.txt", "old");
+    cli.write("new.txt", "new");
+    cli.write("backup.yml", manifest);
+    return cli.skep("apply", "--set", "ops", "--prune", "-f", "backup.yml");
+  }
+
+  @Test
+  void secretOfARepositoryIsDeletedOnlyWithItsBackup() throws IOException {
+    cli.write("old.txt", "old");
+    assertThat(apply(MANIFEST + secret("pw", "old")).err()).doesNotContain("Error");
+
+    assertThat(cli.skep("secret", "rm", "pw").err()).contains("in use by backup nightly");
+    assertThat(apply(MANIFEST).err()).contains("in use by backup nightly");
+
+    cli.write("backup.yml", MANIFEST + secret("pw", "old"));
+    cli.runOk("delete", "--set", "ops", "-f", "backup.yml");
+    assertThat(cli.runOk("secret", "ls", "-q")).isEmpty();
+  }
+
+  @Test
+  void secretOfARepositoryOutlivesItsStack() throws IOException {
+    cli.write("old.txt", "old");
+    cli.write(
+        "stack.yml",
+        "name: s\nservices: {a: {image: a, secrets: [pw]}}\nsecrets: {pw: {name: pw, file: old.txt}}");
+    cli.runOk("apply", "-f", "stack.yml");
+
+    cli.runOk("stack", "rm", "s");
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cli.manager().store().state().stackByName("s").isEmpty());
+    assertThat(cli.runOk("secret", "ls")).contains("pw");
+  }
+
+  @Test
+  void discardingThePasswordOfSnapshotsRequiresForce() throws IOException {
+    String renamed = MANIFEST.replace("password: pw", "password: pw2");
+    assertThat(applyUnforced(MANIFEST + secret("pw", "new")).code()).isZero();
+    assertThat(applyUnforced(MANIFEST + secret("pw", "old")).code()).isZero();
+    store(backup().addLastSnapshot(new SavedSnapshot("db_data", "1", NODE, Instant.EPOCH, false)));
+
+    assertThat(applyUnforced(MANIFEST + secret("pw", "new")).err())
+        .contains("discards it", "--force");
+    assertThat(applyUnforced(renamed + secret("pw2", "new")).err()).contains("discards it");
+
+    assertThat(applyUnforced(renamed + secret("pw", "old") + secret("pw2", "old")).code()).isZero();
+    assertThat(apply(renamed + secret("pw2", "new")).code()).isZero();
+  }
+
   @Test
   void activeRestoreBlocksDeletionAndRepositoryChanges() throws IOException {
     storeRestore(VolumeRestore.Phase.DOWNLOADING, "");
