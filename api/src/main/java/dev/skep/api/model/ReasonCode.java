@@ -159,7 +159,8 @@ public enum ReasonCode {
       Category.VOLUME_UNAVAILABLE,
       "After a restore of the cluster state, a node that might have a newer copy of the task's volume has not reconnected.",
       "volume, node",
-      "waiting for volume {volume}, of which node {node} may have a newer copy; wait for that node, or reconnect it; if it is lost, run '{remedy1}' to continue without any later writes on it",
+      "waiting for volume {volume}, of which node {node} may have a newer copy; check that node with '{remedy1}', and wait for it or reconnect it; if it is lost, run '{remedy2}' to continue without any later writes on it",
+      safe("skep describe node {node}", "check whether the node has reconnected"),
       destructive("skep node rm --force {node}", "continue without the data on that node")),
   VOLUMES_ON_DIFFERENT_NODES(
       Category.VOLUME_UNAVAILABLE,

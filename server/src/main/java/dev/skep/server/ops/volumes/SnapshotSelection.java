@@ -2,9 +2,11 @@ package dev.skep.server.ops.volumes;
 
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
@@ -117,7 +119,7 @@ public final class SnapshotSelection {
             .findFirst()
             .filter(it -> !latest.restored() || it.time().isAfter(latest.time()))
             .orElse(null);
-    if (other == null || isOfLostInstance(latest)) {
+    if (other == null || (latest.cluster().equals(cluster) && isLost())) {
       return latest;
     }
     throw Rejection.failedPrecondition(
@@ -131,16 +133,21 @@ public final class SnapshotSelection {
             .formatted(other.id(), latest.id(), backup));
   }
 
-  /** Returns whether a snapshot is of the bound instance, and that instance is unavailable. */
-  private boolean isOfLostInstance(BackupSnapshotView snapshot) {
-    return !hasData(source)
-        && snapshot.cluster().equals(cluster)
-        && state
-            .volumeByName(source)
-            .map(Volume::node)
-            .filter(
-                node -> BackupTargets.instanceOf(state, source, node).equals(snapshot.instance()))
-            .isPresent();
+  /**
+   * Returns whether the source's data is unavailable. {@link VolumeRecovery} then advises a restore
+   * of this cluster's latest snapshot, which must work even if the lost instance has none yet.
+   */
+  private boolean isLost() {
+    boolean expected =
+        state.volumeByName(source).map(Volume::node).isPresent()
+            || !BackupTargets.locate(state, source).isEmpty();
+    return (expected && !hasData(source))
+        || state
+            .tasks()
+            .flatMap(task -> state.waitReason(task.id()).stream())
+            .anyMatch(reason ->
+                reason.is(ReasonCode.VOLUME_LEFT_BEHIND)
+                    && reason.argument("volume").equals(source));
   }
 
   private boolean hasData(String name) {

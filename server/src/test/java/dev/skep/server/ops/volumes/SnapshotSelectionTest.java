@@ -137,10 +137,11 @@ class SnapshotSelectionTest {
     assertThatThrownBy(() -> select("data", "", false)).hasMessageContaining("another cluster");
   }
 
-  @Test
-  void lostVolumeGetsTheLatestSnapshotOfItsOwnInstance() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lostVolumeGetsTheLatestSnapshotAsAdvised(boolean ofLostInstance) {
     add("11111111", CLUSTER, "1", false, true);
-    add("22222222", CLUSTER, current, false, true);
+    add("22222222", CLUSTER, ofLostInstance ? current : "2", false, true);
     setNode(Node.State.DOWN);
     assertThat(select("data", "", false)).isEqualTo("22222222");
   }
