@@ -1883,6 +1883,32 @@ paths:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/BackupSnapshotView" } }
         default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [backups]
+      operationId: forgetBackupSnapshots
+      summary: Remove snapshots from a backup's repository
+      description: >-
+        Runs restic on a node, so the response can take up to 5 minutes. Removing the last complete snapshot of an
+        instance, or a snapshot of another cluster, requires `force`. Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/BackupRef"
+        - $ref: "#/components/parameters/Force"
+        - name: ids
+          in: query
+          required: true
+          description: The IDs of the snapshots, separated by commas.
+          schema: { type: string }
+        - name: node
+          in: query
+          description: The node that runs restic. By default, the manager selects one.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The snapshots that were removed.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/BackupSnapshotView" } }
+        default: { $ref: "#/components/responses/Error" }
   /gitsources:
     get:
       tags: [gitsources]

@@ -11,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The snapshots of all simulated backups. It checks each deletion. */
@@ -67,7 +66,8 @@ final class SimBackupRepository {
         List.copyOf(snapshots.values()),
         snapshots.keySet().stream()
             .filter(this::isComplete)
-            .collect(Collectors.toMap(id -> id, id -> List.of(MARKER + id))));
+            .map(id -> new SnapshotListing.Marker(MARKER + id, "", "", Set.of(id)))
+            .toList());
   }
 
   /** Deletes a snapshot, which must leave as many complete ones as {@code last} requires. */

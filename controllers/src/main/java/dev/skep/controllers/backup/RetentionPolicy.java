@@ -27,7 +27,8 @@ public final class RetentionPolicy {
   private RetentionPolicy() {}
 
   /**
-   * Returns the IDs of the obsolete snapshots and of their markers.
+   * Returns the IDs of the obsolete snapshots and of their markers, and those of the backup's
+   * markers whose snapshots another client has removed.
    *
    * @param saved the snapshots that a run has saved. They are always kept, even if a node's clock
    *     is behind. One that is not listed as complete makes no snapshot obsolete.
@@ -38,19 +39,34 @@ public final class RetentionPolicy {
     Set<String> current = saved.stream().map(SavedSnapshot::id).collect(Collectors.toSet());
     Set<String> restoring =
         backup.activeRestores().map(VolumeRestore::snapshot).collect(Collectors.toSet());
-    return listing.snapshots().stream()
-        .filter(latest -> current.contains(latest.id()) && latest.complete() && !rules.isEmpty())
-        .flatMap(latest ->
-            listing.snapshots().reversed().stream()
-                .filter(it -> it.hasSameSource(latest) && it.backup().equals(latest.backup()))
-                .collect(Collectors.partitioningBy(BackupSnapshotView::complete))
-                .values()
-                .stream())
-        .flatMap(group -> surplus(rules, group))
-        .filter(id -> !current.contains(id) && !restoring.contains(id))
-        .flatMap(id ->
-            Stream.concat(listing.markers().getOrDefault(id, List.of()).stream(), Stream.of(id)))
-        .toList();
+    List<BackupSnapshotView> latestOfRun =
+        listing.snapshots().stream()
+            .filter(
+                latest -> current.contains(latest.id()) && latest.complete() && !rules.isEmpty())
+            .toList();
+    List<String> snapshots =
+        latestOfRun.stream()
+            .flatMap(latest ->
+                listing.snapshots().reversed().stream()
+                    .filter(it -> it.hasSameSource(latest) && it.backup().equals(latest.backup()))
+                    .collect(Collectors.partitioningBy(BackupSnapshotView::complete))
+                    .values()
+                    .stream())
+            .flatMap(group -> surplus(rules, group))
+            .filter(id -> !current.contains(id) && !restoring.contains(id))
+            .toList();
+    // The listing is not atomic, so it can miss the snapshot of a marker that another run is
+    // adding.
+    Stream<String> orphans =
+        listing.markers().stream()
+            .filter(marker -> marker.snapshots().isEmpty())
+            .filter(marker ->
+                latestOfRun.stream()
+                    .anyMatch(it ->
+                        it.backup().equals(marker.backup())
+                            && it.cluster().equals(marker.cluster())))
+            .map(SnapshotListing.Marker::id);
+    return Stream.concat(orphans, listing.withMarkers(snapshots).stream()).toList();
   }
 
   private static Stream<String> surplus(

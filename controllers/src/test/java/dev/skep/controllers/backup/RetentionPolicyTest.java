@@ -5,18 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.Samples;
 import dev.skep.api.wire.rest.BackupSnapshotView;
+import dev.skep.controllers.backup.SnapshotListing.Marker;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class RetentionPolicyTest {
   private final List<BackupSnapshotView> snapshots = new ArrayList<>();
-  private final Map<String, List<String>> markers = new HashMap<>();
+  private final List<Marker> markers = new ArrayList<>();
 
   private void add(String id, String time, String instance, boolean complete) {
     snapshots.add(
@@ -76,7 +77,7 @@ class RetentionPolicyTest {
     add("old2", "2026-01-01T02", "1", true);
     add("empty1", "2026-01-01T03", "2", true);
     add("empty2", "2026-01-01T04", "2", true);
-    markers.put("empty1", List.of("marker"));
+    markers.add(new Marker("marker", "nightly", "c", Set.of("empty1")));
     assertThat(obsolete("daily", 1, "empty2")).containsExactly("marker", "empty1");
   }
 
@@ -95,5 +96,18 @@ class RetentionPolicyTest {
     add("new", "2020-01-01T01", "1", true);
     add("old", "2026-01-01T01", "1", true);
     assertThat(obsolete("last", 1, "new")).isEmpty();
+  }
+
+  @Test
+  void markerIsRemovedOnlyIfNoSnapshotNeedsItAndNoOtherRunMayBeAddingIt() {
+    add("old", "2026-01-01T01", "1", true);
+    add("copy", "2026-01-01T01", "1", true);
+    add("new", "2026-01-01T02", "1", true);
+    markers.add(new Marker("shared", "nightly", "c", Set.of("old", "copy")));
+    markers.add(new Marker("orphan", "nightly", "c", Set.of()));
+    markers.add(new Marker("otherBackup", "weekly", "c", Set.of()));
+    markers.add(new Marker("otherCluster", "nightly", "d", Set.of()));
+
+    assertThat(obsolete("last", 2, "new")).containsExactly("orphan", "old");
   }
 }

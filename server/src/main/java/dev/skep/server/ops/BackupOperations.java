@@ -10,12 +10,14 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
+import dev.skep.controllers.backup.SnapshotListing;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.store.SubmitResult;
 import dev.skep.server.leader.backup.ResticClient;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.ops.volumes.RestoreSelection;
+import dev.skep.server.ops.volumes.SnapshotRemoval;
 import dev.skep.server.ops.volumes.SnapshotSelection;
 import dev.skep.server.ops.volumes.VolumeImpact;
 import java.util.List;
@@ -58,19 +60,48 @@ public final class BackupOperations {
     return VolumeOperations.blocking(() -> {
       ClusterState state = VolumeOperations.latest(cluster.store());
       ScheduledBackup backup = BackupAdmission.find(state, ref);
-      return list(
-          cluster,
-          backup,
-          node.isEmpty() ? RestoreSelection.reader(state, backup) : ObjectLookup.node(state, node));
+      return list(cluster, backup, reader(state, backup, node));
     });
+  }
+
+  /**
+   * Removes snapshots from a backup's repository, and returns them. This can take minutes.
+   *
+   * @param node the node that runs restic, or an empty string to select one
+   * @see SnapshotRemoval#select
+   */
+  public CompletionStage<List<BackupSnapshotView>> forget(
+      String ref, List<String> ids, String node, boolean force) {
+    ClusterAccess cluster = authorizer.cluster(Permission.NODE_ENGINE);
+    return VolumeOperations.blocking(() -> {
+      ClusterState state = VolumeOperations.latest(cluster.store());
+      ScheduledBackup backup = BackupAdmission.find(state, ref);
+      try (NodeVolumes volumes = new NodeVolumes(connector, reader(state, backup, node))) {
+        ResticClient restic = restic(cluster, backup, volumes);
+        SnapshotListing listing = restic.list();
+        List<BackupSnapshotView> removed =
+            SnapshotRemoval.select(
+                VolumeOperations.latest(cluster.store()), backup, ids, force, listing.snapshots());
+        restic.forget(listing.withMarkers(removed.stream().map(BackupSnapshotView::id).toList()));
+        return removed;
+      }
+    });
+  }
+
+  private static Node reader(ClusterState state, ScheduledBackup backup, String node) {
+    return node.isEmpty() ? RestoreSelection.reader(state, backup) : ObjectLookup.node(state, node);
   }
 
   private List<BackupSnapshotView> list(ClusterAccess cluster, ScheduledBackup backup, Node node) {
     try (NodeVolumes volumes = new NodeVolumes(connector, node)) {
-      return new ResticClient(
-              cluster, backup, volumes, Id.derive(backup.id(), UUID.randomUUID().toString()))
-          .snapshots();
+      return restic(cluster, backup, volumes).list().snapshots();
     }
+  }
+
+  private static ResticClient restic(
+      ClusterAccess cluster, ScheduledBackup backup, NodeVolumes node) {
+    return new ResticClient(
+        cluster, backup, node, Id.derive(backup.id(), UUID.randomUUID().toString()));
   }
 
   /**

@@ -27,6 +27,7 @@ final class BackupRoutes {
         new Command(DELETE, "/backups/{ref}/run", BackupRoutes::cancel),
         new Command(POST, "/backups/{ref}/verify", BackupRoutes::verify),
         new Command(GET, "/backups/{ref}/snapshots", BackupRoutes::snapshots),
+        new Command(DELETE, "/backups/{ref}/snapshots", BackupRoutes::forget),
         new Command(POST, "/volumes/{name}/restore", BackupRoutes::restore),
         new Command(
             DELETE,
@@ -54,6 +55,14 @@ final class BackupRoutes {
   private static CompletionStage<?> snapshots(RequestContext context) {
     String node = context.queryParam("node").map(context.ops().swarm()::resolveSelf).orElse("");
     return withoutIdleTimeout(context, context.ops().backups().snapshots(context.ref(), node));
+  }
+
+  private static CompletionStage<?> forget(RequestContext context) {
+    String node = context.queryParam("node").map(context.ops().swarm()::resolveSelf).orElse("");
+    List<String> ids =
+        context.queryParam("ids").map(it -> List.of(it.split(",", -1))).orElse(List.of());
+    return withoutIdleTimeout(
+        context, context.ops().backups().forget(context.ref(), ids, node, context.force()));
   }
 
   private static CompletionStage<?> restore(RequestContext context) {

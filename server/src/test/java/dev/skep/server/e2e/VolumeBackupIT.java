@@ -175,7 +175,8 @@ public class VolumeBackupIT {
     assertThat(cli("secret rm restic").stderr()).contains("in use by backup docs");
     skepWithInput("guess", host, "secret", "create", "restic-guess", "-").orThrow();
     Path file = directory.resolve("backup.yml");
-    Files.writeString(file, Files.readString(file).replace("password: restic", "password: restic-guess"));
+    Files.writeString(
+        file, Files.readString(file).replace("password: restic", "password: restic-guess"));
     cli("apply -f " + file).orThrow();
 
     assertThat(cli("backup run --wait docs").succeeded()).isFalse();
@@ -270,6 +271,34 @@ public class VolumeBackupIT {
 
     assertThat(volumeSnapshots()).hasSize(2);
     assertThat(host.exec("ls", repository + "/locks").text()).isEmpty();
+  }
+
+  @Test
+  @Tag("soak")
+  void snapshotsAreCompleteInACopyOfTheRepositoryAndCanBeForgotten() throws IOException {
+    cli("backup run --wait docs").orThrow();
+    host.docker(
+            "run",
+            "--rm",
+            "--network=none",
+            "--volume=" + directory + ":/test",
+            "--env=RESTIC_PASSWORD=" + PASSWORD,
+            "--env=RESTIC_FROM_PASSWORD=" + PASSWORD,
+            "--env=RESTIC_REPOSITORY=/test/copy",
+            "--entrypoint=sh",
+            resticImage,
+            "-ec",
+            "restic init; restic copy --from-repo /test/repository; restic tag --add offsite; restic forget --keep-last 1")
+        .orThrow();
+    Path file = directory.resolve("backup.yml");
+    Files.writeString(file, Files.readString(file).replace("/repository\"", "/copy\""));
+    cli("apply -f " + file).orThrow();
+
+    assertThat(cli("backup snapshots docs").stdout())
+        .contains("docs_data")
+        .doesNotContain("incomplete");
+    cli("backup forget --force docs " + String.join(" ", volumeSnapshots())).orThrow();
+    assertThat(volumeSnapshots()).isEmpty();
   }
 
   private List<String> volumeSnapshots() {

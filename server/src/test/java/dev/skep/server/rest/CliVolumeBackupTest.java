@@ -615,5 +615,29 @@ class CliVolumeBackupTest {
     cli.runOk("backup", "run", "--wait", name);
     cli.runOk("volume", "restore", name);
     assertThat(manager.volumes(SELF).get(name)).isEqualTo(SAVED);
+
+    String latest = backup().lastSnapshots().getFirst().id();
+    assertThat(error(1, "backup", "forget", "--force", name, good, latest))
+        .contains("is the latest one");
+    assertThat(error(1, "backup", "forget", "--force", name, good, "ffffffff"))
+        .contains("has no snapshot");
+    assertThat(error(1, "backup", "forget", name, good))
+        .contains("could no longer be restored", "--force");
+    assertThat(cli.runOk("backup", "forget", "--force", name, good)).contains(good);
+    assertThat(restic.snapshotsOf(name)).containsExactly(NEWER, NEWER, NEWER, SAVED);
+  }
+
+  @Test
+  void snapshotIsForgottenOnlyWhileTheRepositoryIsIdle() throws IOException {
+    deployWithSnapshot();
+    String first = backup().lastSnapshots().getFirst().id();
+    CountDownLatch resume = runUntil("backup", "backup", "run", name);
+    assertThat(error(1, "backup", "forget", name, first)).contains("is using the repository");
+    resume.countDown();
+    awaitRun();
+
+    cli.runOk("backup", "forget", name, first);
+
+    assertThat(restic.snapshotsOf(name)).containsExactly(NEWER);
   }
 }

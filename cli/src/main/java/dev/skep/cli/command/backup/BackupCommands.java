@@ -52,6 +52,7 @@ public final class BackupCommands extends CommandGroup {
     commands.put("cancel", ScheduledBackupCommands.Cancel::new);
     commands.put("history", ScheduledBackupCommands.History::new);
     commands.put("snapshots", ScheduledBackupCommands.Snapshots::new);
+    commands.put("forget", ScheduledBackupCommands.Forget::new);
   }
 
   /** Returns the reason for an I/O error without repeating the file name. */

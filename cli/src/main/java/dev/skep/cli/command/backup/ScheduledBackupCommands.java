@@ -12,6 +12,7 @@ import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.BackupFormatter;
 import dev.skep.cli.text.DockerFormat;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -59,6 +60,42 @@ final class ScheduledBackupCommands {
     public Integer call() {
       String path = Listing.BACKUPS.path(name) + "/snapshots?node=" + DaemonClient.encode(node);
       print(Listing.SNAPSHOTS, daemon().withLongTimeout().get(path));
+      return ok();
+    }
+  }
+
+  @Command(name = "forget", description = "Remove snapshots from a scheduled backup's repository")
+  static final class Forget extends ClientCommand {
+    @Parameters(index = "0", paramLabel = "BACKUP", description = "Name of the backup")
+    private String name = "";
+
+    @Parameters(
+        index = "1..*",
+        arity = "1..*",
+        paramLabel = "SNAPSHOT",
+        description = "Snapshot ID")
+    private List<String> ids = new ArrayList<>();
+
+    @Option(names = "--node", paramLabel = "NODE", description = "Node that runs restic")
+    private String node = "";
+
+    @Option(
+        names = "--force",
+        description =
+            "Remove a snapshot even if it is the last complete one of its instance, or from another cluster")
+    private boolean force;
+
+    @Override
+    public Integer call() {
+      String query =
+          "/snapshots?ids=%s&node=%s&force=%s"
+              .formatted(
+                  DaemonClient.encode(String.join(",", ids)), DaemonClient.encode(node), force);
+      daemon()
+          .withLongTimeout()
+          .delete(Listing.BACKUPS.path(name) + query)
+          .items()
+          .forEach(snapshot -> println("Removed snapshot " + snapshot.at("id").text() + "."));
       return ok();
     }
   }

@@ -14,7 +14,6 @@ import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.StoredVolume;
-import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.controllers.backup.SnapshotListing;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.store.SecretText;
@@ -78,9 +77,18 @@ public record ResticClient(
     }
   }
 
-  /** Returns the snapshots that any cluster has saved in the repository, oldest first. */
-  public List<BackupSnapshotView> snapshots() {
-    return list(LIST_TIMEOUT).snapshots();
+  /** Returns the snapshots and markers that any cluster has saved in the repository. */
+  public SnapshotListing list() {
+    return list(LIST_TIMEOUT);
+  }
+
+  /** Deletes snapshots, but not their data, so that the exclusive lock is short. */
+  public void forget(List<String> ids) {
+    restic(
+        Stream.concat(Stream.of("forget"), ids.stream()).toList(),
+        List.of(),
+        Bytes.EMPTY,
+        SHORT_TIMEOUT);
   }
 
   SnapshotListing list(Duration timeout) {

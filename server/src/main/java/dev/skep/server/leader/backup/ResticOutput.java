@@ -7,6 +7,7 @@ import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.controllers.backup.SnapshotListing;
+import dev.skep.controllers.backup.SnapshotListing.Marker;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Instant;
 import java.util.Collection;
@@ -14,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -24,6 +26,7 @@ final class ResticOutput {
   static final String CLUSTER_TAG = "cluster=";
   static final String INSTANCE_TAG = "instance=";
   static final String RESTORED_TAG = "restored";
+  private static final String TREE_TAG = "tree=";
   private static final String VOLUMES = "/volumes/";
 
   /** The path of a completion marker, which is followed by the ID of the complete snapshot. */
@@ -79,18 +82,27 @@ final class ResticOutput {
               .filter(item ->
                   idOf(item).matches(ID) && item.at("hostname").text().matches(HOST_PREFIX + NAME))
               .toList();
-      Map<String, List<String>> markers =
-          items.stream()
-              .filter(item -> pathOf(item).matches(MARKER + ID))
-              .collect(
-                  Collectors.groupingBy(
-                      item -> pathOf(item).substring(MARKER.length()),
-                      Collectors.mapping(ResticOutput::idOf, Collectors.toList())));
-      return new SnapshotListing(
+      List<Tree> snapshots =
           items.stream()
               .filter(
                   item -> pathOf(item).equals(CLUSTER_FILE) || pathOf(item).matches(VOLUMES + NAME))
-              .map(item -> snapshot(item, markers.containsKey(idOf(item))))
+              .toList();
+      Map<Content, Set<String>> copies =
+          snapshots.stream()
+              .collect(
+                  Collectors.groupingBy(
+                      ResticOutput::contentOf,
+                      Collectors.mapping(ResticOutput::idOf, Collectors.toSet())));
+      List<Marker> markers =
+          items.stream()
+              .filter(item -> pathOf(item).matches(MARKER + ID))
+              .map(item -> marker(item, copies))
+              .toList();
+      Set<String> complete =
+          markers.stream().flatMap(it -> it.snapshots().stream()).collect(Collectors.toSet());
+      return new SnapshotListing(
+          snapshots.stream()
+              .map(item -> snapshot(item, complete.contains(idOf(item))))
               .sorted(Comparator.comparing(BackupSnapshotView::time))
               .toList(),
           markers);
@@ -101,6 +113,35 @@ final class ResticOutput {
     }
   }
 
+  /**
+   * Identifies a snapshot across {@code restic copy} and {@code restic tag}, which change its ID.
+   *
+   * @param original the short ID with which it was saved
+   * @param tree the hash of its files, which {@code restic rewrite} and {@code restic repair}
+   *     change
+   */
+  private record Content(String original, String tree) {}
+
+  private static Content contentOf(Tree item) {
+    String original = item.at("original").text();
+    return new Content(
+        original.isEmpty() ? idOf(item) : original.substring(0, idOf(item).length()),
+        item.at("tree").text());
+  }
+
+  private static Marker marker(Tree item, Map<Content, Set<String>> copies) {
+    Content marked = new Content(pathOf(item).substring(MARKER.length()), tagOf(item, TREE_TAG));
+    return new Marker(
+        idOf(item),
+        backupOf(item),
+        tagOf(item, CLUSTER_TAG),
+        copies.getOrDefault(marked, Set.of()));
+  }
+
+  private static String backupOf(Tree item) {
+    return item.at("hostname").text().substring(HOST_PREFIX.length());
+  }
+
   private static BackupSnapshotView snapshot(Tree item, boolean complete) {
     String path = pathOf(item);
     return new BackupSnapshotView(
@@ -109,7 +150,7 @@ final class ResticOutput {
         path.equals(CLUSTER_FILE)
             ? ScheduledBackup.CLUSTER_TARGET
             : path.substring(VOLUMES.length()),
-        item.at("hostname").text().substring(HOST_PREFIX.length()),
+        backupOf(item),
         tagOf(item, CLUSTER_TAG),
         tagOf(item, INSTANCE_TAG),
         item.at("tags").strings().contains(RESTORED_TAG),
@@ -162,6 +203,8 @@ final class ResticOutput {
   private static String summarize(ContainerRunner.Exit exit) {
     if (exit.stderr().contains("repository is already locked")) {
       return "the repository is locked by a client that may still be working; wait for that client or its node, or for the lock to expire 30 minutes after the client has ended";
+    } else if (exit.stderr().contains("no matching ID found")) {
+      return "another client has removed or rewritten the snapshot; run the backup again";
     } else if (exit.stderr().contains("Host key verification failed")) {
       return "the server's host key is not in 'repository.knownHosts'";
     } else if (exit.stderr().contains("unable to start the sftp session")) {

@@ -81,16 +81,24 @@ case $command in
     ;;
   mark)
     # A marker is a snapshot of its own, because `restic tag` fails while any other client has a lock. Each has its own
-    # path, so that a manual `restic forget` keeps it.
+    # path, so that a manual `restic forget` keeps it. The tree tells a copy of the snapshot from a rewritten one.
     skip_pids
     for id; do
-      echo "$id" | restic backup --quiet --force --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" --stdin --stdin-filename "complete-$id"
+      snapshot=$(restic cat snapshot --no-lock "$id")
+      tree=$(echo "$snapshot" | sed -n 's/^ *"tree": "\([0-9a-f]*\)".*/\1/p')
+      echo "$id" | restic backup --quiet --force --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" --tag "tree=$tree" \
+        --stdin --stdin-filename "complete-$id"
     done
     ;;
   prune)
     skip_pids
     restic forget --quiet "$@"
     restic prune --quiet
+    ;;
+  forget)
+    restic unlock
+    skip_pids
+    restic forget --quiet "$@"
     ;;
   verify)
     stats=$(restic stats --no-lock --mode restore-size --json "$1")

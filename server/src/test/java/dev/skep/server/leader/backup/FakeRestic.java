@@ -144,7 +144,7 @@ public final class FakeRestic {
       FakeVolumeStore volumes, Request request, List<String> arguments) {
     return switch (arguments.getFirst()) {
       case "open", "unlock", "verify" -> "";
-      case "prune" -> {
+      case "prune", "forget" -> {
         snapshots.removeIf(snapshot -> arguments.contains(snapshot.id()));
         yield "";
       }

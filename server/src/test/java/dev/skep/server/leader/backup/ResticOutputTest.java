@@ -9,8 +9,10 @@ import dev.skep.controllers.backup.SnapshotListing;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ResticOutputTest {
   @Test
@@ -44,7 +46,21 @@ class ResticOutputTest {
                         "7",
                         true,
                         false)),
-                Map.of("bbbbbbbb", List.of("dddddddd"))));
+                List.of(new SnapshotListing.Marker("dddddddd", "b", "", Set.of("bbbbbbbb")))));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"aaaaaaaa99, 77, true", "aaaaaaaa99, 88, false", "cccccccc99, 77, false"})
+  void copyOfACompleteSnapshotIsCompleteIfItHasTheSameFiles(
+      String original, String tree, boolean complete) {
+    String listing =
+        """
+        [{"short_id":"bbbbbbbb","original":"%s","tree":"%s","time":"2026-01-01T03:00:00Z","hostname":"skep-a","paths":["/volumes/db"]},
+         {"short_id":"dddddddd","original":"eeeeeeee99","hostname":"skep-a","paths":["/complete-aaaaaaaa"],"tags":["tree=77"]}]
+        """
+            .formatted(original, tree);
+
+    assertThat(ResticOutput.listing(listing).snapshots().getFirst().complete()).isEqualTo(complete);
   }
 
   @Test
