@@ -213,7 +213,7 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public Watch watchVolumeProtection(Runnable listener) {
-    return EngineEvents.forVolumeGuard(engine, listener);
+    return EngineEvents.forVolumeGuard(engine, guard::onStopping, listener);
   }
 
   @Override

@@ -35,6 +35,7 @@ final class EngineEvents implements Watch {
 
   private static final String START = "start";
   private static final String KILL = "kill";
+  private static final String SIGTERM = "15";
 
   /**
    * The container events that can change a task's state. Without this filter, health check events
@@ -118,17 +119,28 @@ final class EngineEvents implements Watch {
         (_, _) -> onChanged.run());
   }
 
-  /** Subscribes to the start and end of the containers that protect volumes. */
-  static EngineEvents forVolumeGuard(DockerEngine engine, Runnable onChanged) {
+  /**
+   * Subscribes to the start and end of the containers that protect volumes.
+   *
+   * @param onStopping called with the name of a container that {@code docker stop} has signaled,
+   *     before {@code onChanged}
+   */
+  static EngineEvents forVolumeGuard(
+      DockerEngine engine, Consumer<String> onStopping, Runnable onChanged) {
     return new EngineEvents(
         engine,
         events ->
             events
                 .withEventTypeFilter(EventType.CONTAINER)
-                .withEventFilter(START, "die")
+                .withEventFilter(START, KILL, "die")
                 .withLabelFilter(PauseContainers.LABEL + "=" + PauseContainers.Role.GUARD.label()),
         onChanged,
-        (_, _) -> onChanged.run());
+        (action, attributes) -> {
+          if (action.equals(KILL) && SIGTERM.equals(attributes.get("signal"))) {
+            onStopping.accept(attributes.getOrDefault("name", ""));
+          }
+          onChanged.run();
+        });
   }
 
   private static void notifyWatcher(Consumer<Id> watcher, @Nullable String task) {

@@ -34,6 +34,12 @@ record PauseContainers(DockerEngine engine) {
   /** Maximum attempts at a sequence of calls that a prune or another client can interrupt. */
   static final int MAX_ATTEMPTS = 5;
 
+  /**
+   * Time for which a guard outlasts {@code docker stop}, so that the agent can replace it before a
+   * prune follows. It also delays the engine's shutdown.
+   */
+  private static final int GUARD_STOP_SECONDS = 5;
+
   private static final String NOBODY = "65534:65534";
 
   /** The purpose of a container. */
@@ -128,9 +134,9 @@ record PauseContainers(DockerEngine engine) {
         .withLabels(labels)
         .withCmd(PauseImage.PROGRAM)
         .withUser(NOBODY)
-        // The first process of a container ignores SIGTERM, which would delay the engine's
-        // shutdown.
-        .withStopSignal("SIGKILL")
+        // The first process of a container ignores SIGTERM, so it runs until the timeout.
+        .withStopSignal(role == Role.GUARD ? "SIGTERM" : "SIGKILL")
+        .withStopTimeout(GUARD_STOP_SECONDS)
         .withHostConfig(
             new HostConfig()
                 .withMounts(mounts)

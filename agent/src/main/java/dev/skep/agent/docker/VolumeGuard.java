@@ -34,6 +34,9 @@ final class VolumeGuard {
   private final DockerEngine engine;
   private final PauseContainers containers;
 
+  /** The name of the latest guard that {@code docker stop} has signaled. */
+  private volatile String stopping = "";
+
   VolumeGuard(DockerEngine engine) {
     this.engine = engine;
     this.containers = new PauseContainers(engine);
@@ -98,8 +101,14 @@ final class VolumeGuard {
     return containers.create(Role.DELETION, List.of(), Map.of(VOLUME_LABEL, name));
   }
 
-  private static boolean isRunningWith(Container guard, Set<String> volumes) {
+  /** Makes the next call of {@link #protect} replace a guard that is about to be killed. */
+  void onStopping(String container) {
+    stopping = container;
+  }
+
+  private boolean isRunningWith(Container guard, Set<String> volumes) {
     return Set.of("running", "paused").contains(String.valueOf(guard.getState()))
+        && !orEmpty(guard.getNames()).contains("/" + stopping)
         && PauseContainers.volumesOf(guard).equals(volumes);
   }
 

@@ -78,6 +78,9 @@ public class VolumePruneIT {
     cluster.await("the task to stop", () -> containers(second, "ledger").isEmpty());
     second.docker("kill", guard(second)).orThrow();
     cluster.await("the guard to be replaced", () -> !guard(second).isEmpty());
+    // The long timeout is for a busy machine. The command returns when the guard is replaced.
+    second.docker("stop", "--time=60", guard(second));
+    assertThat(guard(second)).as("the guard after a stop").isNotEmpty();
     prune(second);
     assertThat(cli("volume ls")).as("scaled to 0").containsPattern("rows +node-2 +bound");
 
