@@ -2,6 +2,7 @@ package dev.skep.admission.applyset;
 
 import static dev.skep.admission.decision.RejectedException.attributeTo;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.ObjectLookup;
@@ -34,6 +35,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Stack;
+import dev.skep.api.state.AbandonedVolumes;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ResourceReferences;
 import dev.skep.api.value.Kind;
@@ -88,6 +90,8 @@ public final class ApplySetAdmission {
       set.ifPresent(admission -> admission.claimStack(stack.name()));
     }
     set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);
+    AbandonedVolumes.ofRenames(state, tx.servicesAfter(state))
+        .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
     SourceRules.check(state, tx);
     BackupRules.checkCount(state, tx);
     BackupPasswords.warnIfLost(state, tx);

@@ -17,6 +17,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.AbandonedVolumes;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -63,6 +64,54 @@ class VolumeWarningsTest {
         .singleElement()
         .asString()
         .contains("the new, empty volume dta", "remains in volume data on node a");
+  }
+
+  @Test
+  void replacingABoundVolumeWithOtherStorageGetsAWarning() {
+    apply(1, volume("data"));
+    Metadata meta = Metadata.of(Samples.id("data"), "data", Map.of());
+    fixture.and(List.of(new Mutation.Put(Volume.bound(meta, Samples.node("a")))));
+    ServiceSpec spec = fixture.state().activeSpecs().findFirst().orElseThrow();
+    Mount bound = spec.task().container().mounts().getFirst();
+
+    for (Mount other :
+        List.of(
+            bound.withVolumeOptions(Map.of("type", "nfs", "device", ":/data", "o", "addr=nas")),
+            bound.withSource(""),
+            bound.withType(Mount.Type.BIND).withSource("/srv/data"))) {
+      ServiceSpec next =
+          AdmissionFixture.withContainer(spec, spec.task().container().withMounts(List.of(other)));
+      assertThat(AbandonedVolumes.ofUpdate(fixture.state(), Samples.id("db"), spec, next))
+          .singleElement()
+          .asString()
+          .contains("would mount other storage");
+    }
+  }
+
+  @Test
+  void renamingAServiceTogetherWithItsVolumeRequiresForce() {
+    apply(1, volume("data"));
+    Metadata meta = Metadata.of(Samples.id("data"), "data", Map.of());
+    VolumeInventory inventory = VolumeInventory.of(List.of("data"), List.of());
+    fixture.and(
+        List.of(
+            new Mutation.Put(Volume.bound(meta, Samples.node("a"))),
+            new Mutation.DescribeNode(
+                Samples.id("a"), Samples.node("a").description().withVolumes(inventory))));
+
+    assertThat(renameHarms(volume("pgdata")))
+        .singleElement()
+        .asString()
+        .contains("would replace service db", "the new, empty volume pgdata");
+    assertThat(renameHarms(volume("data"))).isEmpty();
+    assertThat(renameHarms(volume("pgdata"), SpecModifier.image("other:1"))).isEmpty();
+  }
+
+  private List<AdmissionWarning> renameHarms(SpecModifier... modifiers) {
+    ServiceSpec renamed = SpecModifier.applyAll(AdmissionFixture.inStack("pg", 1), modifiers);
+    return fixture.evaluateApply(AdmissionFixture.services(renamed)).warnings().stream()
+        .filter(AdmissionWarning::requiresForce)
+        .toList();
   }
 
   @Test

@@ -9,9 +9,12 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.SpecChange;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.Volume;
+import dev.skep.api.value.ImageName;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,10 +65,7 @@ public final class AbandonedVolumes {
   public static List<String> ofUpdate(
       ClusterState state, Id service, ServiceSpec current, ServiceSpec next) {
     List<VolumeUse> after = usesAtFullScale(service, next);
-    return usesAtFullScale(service, current).stream()
-        .filter(VolumeUse::pins)
-        .flatMap(use -> state.volumeByName(use.name()).stream())
-        .filter(volume -> volume.node() != null && !volume.provisional())
+    return boundVolumes(state, service, current)
         .flatMap(volume -> {
           Optional<VolumeUse> use =
               after.stream().filter(it -> it.name().equals(volume.name())).findFirst();
@@ -75,6 +75,53 @@ public final class AbandonedVolumes {
               .stream();
         })
         .toList();
+  }
+
+  /**
+   * Returns a message for each volume that is left behind when a service or its stack is renamed. A
+   * change counts as a rename if it removes a service, and creates one with the same image
+   * repository that has a mount at the same path.
+   *
+   * @param after the specs of all services after the change, by service ID
+   */
+  public static List<String> ofRenames(ClusterState state, SortedMap<Id, ServiceSpec> after) {
+    List<String> messages = new ArrayList<>();
+    for (Service removed :
+        state.activeServices().filter(it -> !after.containsKey(it.id())).toList()) {
+      ServiceSpec old = state.spec(removed.id()).orElseThrow();
+      for (Volume volume : boundVolumes(state, removed.id(), old).toList()) {
+        String target = targetOf(removed.id(), old, volume);
+        after.forEach((id, created) ->
+            mountAt(created, target)
+                .filter(_ ->
+                    state.spec(id).isEmpty() && repositoryOf(created).equals(repositoryOf(old)))
+                .flatMap(mount -> describeIfEmpty(state, id, created, mount))
+                .map(mounted ->
+                    ("service %s would replace service %s, and mount %s at %s; to keep the data, declare"
+                            + " its volume as external with the name %s. Otherwise the data is lost to"
+                            + " the service, and remains in volume %5$s on node %s")
+                        .formatted(
+                            created.name(),
+                            old.name(),
+                            mounted,
+                            target,
+                            volume.name(),
+                            volume.hostname()))
+                .ifPresent(messages::add));
+      }
+    }
+    return messages.stream().sorted().toList();
+  }
+
+  private static String repositoryOf(ServiceSpec spec) {
+    return ImageName.of(spec.task().container().image()).repository();
+  }
+
+  private static Stream<Volume> boundVolumes(ClusterState state, Id service, ServiceSpec spec) {
+    return usesAtFullScale(service, spec).stream()
+        .filter(VolumeUse::pins)
+        .flatMap(use -> state.volumeByName(use.name()).stream())
+        .filter(volume -> volume.node() != null && !volume.provisional());
   }
 
   /** The autoscaler cannot be asked for a confirmation, so its maximum counts from the start. */
@@ -101,30 +148,43 @@ public final class AbandonedVolumes {
         .filter(message -> !message.isEmpty());
   }
 
-  /** Switching to a volume that exists is deliberate. A new name is often a typo. */
   private static Optional<String> ofUnmounting(
       ClusterState state, Id service, ServiceSpec current, ServiceSpec next, Volume volume) {
-    String target =
-        current.task().container().mounts().stream()
-            .filter(old ->
-                VolumeUse.nameOf(old, service, current, 1).equals(Optional.of(volume.name())))
-            .findFirst()
-            .orElseThrow()
-            .target();
-    Optional<Mount> replacement =
-        next.task().container().mounts().stream()
-            .filter(it -> it.target().equals(target))
-            .findFirst();
-    Optional<String> change =
-        replacement.isEmpty()
-            ? Optional.of("no volume")
-            : VolumeUse.nameOf(replacement.get(), service, next, 1)
-                .filter(name ->
-                    state.nodes().noneMatch(node -> node.description().hasLocalVolume(name)))
-                .map(name -> "the new, empty volume " + name);
-    return change.map(mounted ->
-        ("service %s would mount %s at %s; to keep its data, keep the mount of volume %s. Otherwise"
-                + " the data is lost to the service, and remains in volume %4$s on node %s")
-            .formatted(next.name(), mounted, target, volume.name(), volume.hostname()));
+    String target = targetOf(service, current, volume);
+    return mountAt(next, target)
+        .map(mount -> describeIfEmpty(state, service, next, mount))
+        .orElse(Optional.of("no volume"))
+        .map(mounted ->
+            ("service %s would mount %s at %s; to keep its data, keep the mount of volume %s."
+                    + " Otherwise the data is lost to the service, and remains in volume %4$s on node %s")
+                .formatted(next.name(), mounted, target, volume.name(), volume.hostname()));
+  }
+
+  /**
+   * Describes a mount that may have no data. Switching to a local volume that exists is deliberate.
+   * A new name is often a typo, and skep cannot see the content of other storage.
+   */
+  private static Optional<String> describeIfEmpty(
+      ClusterState state, Id service, ServiceSpec spec, Mount mount) {
+    Optional<String> name = VolumeUse.nameOf(mount, service, spec, 1);
+    return name.isEmpty()
+        ? Optional.of("other storage, which may be empty,")
+        : name.filter(it -> state.nodes().noneMatch(node -> node.description().hasLocalVolume(it)))
+            .map(it -> "the new, empty volume " + it);
+  }
+
+  private static String targetOf(Id service, ServiceSpec spec, Volume volume) {
+    return spec.task().container().mounts().stream()
+        .filter(
+            mount -> VolumeUse.nameOf(mount, service, spec, 1).equals(Optional.of(volume.name())))
+        .findFirst()
+        .orElseThrow()
+        .target();
+  }
+
+  private static Optional<Mount> mountAt(ServiceSpec spec, String target) {
+    return spec.task().container().mounts().stream()
+        .filter(mount -> mount.target().equals(target))
+        .findFirst();
   }
 }
