@@ -137,17 +137,16 @@ public final class BackupTargets {
         .filter(Volume::isMissingOrOutdated)
         .map(volume ->
             volume.missing()
-                ? describeMissing(state, target, node)
+                ? describeMissing(node)
                 : "the copy on node " + node.meta().name() + " is outdated; see 'skep volume ls'");
   }
 
-  /** Explains that a volume cannot be saved, because its node no longer has it. */
-  public static String describeMissing(ClusterState state, String volume, Node node) {
-    return "the volume was deleted on node "
-        + node.meta().name()
-        + LastBackup.of(state, volume)
-            .map(last -> "; to restore it, run '" + last.restoreCommand(state) + "'")
-            .orElse("; see 'skep volume ls'");
+  /**
+   * Explains that a volume cannot be saved, because its node no longer has it. A run's history
+   * keeps this message after the volume is restored, so it must not advise a restore.
+   */
+  public static String describeMissing(Node node) {
+    return "the volume was deleted on node " + node.meta().name() + "; see 'skep status'";
   }
 
   /** Returns an error if a secret of the repository does not exist. */

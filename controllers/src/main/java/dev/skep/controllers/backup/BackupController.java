@@ -222,7 +222,8 @@ public final class BackupController implements Controller<Id, BackupController.V
         verification.results().isEmpty()
             ? Optional.of("none of the backup's volumes has a complete snapshot")
             : summarize(
-                verification.results(), Verification.Result::target, Verification.Result::error);
+                    verification.results(), Verification.Result::target, Verification.Result::error)
+                .or(() -> findUnsavedTarget(state, backup));
     @Nullable Run run = finish(backup, verification.running().orElseThrow(), done, error, now);
     if (run == null) {
       return backup;
@@ -236,6 +237,16 @@ public final class BackupController implements Controller<Id, BackupController.V
     String restored = Strings.pluralize(verification.results().size(), "snapshot");
     events.add(event(backup, "VerificationSucceeded", name + " restored " + restored));
     return backup.withVerification(after.withLastSuccess(now));
+  }
+
+  /** Returns an error for a target that every run so far has failed to save. */
+  private static Optional<String> findUnsavedTarget(ClusterState state, ScheduledBackup backup) {
+    return summarize(
+        BackupTargets.of(state, backup.spec()).stream()
+            .filter(target -> backup.hasResult(target) && backup.lastSnapshot(target).isEmpty())
+            .toList(),
+        target -> target,
+        _ -> "it has no complete snapshot to verify");
   }
 
   /** Returns a run or verification with its outcome, or null if it continues. */

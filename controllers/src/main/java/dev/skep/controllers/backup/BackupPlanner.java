@@ -126,8 +126,7 @@ public final class BackupPlanner {
         return new BackupStep.Inspect(volumes, node);
       } else if (status.stored().filter(it -> !it.incomplete()).isEmpty()) {
         // The engine would create a missing volume, and the snapshot would be empty.
-        return new BackupStep.Fail(
-            List.of(volume), BackupTargets.describeMissing(state, volume, node), false);
+        return new BackupStep.Fail(List.of(volume), BackupTargets.describeMissing(node), false);
       } else if (heldUntil.isPresent() && !status.writers().isEmpty()) {
         // The cluster state does not show the container of an orphaned task, which runs until its
         // node has reconnected and stopped it.

@@ -3,9 +3,11 @@ package dev.skep.controllers.health;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.LastBackup;
 import dev.skep.api.wire.rest.HealthView;
 import java.time.Instant;
 import java.util.Objects;
@@ -22,6 +24,7 @@ final class BackupHealth {
     return BackupTargets.findMissingSecret(state, backup.spec())
         .map(message -> HealthView.degraded("SecretNotFound", message, updated))
         .or(() -> backup.activeRestores().findFirst().map(restore -> restoring(state, restore)))
+        .or(() -> findLostVolume(state, backup))
         .or(() -> findFailure(backup.history(), "BackupFailed", "run", retry))
         .or(() ->
             findFailure(
@@ -50,6 +53,23 @@ final class BackupHealth {
                 reason,
                 "%s %d failed%s: %s".formatted(noun, run.number(), remedy, run.message()),
                 Objects.requireNonNull(run.finishedAt())));
+  }
+
+  /** Reports a deleted volume that can be restored. No run can succeed until then. */
+  private static Optional<HealthView> findLostVolume(ClusterState state, ScheduledBackup backup) {
+    return BackupTargets.of(state, backup.spec()).stream()
+        .flatMap(target -> state.volumeByName(target).stream())
+        .filter(Volume::missing)
+        .flatMap(volume ->
+            LastBackup.of(state, volume.name()).stream()
+                .map(last ->
+                    HealthView.degraded(
+                        "VolumeUnavailable",
+                        "volume %s was deleted on node %s; to restore it, run '%s'"
+                            .formatted(
+                                volume.name(), volume.hostname(), last.restoreCommand(state)),
+                        volume.meta().updatedAt())))
+        .findFirst();
   }
 
   private static Optional<String> findUnavailableVolume(

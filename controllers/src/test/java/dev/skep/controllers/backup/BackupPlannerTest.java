@@ -165,16 +165,16 @@ class BackupPlannerTest {
     assertThat(nextAfterInspection(new BackupObservation.VolumeStatus(Optional.empty(), List.of())))
         .isEqualTo(
             new BackupStep.Fail(
-                List.of("data"), "the volume was deleted on node a; see 'skep volume ls'", false));
+                List.of("data"), "the volume was deleted on node a; see 'skep status'", false));
   }
 
   @Test
-  void missingVolumeFailsWithTheCommandThatRestoresIt() {
+  void missingVolumeFailsWithoutAdviceThatOutlastsItsRestore() {
     backups.deploy();
     backups.change(backup -> backup.addLastSnapshot(BackupFixture.SNAPSHOT));
     cluster.hasVolumes("a");
     backups.startRun();
-    assertFails("was deleted on node a; to restore it, run 'skep volume restore data'");
+    assertFails("was deleted on node a; see 'skep status'");
   }
 
   @Test

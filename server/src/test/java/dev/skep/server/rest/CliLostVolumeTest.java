@@ -184,9 +184,26 @@ class CliLostVolumeTest {
 
     manager.volumes(OTHER).remove("data");
 
-    run(firstCommand(awaitProblem("a new task would be waiting for volume data")));
+    String restore = firstCommand(awaitProblem("a new task would be waiting for volume data"));
+    assertThat(cli.skep("backup", "run", "--wait", "nightly").code()).isEqualTo(3);
+    assertThat(firstCommand(run("describe backup nightly"))).isEqualTo(restore);
+
+    run(restore);
     Polling.until(() -> problem().isEmpty());
+    assertThat(cli.skep("status").out()).contains("BackupFailed").doesNotContain("volume restore");
     assertThat(manager.volumes(OTHER).inspect("data")).isPresent();
+  }
+
+  @Test
+  void verificationFailsForAVolumeThatWasNeverSaved() throws IOException {
+    cli.write("backup.yml", BACKUP.replace("NAME", "nightly").replace("[data]", "[data, other]"));
+    run("apply -f backup.yml");
+    assertThat(cli.skep("backup", "run", "--wait", "nightly").code()).isEqualTo(3);
+
+    CliResult verified = cli.skep("backup", "run", "--verify", "--wait", "nightly");
+
+    assertThat(verified.out()).contains("data: verified snapshot");
+    assertThat(verified.err()).contains("other: it has no complete snapshot to verify");
   }
 
   @Test
