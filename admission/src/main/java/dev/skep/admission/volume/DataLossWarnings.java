@@ -10,6 +10,7 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LastBackup;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import java.time.temporal.ChronoUnit;
@@ -151,6 +152,21 @@ public final class DataLossWarnings {
                 .formatted(volume.name(), host),
             "To use that copy, run 'skep volume move %s %s'.".formatted(volume.name(), host),
             "With --replace, its data is lost.");
+  }
+
+  /** Returns a warning for each running job that a move or restore of a volume may interrupt. */
+  static List<AdmissionWarning> ofRunningJobs(ClusterState state, String name) {
+    return BackupTargets.locate(state, name).stream()
+        .flatMap(node -> VolumeUse.usersOn(state, node.id(), name).stream())
+        .filter(task -> task.shouldRun() && OneTimeWork.isPerformedBy(state, task.service()))
+        .flatMap(task -> state.spec(task.service()).stream())
+        .map(spec ->
+            new AdmissionWarning(
+                "job %s is using volume %s, and is interrupted unless it finishes soon"
+                    .formatted(spec.name(), name),
+                false))
+        .distinct()
+        .toList();
   }
 
   private static Optional<AdmissionWarning> ofReleasedCopy(String name, String host) {

@@ -73,6 +73,7 @@ public final class MoveAdmission {
     requireStoppable(state, source, name);
     requireVacant(state, target, name, replace);
     DataLossWarnings.ofReplacement(volume, target).ifPresent(tx::warn);
+    DataLossWarnings.ofRunningJobs(state, name).forEach(tx::warn);
     Volume.Move move = new Volume.Move(target.id(), request.transaction(), replace);
     VolumeLookup.store(
         state,

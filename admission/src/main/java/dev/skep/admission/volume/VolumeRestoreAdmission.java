@@ -132,6 +132,7 @@ public final class VolumeRestoreAdmission {
             .withAbandonsNode(loss.isPresent()));
     TransactionBuilder tx = BackupAdmission.builder(request);
     loss.ifPresent(tx::warn);
+    DataLossWarnings.ofRunningJobs(state, name).forEach(tx::warn);
     // Another backup must not start restoring the same volume concurrently.
     state.backups().forEach(tx::requireUnchanged);
     tx.update(backup, backup.withRestores(restores));

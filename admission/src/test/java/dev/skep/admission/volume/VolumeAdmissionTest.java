@@ -9,6 +9,7 @@ import dev.skep.admission.AdmissionFixture.Operation;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
@@ -272,6 +273,21 @@ class VolumeAdmissionTest {
             assertThat(cluster.evaluate(operation).warnings())
                 .singleElement()
                 .matches(warning -> warning.requiresForce() && warning.message().contains("lost")));
+  }
+
+  @Test
+  void moveWarnsAboutARunningJob() {
+    cluster.and(
+        Samples.create(
+            SpecModifier.volume("data")
+                .apply(Samples.spec("report", 1).withMode(new Mode.ReplicatedJob(1, 1)))));
+    Task task = Samples.task("report", 1);
+    apply(new Mutation.Put(task), new Mutation.AssignTask(task.id(), id("a"), "", List.of("data")));
+
+    assertThat(cluster.evaluate(move("b", false)).warnings())
+        .singleElement()
+        .asString()
+        .contains("job report is using volume data");
   }
 
   @Test

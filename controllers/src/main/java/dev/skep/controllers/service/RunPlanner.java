@@ -125,7 +125,7 @@ final class RunPlanner {
 
   private static String describeEnd(Task task) {
     if (task.eviction() == Task.EvictionCause.DRAIN_TIMEOUT_EXCEEDED) {
-      return "its task had to leave its node, and did not finish within the drain timeout";
+      return "a drain, a shutdown, or a volume move or restore stopped its task, which did not finish in time";
     }
     return task.status().error().isEmpty()
         ? "its task was stopped or lost its node"

@@ -171,7 +171,7 @@ class InterruptedWorkTest {
     cluster.settle();
 
     assertThat(run().state()).isEqualTo(JobHistory.State.SUCCEEDED);
-    assertThat(run().message()).startsWith("retried: ").endsWith("within the drain timeout");
+    assertThat(run().message()).startsWith("retried: ").endsWith("did not finish in time");
   }
 
   @ParameterizedTest
