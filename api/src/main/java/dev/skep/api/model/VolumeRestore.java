@@ -6,6 +6,9 @@ import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
 import java.time.Instant;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,8 @@ public record VolumeRestore(
     @Nullable Reason failure,
     boolean abandonsNode)
     implements VolumeRestoreBuilder.With {
+  private static final Pattern STAGING_NAME = Pattern.compile("(.+)-pre-restore-[0-9a-z]{8}");
+
   public VolumeRestore {
     message = Strings.storedLine(Immutable.string(message), Event.MAX_MESSAGE_LENGTH);
   }
@@ -84,6 +89,12 @@ public record VolumeRestore(
   /** Returns the name of the staging volume, which has the previous data after the switch. */
   public String stagingVolume() {
     return volume + "-pre-restore-" + id.toString().substring(0, 8);
+  }
+
+  /** Returns the restored volume if the name is that of a {@link #stagingVolume}. */
+  public static Optional<String> volumeOfStaging(String name) {
+    Matcher staging = STAGING_NAME.matcher(name);
+    return staging.matches() ? Optional.of(staging.group(1)) : Optional.empty();
   }
 
   /** Returns the description of the outcome, or an empty string while the restore is active. */

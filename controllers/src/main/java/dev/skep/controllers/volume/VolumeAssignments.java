@@ -6,6 +6,7 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -86,14 +87,35 @@ public final class VolumeAssignments {
             (node.id().equals(volume.node()) ? Optional.of(boundCopy(volume)) : otherCopy(volume))
                 .stream())
         .forEach(volume -> assigned.put(volume.name(), volume));
-    state
-        .backups()
-        .flatMap(ScheduledBackup::activeRestores)
-        .filter(restore -> restore.node().equals(node.id()))
-        .flatMap(restore -> Stream.of(restore.volume(), restore.stagingVolume()))
+    Stream<String> restoring =
+        state
+            .backups()
+            .flatMap(ScheduledBackup::activeRestores)
+            .filter(restore -> restore.node().equals(node.id()))
+            .flatMap(restore -> Stream.of(restore.volume(), restore.stagingVolume()));
+    Stream.concat(restoring, abandonedCopies())
         .forEach(name ->
             assigned.merge(name, unbound(name, true, null), (known, _) -> known.withProtect(true)));
     return List.copyOf(assigned.values());
+  }
+
+  /**
+   * Returns the data that a release or restore has replaced. It can have the only copy of the
+   * latest writes, so it is protected for as long as a service mounts its successor.
+   */
+  private Stream<String> abandonedCopies() {
+    Stream<String> released =
+        state
+            .volumes()
+            .filter(volume -> volume.releasedNodes().contains(node.id()))
+            .map(Volume::name)
+            .filter(name -> node.description().hasLocalVolume(name) && isMounted(name));
+    Stream<String> replaced =
+        Optional.ofNullable(node.description().volumes()).stream()
+            .flatMap(inventory -> inventory.local().stream())
+            .filter(
+                name -> VolumeRestore.volumeOfStaging(name).filter(this::isMounted).isPresent());
+    return Stream.concat(released, replaced);
   }
 
   private AssignedVolume boundCopy(Volume volume) {

@@ -109,6 +109,17 @@ class VolumeSchedulingTest {
   }
 
   @Test
+  void dataThatARestoreReplacedIsProtected() {
+    runAndStamp();
+    cluster.hasVolumes("a", "data-pre-restore-k3v9x2ab", "unused-pre-restore-k3v9x2ab");
+
+    assertThat(assignedTo("a"))
+        .filteredOn(AssignedVolume::protect)
+        .extracting(AssignedVolume::name)
+        .containsExactly("data-pre-restore-k3v9x2ab");
+  }
+
+  @Test
   void taskWaitsIfItsVolumeWasRecreated() {
     runAndStamp();
     fixture.node("b", Node.Availability.DRAIN);
@@ -222,6 +233,7 @@ class VolumeSchedulingTest {
 
     assertThat(cluster.waitReason("db"))
         .contains("on nodes a, c (and as a released copy, which may be newer, on b);");
+    assertThat(assignedTo("b")).singleElement().matches(AssignedVolume::protect);
   }
 
   @Test
