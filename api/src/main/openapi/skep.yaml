@@ -3849,7 +3849,7 @@ components:
           description: The outcome, which no longer changes once the stack has a later revision.
         message:
           type: string
-          description: The reason why the revision failed or was superseded, otherwise empty.
+          description: The reason why the revision failed or was superseded, or the services that were already degraded if it converged.
         appliedAt:
           type: string
           format: date-time

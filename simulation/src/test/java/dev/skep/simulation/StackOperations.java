@@ -218,13 +218,22 @@ final class StackOperations {
               Stack.Revision before =
                   stack.revisions().reversed().stream()
                       .skip(1)
-                      .filter(Stack.Revision::hasConverged)
+                      .filter(revision -> restoresOnlyWorkingSpecs(stack, revision))
                       .findFirst()
                       .orElseThrow(() ->
                           new InvariantViolation(
                               "a rollback restores a revision that converged", name));
               expect(expected, name, services(state, before), stack.manifestOf(before));
             }));
+  }
+
+  private static boolean restoresOnlyWorkingSpecs(Stack stack, Stack.Revision target) {
+    return target.hasConverged()
+        && target.services().entrySet().stream()
+            .filter(it -> !stack.revisions().getLast().services().containsValue(it.getValue()))
+            .allMatch(it ->
+                stack.revisions().stream()
+                    .anyMatch(other -> other.hasConvergedWith(it.getKey(), it.getValue())));
   }
 
   private static List<ServiceSpec> services(ClusterState state, Stack.Revision revision) {

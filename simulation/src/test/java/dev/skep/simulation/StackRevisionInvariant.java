@@ -62,9 +62,11 @@ final class StackRevisionInvariant implements Invariant {
     if (now.hasConverged() && !old.hasConverged() && commit.planned().isPresent()) {
       ClusterState state = commit.planned().get().baseState();
       now.services()
-          .values()
-          .forEach(id ->
-              require(!hasFailed(state, id), "a revision that failed has not converged", now));
+          .forEach((name, id) ->
+              require(
+                  now.alreadyDegraded().contains(name) || !hasFailed(state, id),
+                  "a revision that failed has not converged",
+                  now));
     }
   }
 

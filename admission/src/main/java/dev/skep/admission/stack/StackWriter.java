@@ -6,12 +6,14 @@ import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.RolloutProgress;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +22,7 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -120,6 +123,17 @@ final class StackWriter {
   }
 
   private Stack.Revision next(StackContents parts, List<String> files, Cause cause) {
+    ClusterHealth health = new ClusterHealth(state, tx.request().receivedAt());
+    List<String> monitored = new ArrayList<>();
+    List<String> alreadyDegraded = new ArrayList<>();
+    for (Service service : unchangedServices(parts)) {
+      String name = service.meta().name();
+      if (health.of(service).is(HealthView.HEALTHY)) {
+        monitored.add(name);
+      } else if (health.of(service).is(HealthView.DEGRADED) || wasFailing(name)) {
+        alreadyDegraded.add(name);
+      }
+    }
     return new Stack.Revision(
         before().map(Stack.Revision::number).orElse(0L) + 1,
         tx.request().receivedAt(),
@@ -131,7 +145,29 @@ final class StackWriter {
         files,
         Strings.truncate(cause.prefix() + details(parts), MAX_SUMMARY_LENGTH),
         "",
+        monitored,
+        alreadyDegraded,
         Stack.RevisionStatus.INITIAL);
+  }
+
+  /** Returns the services that keep their revision, sorted by name. */
+  private List<Service> unchangedServices(StackContents parts) {
+    Map<String, Id> applied = before().map(Stack.Revision::services).orElse(Map.of());
+    return parts.services().keySet().stream()
+        .filter(name -> Objects.equals(parts.services().get(name), applied.get(name)))
+        .sorted()
+        .flatMap(name -> state.serviceByName(name).stream())
+        .toList();
+  }
+
+  /**
+   * Returns whether a service that is starting is probably between two failures. Otherwise it
+   * continues the rollout of the previous revision, and the next one waits for it.
+   */
+  private boolean wasFailing(String service) {
+    return before()
+        .filter(it -> it.status().outcome().isFailure() || it.alreadyDegraded().contains(service))
+        .isPresent();
   }
 
   /**

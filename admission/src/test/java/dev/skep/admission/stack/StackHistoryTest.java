@@ -189,6 +189,45 @@ class StackHistoryTest {
             "the target did not converge; revision 1 failed: service shop_web: tasks keep failing");
   }
 
+  /** Returns a stack whose global service is degraded unless the cluster has a node. */
+  private static DesiredStack withAgent(String agentImage, String webImage) {
+    return services(
+        SpecModifier.image(agentImage).apply(inStack("shop_agent", 0).withMode(new Mode.Global())),
+        SpecModifier.image(webImage).apply(inStack("shop_web", 0)));
+  }
+
+  @Test
+  void revisionsConvergeBesideADegradedServiceThatTheyDoNotChange() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    List.of("web:1", "web:2", "web:3").forEach(image -> fixture.apply(withAgent("agent:1", image)));
+
+    assertThat(warnings(fixture.request(rollbackOperation(OptionalLong.empty())))).isEmpty();
+
+    assertThat(fixture.spec("shop_web").task().container().image()).isEqualTo("web:2");
+    assertThat(fixture.stack().revisions())
+        .extracting(revision -> revision.status().outcome())
+        .startsWith(RolloutOutcome.FAILED, RolloutOutcome.CONVERGED, RolloutOutcome.CONVERGED);
+  }
+
+  @Test
+  void defaultTargetDoesNotRestoreASpecThatNeverConverged() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(withAgent("agent:1", "web:1"));
+    fixture.converge();
+    fixture.apply(withAgent("agent:1", "web:2"));
+    fixture.apply(withAgent("agent:bad", "web:2"));
+    fixture.apply(withAgent("agent:bad", "web:3"));
+    fixture.apply(withAgent("agent:2", "web:3"));
+
+    assertThat(warnings(fixture.evaluate(rollbackOperation(OptionalLong.empty()))))
+        .containsExactly(
+            "the target is revision 2, because revision 3 failed, revision 4 has a spec of service shop_agent that never converged");
+    assertThat(warnings(rollback(fixture, 4)))
+        .singleElement()
+        .asString()
+        .endsWith("never converged");
+  }
+
   @Test
   void revisionIsEvaluatedOnceMoreWhenItIsReplaced() {
     AdmissionFixture fixture = AdmissionFixture.empty();

@@ -122,6 +122,10 @@ public record Stack(
    * @param summary a human-readable summary of the changes
    * @param manifest the manifest; empty for the latest revision, whose manifest is stored on the
    *     stack itself
+   * @param monitored the names of the services that were healthy and that the revision does not
+   *     change. They fail it only if it breaks them.
+   * @param alreadyDegraded the names of the services that were degraded and that the revision does
+   *     not change. They do not affect its outcome.
    * @param status the outcome, which no longer changes once the stack has a later revision
    */
   @Withers
@@ -136,6 +140,8 @@ public record Stack(
       List<String> files,
       String summary,
       String manifest,
+      List<String> monitored,
+      List<String> alreadyDegraded,
       RevisionStatus status)
       implements StackRevisionBuilder.With {
     public Revision {
@@ -147,12 +153,21 @@ public record Stack(
       files = Immutable.list(files);
       summary = Immutable.string(summary);
       manifest = Immutable.string(manifest);
+      monitored = Immutable.list(monitored);
+      alreadyDegraded = Immutable.list(alreadyDegraded);
       status = Objects.requireNonNullElse(status, RevisionStatus.INITIAL);
     }
 
     /** Returns whether the recorded outcome is that the revision converged. */
     public boolean hasConverged() {
       return status.outcome() == RolloutOutcome.CONVERGED;
+    }
+
+    /** Returns whether the revision converged, and a service revision was part of that outcome. */
+    public boolean hasConvergedWith(String service, Id revision) {
+      return hasConverged()
+          && revision.equals(services.get(service))
+          && !alreadyDegraded.contains(service);
     }
 
     /** Returns the revision's secrets and configs. */
@@ -176,7 +191,8 @@ public record Stack(
    * The recorded outcome of a revision.
    *
    * @param outcome the outcome so far
-   * @param message the reason why the revision failed or was superseded, otherwise empty
+   * @param message the reason why the revision failed or was superseded, or the services that were
+   *     already degraded if it converged
    * @param convergedAt the time at which the revision first converged, or null if it never has
    */
   public record RevisionStatus(

@@ -18,6 +18,7 @@ import dev.skep.api.wire.rest.HealthView;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,9 +68,10 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
    *
    * @param failedBefore whether a failure has been recorded. It is then not enough that the service
    *     had converged before a later change, which may have been the repair.
-   * @param overdue whether every degraded condition is a failure, and not only a final one
+   * @param isFailure whether the condition of a degraded service is a failure although it is not
+   *     final
    */
-  RolloutProgress progress(boolean failedBefore, boolean overdue) {
+  RolloutProgress progress(boolean failedBefore, Predicate<Service> isFailure) {
     List<SpecChange> rollouts =
         service.changes().stream()
             .filter(change -> change.revision() > applied.number() && change.replacesTasks())
@@ -83,7 +85,8 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
     }
     HealthView view = condition();
     boolean failed =
-        view.is(HealthView.DEGRADED) && (overdue || FINAL_REASONS.contains(view.reason()));
+        view.is(HealthView.DEGRADED)
+            && (FINAL_REASONS.contains(view.reason()) || isFailure.test(service));
     // The runs of a triggered job are not part of a rollout.
     return view.is(HealthView.HEALTHY) || service.jobHistory() != null
         ? RolloutProgress.DONE

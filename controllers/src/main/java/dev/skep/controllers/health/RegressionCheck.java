@@ -10,6 +10,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.slots.RestartRule;
 import java.time.Duration;
 import java.time.Instant;
@@ -163,10 +164,7 @@ public final class RegressionCheck {
 
   private Verdict judge(Service service, Instant settledAt, boolean settling) {
     HealthView condition = health.of(service);
-    List<Service> neighbors =
-        displaced().stream()
-            .filter(it -> it.id().equals(service.id()) || shareNetwork(spec(it), spec(service)))
-            .toList();
+    List<Service> neighbors = displacedNeighbors(service);
     List<Service> stranded = neighbors.stream().filter(this::isStranded).toList();
     if (!stranded.isEmpty()) {
       return overdue || stranded.stream().allMatch(it -> health.of(it).is(HealthView.DEGRADED))
@@ -182,6 +180,40 @@ public final class RegressionCheck {
             && hasCrashedSince(service, latest(neighbors.stream().map(health::of), settledAt))
         ? Verdict.BROKEN
         : Verdict.UNDECIDED;
+  }
+
+  /**
+   * Returns whether a node that is or was unavailable explains why a service is degraded, so that
+   * the condition says nothing about its spec.
+   */
+  boolean isCausedByOutage(Service service) {
+    return switch (health.of(service).reason()) {
+      case "VolumeUnavailable", "NodeUnavailable", "Unschedulable", "UpdateBlocked" ->
+          awaitsNode(service);
+      case CRASH_LOOP, "DependencyFailed" -> {
+        List<Service> neighbors = displacedNeighbors(service);
+        Instant recoveredAt = latest(neighbors.stream().map(health::of), appliedAt);
+        yield neighbors.stream().anyMatch(this::isStranded)
+            || (recoveredAt.isAfter(appliedAt) && !hasCrashedSince(service, recoveredAt));
+      }
+      default -> false;
+    };
+  }
+
+  /** Returns whether an unavailable node satisfies the constraints of a service. */
+  private boolean awaitsNode(Service service) {
+    List<Constraint> constraints = Constraint.of(spec(service));
+    return state
+        .nodes()
+        .filter(RegressionCheck::isUnavailable)
+        .anyMatch(node -> constraints.stream().allMatch(it -> it.matches(node)));
+  }
+
+  /** Returns the displaced services among a service and those that share a network with it. */
+  private List<Service> displacedNeighbors(Service service) {
+    return displaced().stream()
+        .filter(it -> it.id().equals(service.id()) || shareNetwork(spec(it), spec(service)))
+        .toList();
   }
 
   private ServiceSpec spec(Service service) {

@@ -10,13 +10,16 @@ import dev.skep.api.Id;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +60,7 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
         };
     Duration timeout = source.spec().timeout();
     boolean overdue = !health.now().isBefore(sync.at().plus(timeout));
-    RolloutProgress progress = worst(health, sync.services(), recorded, overdue);
+    RolloutProgress progress = worst(health, sync.services(), recorded, _ -> overdue);
     if (progress.outcome == CONVERGED && !sync.monitored().isEmpty()) {
       Instant rolledOutAt = RegressionCheck.healthySince(find(health, sync.services()), sync.at());
       progress =
@@ -76,28 +79,57 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
 
   /**
    * Returns the status that a stack's latest revision has now, which differs from the recorded one
-   * only if the outcome does. Every service of the revision counts, and a degraded one is a
-   * failure.
+   * only if the outcome does. The revision is judged by the services that it changes or breaks.
    */
   public static Stack.RevisionStatus statusOf(ClusterHealth health, Stack.Revision latest) {
     Stack.RevisionStatus recorded = latest.status();
     if (!isOpen(recorded, health.now())) {
       return recorded;
     }
-    // The map's order is not stored.
-    List<Id> services = latest.services().values().stream().sorted().toList();
     @Nullable Instant convergedAt = recorded.convergedAt();
     RolloutProgress progress =
         latest.hasConverged() && convergedAt != null
-            ? duringProbation(health, services, convergedAt)
-            : worst(health, services, recorded.outcome(), true)
-                .after(recorded.outcome(), recorded.message());
-    return progress.outcome == recorded.outcome()
-        ? recorded
-        : new Stack.RevisionStatus(
-            progress.outcome,
-            progress.message,
-            convergedAt == null && progress.outcome == CONVERGED ? health.now() : convergedAt);
+            ? duringProbation(health, revisionsOf(latest, _ -> true), convergedAt)
+            : duringRollout(health, latest).after(recorded.outcome(), recorded.message());
+    if (progress.outcome == recorded.outcome()) {
+      return recorded;
+    } else if (progress.outcome != CONVERGED) {
+      return new Stack.RevisionStatus(progress.outcome, progress.message, convergedAt);
+    }
+    String ignored = String.join(", ", latest.alreadyDegraded());
+    return new Stack.RevisionStatus(
+        CONVERGED,
+        ignored.isEmpty() ? "" : "already degraded: " + ignored,
+        convergedAt == null ? health.now() : convergedAt);
+  }
+
+  /** Returns the revisions of the matching services that count, in a deterministic order. */
+  private static List<Id> revisionsOf(Stack.Revision revision, Predicate<String> names) {
+    return revision.services().entrySet().stream()
+        .filter(it -> names.test(it.getKey()) && !revision.alreadyDegraded().contains(it.getKey()))
+        .map(Map.Entry::getValue)
+        .sorted()
+        .toList();
+  }
+
+  /**
+   * A stack has no timeout, so a degraded service is a failure at once, unless a node outage
+   * explains it. After a failure, the monitored services must also become healthy.
+   */
+  private static RolloutProgress duringRollout(ClusterHealth health, Stack.Revision latest) {
+    RolloutOutcome recorded = latest.status().outcome();
+    Instant appliedAt = latest.appliedAt();
+    Predicate<String> monitored =
+        name -> !recorded.isFailure() && latest.monitored().contains(name);
+    List<Id> awaited = revisionsOf(latest, monitored.negate());
+    Instant rolledOutAt = RegressionCheck.healthySince(find(health, awaited), appliedAt);
+    RegressionCheck check = new RegressionCheck(health, appliedAt, rolledOutAt, PROBATION);
+    RolloutProgress progress =
+        worst(health, awaited, recorded, service -> !check.isCausedByOutage(service));
+    List<AppliedService> others = find(health, revisionsOf(latest, monitored));
+    return progress.outcome == CONVERGED && !others.isEmpty()
+        ? check.of(others, Duration.ZERO)
+        : progress;
   }
 
   /** After a manual change to one of its services, a failure is not attributed to the revision. */
@@ -122,11 +154,14 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
   }
 
   private static RolloutProgress worst(
-      ClusterHealth health, List<Id> revisions, RolloutOutcome recorded, boolean overdue) {
+      ClusterHealth health,
+      List<Id> revisions,
+      RolloutOutcome recorded,
+      Predicate<Service> isFailure) {
     return revisions.stream()
         .map(revision ->
             AppliedService.of(health, revision)
-                .map(service -> service.progress(recorded.isFailure(), overdue))
+                .map(service -> service.progress(recorded.isFailure(), isFailure))
                 .orElse(new RolloutProgress(SUPERSEDED, "one of its services was removed")))
         .min(Comparator.comparingInt(progress -> WORST_FIRST.indexOf(progress.outcome)))
         .orElse(DONE);

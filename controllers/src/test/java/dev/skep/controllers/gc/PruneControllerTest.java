@@ -55,6 +55,8 @@ class PruneControllerTest {
             List.of(),
             "",
             "",
+            List.of(),
+            List.of(),
             Stack.RevisionStatus.INITIAL);
     return new Stack(Metadata.of(SHOP, "shop", Map.of()), "", List.of(revision), null, pruned);
   }

@@ -330,6 +330,8 @@ class ClusterHealthTest {
             List.of(),
             "",
             "",
+            List.of(),
+            List.of(),
             Stack.RevisionStatus.INITIAL);
     Metadata shop = Metadata.of(id("shop"), "shop", Map.of());
     List<Change> changes = commit(new Mutation.Put(Stack.of(shop, "{}", List.of(reverted))));
