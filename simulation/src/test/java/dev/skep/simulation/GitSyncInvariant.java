@@ -3,7 +3,7 @@ package dev.skep.simulation;
 import dev.skep.api.Id;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
-import dev.skep.api.model.GitSync.Outcome;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -65,7 +65,7 @@ final class GitSyncInvariant implements Invariant {
   private static void checkOutcome(ClusterState state, GitSource before, GitSource after) {
     GitSync old = before.lastApplied().orElseThrow();
     GitSync sync = after.lastApplied().orElseThrow();
-    boolean converged = sync.outcome() == Outcome.CONVERGED;
+    boolean converged = sync.outcome() == RolloutOutcome.CONVERGED;
     require(
         !old.outcome().isFailure() || sync.outcome().isFailure() || converged,
         "only convergence ends a failure",
@@ -102,7 +102,8 @@ final class GitSyncInvariant implements Invariant {
     boolean requested = sync.generation() > previous.generation();
     boolean sameCommit = sync.commit().id().equals(previous.commit().id());
     boolean failed =
-        previous.outcome() == Outcome.ROLLED_BACK || previous.outcome() == Outcome.FAILED;
+        previous.outcome() == RolloutOutcome.ROLLED_BACK
+            || previous.outcome() == RolloutOutcome.FAILED;
     require(
         !sameCommit || requested || sync.selfHeal(),
         "a commit is applied once per generation",

@@ -8,6 +8,7 @@ import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
@@ -87,10 +88,10 @@ class GitSyncSimulationTest implements FeatureSimulation {
       runClients();
       world.runFor(FAULT_PHASE_DURATION);
       world.stopFaults();
-      assertThat(settle().outcome()).isNotEqualTo(GitSync.Outcome.PROGRESSING);
+      assertThat(settle().outcome()).isNotEqualTo(RolloutOutcome.PROGRESSING);
 
       repository.pushWorkingCommit();
-      assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.CONVERGED);
+      assertThat(settle().outcome()).isEqualTo(RolloutOutcome.CONVERGED);
       assertThat(source().drift()).isEmpty();
 
       breakClient();
@@ -102,22 +103,22 @@ class GitSyncSimulationTest implements FeatureSimulation {
 
     private void breakClient() {
       repository.pushImage(SimRepository.INCOMPATIBLE_IMAGE);
-      assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.FAILED);
+      assertThat(settle().outcome()).isEqualTo(RolloutOutcome.FAILED);
       repository.pushWorkingCommit();
-      assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.CONVERGED);
+      assertThat(settle().outcome()).isEqualTo(RolloutOutcome.CONVERGED);
 
       clientsNeedWeb = true;
       repository.pushWorkingCommit();
       GitSync sync = settle();
       clientsNeedWeb = false;
-      assertThat(sync.outcome()).isEqualTo(GitSync.Outcome.CONVERGED);
+      assertThat(sync.outcome()).isEqualTo(RolloutOutcome.CONVERGED);
       assertThat(invariant.hasFailed(sync)).as("failure after a temporary crash loop").isFalse();
     }
 
     private void retryPausedUpdate() {
       world.faultSettings().brokenImage = SimRepository.PAUSING_IMAGE;
       repository.pushImage(SimRepository.PAUSING_IMAGE);
-      assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.FAILED);
+      assertThat(settle().outcome()).isEqualTo(RolloutOutcome.FAILED);
       world.faultSettings().brokenImage = "";
       if (world.random().withProbability(0.5)) {
         requestSync();
@@ -126,7 +127,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
             "resume the update",
             (state, request) -> ServiceAdmission.update(state, request, WEB, spec -> spec));
       }
-      assertThat(settle().outcome()).isEqualTo(GitSync.Outcome.CONVERGED);
+      assertThat(settle().outcome()).isEqualTo(RolloutOutcome.CONVERGED);
     }
 
     /** An incompatible web service makes the clients crash, but only just after its update. */

@@ -13,7 +13,7 @@ import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.SyncAttempt;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSource;
-import dev.skep.api.model.GitSync;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.Leadership;
@@ -121,7 +121,7 @@ final class SimGitSyncTask {
             manifests = admit(state, request, content, attempt.isRequested());
           } catch (RejectedException e) {
             return sync.notApplied(
-                state, request, GitSync.Outcome.REJECTED, List.of(String.valueOf(e.getMessage())));
+                state, request, RolloutOutcome.REJECTED, List.of(String.valueOf(e.getMessage())));
           }
           return sync.applied(state, request, manifests, content.digest(), List.of());
         },

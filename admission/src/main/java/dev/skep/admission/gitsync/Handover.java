@@ -5,8 +5,8 @@ import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.GitSource;
-import dev.skep.api.model.GitSync.Outcome;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import java.util.Comparator;
@@ -76,7 +76,10 @@ public record Handover(ClusterState state, GitSource source, Set<ObjectName> dec
         unreadable.stream()
             .filter(other ->
                 other.spec().url().equals(source.spec().url())
-                    || other.latest().filter(it -> it.outcome() == Outcome.BLOCKED).isPresent())
+                    || other
+                        .latest()
+                        .filter(it -> it.outcome() == RolloutOutcome.BLOCKED)
+                        .isPresent())
             .toList();
     return pruned().stream()
         .filter(object -> object.kind() == Kind.STACK && !transferred.contains(object))

@@ -12,8 +12,8 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
-import dev.skep.api.model.GitSync.Outcome;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
@@ -64,7 +64,7 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
             new ClusterHealth(state, request.receivedAt()), source, manifests.changes(), written);
     boolean converged = services.awaited().isEmpty() && services.monitored().isEmpty();
     GitSync sync =
-        newSync(request, converged ? Outcome.CONVERGED : Outcome.PROGRESSING)
+        newSync(request, converged ? RolloutOutcome.CONVERGED : RolloutOutcome.PROGRESSING)
             .withDigest(digest)
             .withChanges(changes)
             .withProblems(
@@ -91,8 +91,8 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
         source.syncs().stream()
             .map(GitSync::withoutServices)
             .map(sync ->
-                sync.outcome() == Outcome.PROGRESSING
-                    ? sync.withOutcome(Outcome.SUPERSEDED)
+                sync.outcome() == RolloutOutcome.PROGRESSING
+                    ? sync.withOutcome(RolloutOutcome.SUPERSEDED)
                         .withMessage(
                             sync.commit().id().equals(commit.id())
                                 ? "the commit was applied again"
@@ -150,14 +150,14 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
    * @param problems at least one error
    */
   public AdmittedRequest notApplied(
-      ClusterState state, Request request, Outcome outcome, List<String> problems) {
+      ClusterState state, Request request, RolloutOutcome outcome, List<String> problems) {
     GitSource source = current(state);
     GitSync sync =
         newSync(request, outcome).withMessage(problems.getFirst()).withProblems(problems);
     boolean known =
         source
             .latest()
-            .filter(old -> outcome == Outcome.BLOCKED && isRepeatedBy(old, sync))
+            .filter(old -> outcome == RolloutOutcome.BLOCKED && isRepeatedBy(old, sync))
             .filter(old -> old.outcome() == outcome && old.problems().equals(sync.problems()))
             .isPresent();
     return known && source.error() == null
@@ -169,7 +169,7 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
             nothing(request));
   }
 
-  private GitSync newSync(Request request, Outcome outcome) {
+  private GitSync newSync(Request request, RolloutOutcome outcome) {
     return new GitSync(
         attempt.number(),
         commit,
@@ -207,7 +207,7 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
   private static boolean isRepeatedBy(GitSync old, GitSync next) {
     return old.commit().id().equals(next.commit().id())
         && old.generation() == next.generation()
-        && (old.outcome() == Outcome.BLOCKED
+        && (old.outcome() == RolloutOutcome.BLOCKED
             || (old.selfHeal() && next.selfHeal() && next.outcome().isApplied()));
   }
 

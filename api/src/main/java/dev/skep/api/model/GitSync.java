@@ -40,7 +40,7 @@ public record GitSync(
     Instant at,
     long revision,
     String digest,
-    Outcome outcome,
+    RolloutOutcome outcome,
     String message,
     List<String> changes,
     List<String> problems,
@@ -82,72 +82,7 @@ public record GitSync(
   public Event toEvent(GitSource source) {
     String text =
         "commit %s %s%s"
-            .formatted(commit.shortId(), outcome.phrase, message.isEmpty() ? "" : ": " + message);
+            .formatted(commit.shortId(), outcome.phrase(), message.isEmpty() ? "" : ": " + message);
     return Event.of(GitSource.EVENT_SOURCE, source, "Commit" + outcome.wireName(), text);
-  }
-
-  /** The outcome of a sync. */
-  public enum Outcome {
-    /** The commit was applied, and some of its services are not healthy yet. */
-    PROGRESSING("Progressing", "is rolling out"),
-    /** The commit was applied, and its services became healthy. */
-    CONVERGED("Converged", "converged"),
-    /** The commit was applied, and one of its services was rolled back automatically. */
-    ROLLED_BACK("RolledBack", "was rolled back"),
-    /** The commit was applied, and one of its services is failing. It can still converge. */
-    FAILED("Failed", "failed"),
-    /** The commit was applied, and another change replaced it before it converged. */
-    SUPERSEDED("Superseded", "was superseded"),
-    /** Nothing was applied. The commit is not retried until a user requests it. */
-    REJECTED("Rejected", "was rejected"),
-    /**
-     * Nothing was applied, because another apply set owns an object, or may be taking one over.
-     * Each poll retries it.
-     */
-    BLOCKED("Blocked", "is blocked");
-
-    private final String wireName;
-    private final String phrase;
-
-    Outcome(String wireName, String phrase) {
-      this.wireName = wireName;
-      this.phrase = phrase;
-    }
-
-    /** Returns the outcome of a commit whose rollout has the given outcome. */
-    public static Outcome of(RolloutOutcome rollout) {
-      return switch (rollout) {
-        case PROGRESSING -> PROGRESSING;
-        case CONVERGED -> CONVERGED;
-        case ROLLED_BACK -> ROLLED_BACK;
-        case FAILED -> FAILED;
-        case SUPERSEDED -> SUPERSEDED;
-      };
-    }
-
-    /** Returns the CamelCase name that the API and health conditions use. */
-    public String wireName() {
-      return wireName;
-    }
-
-    /** Returns the outcome as a predicate that can follow "commit 1a2b3c4". */
-    public String phrase() {
-      return phrase;
-    }
-
-    /** Returns whether the commit's transaction was committed. */
-    public boolean isApplied() {
-      return this != REJECTED && this != BLOCKED;
-    }
-
-    /** Returns whether the outcome still follows the health of the commit's services. */
-    public boolean isOpen() {
-      return this == PROGRESSING || this == FAILED || this == ROLLED_BACK;
-    }
-
-    /** Returns whether the commit failed, was rolled back, or was not applied. */
-    public boolean isFailure() {
-      return this == FAILED || this == ROLLED_BACK || !isApplied();
-    }
   }
 }

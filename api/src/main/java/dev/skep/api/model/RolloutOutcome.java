@@ -11,7 +11,14 @@ public enum RolloutOutcome {
   /** A service is failing. It can still converge. */
   FAILED("Failed", "failed"),
   /** Another change replaced the specs before they converged or failed. */
-  SUPERSEDED("Superseded", "was superseded");
+  SUPERSEDED("Superseded", "was superseded"),
+  /** Nothing of a commit was applied. It is not retried until a user requests it. */
+  REJECTED("Rejected", "was rejected"),
+  /**
+   * Nothing of a commit was applied, because another apply set owns an object, or may be taking one
+   * over. Each poll retries it.
+   */
+  BLOCKED("Blocked", "is blocked");
 
   private final String wireName;
   private final String phrase;
@@ -21,23 +28,28 @@ public enum RolloutOutcome {
     this.phrase = phrase;
   }
 
-  /** Returns the CamelCase name that the API uses. */
+  /** Returns the CamelCase name that the API and health conditions use. */
   public String wireName() {
     return wireName;
   }
 
-  /** Returns the outcome as a predicate that can follow "revision 2". */
+  /** Returns the outcome as a predicate that can follow "revision 2" or "commit 1a2b3c4". */
   public String phrase() {
     return phrase;
   }
 
-  /** Returns whether a service failed with the applied spec. */
+  /** Returns whether the transaction was committed, which is always true of a stack revision. */
+  public boolean isApplied() {
+    return this != REJECTED && this != BLOCKED;
+  }
+
+  /** Returns whether a service failed with the applied spec, or nothing was applied. */
   public boolean isFailure() {
-    return this == FAILED || this == ROLLED_BACK;
+    return this == FAILED || this == ROLLED_BACK || !isApplied();
   }
 
   /** Returns whether the outcome still follows the health of the services. */
   public boolean isOpen() {
-    return this == PROGRESSING || isFailure();
+    return this == PROGRESSING || this == FAILED || this == ROLLED_BACK;
   }
 }

@@ -12,6 +12,7 @@ import dev.skep.api.model.GitSync;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -129,7 +130,7 @@ public final class Samples {
   }
 
   /** Returns the first sync of a source, which waits for no services. */
-  public static GitSync sync(GitSync.Outcome outcome) {
+  public static GitSync sync(RolloutOutcome outcome) {
     GitCommit commit = new GitCommit("1a2b3c4d".repeat(5), "anna", "Add the shop");
     return new GitSync(
         1,

@@ -74,7 +74,7 @@ public final class GitSyncController implements Controller<Id, GitSyncController
     GitSync sync = view.sync();
     RolloutProgress progress =
         RolloutProgress.of(new ClusterHealth(view.state(), now), source, sync);
-    GitSync.Outcome outcome = GitSync.Outcome.of(progress.outcome());
+    RolloutOutcome outcome = progress.outcome();
     if (outcome == sync.outcome() && progress.broken().isEmpty()) {
       return Plan.requeueAt(now.plus(outcome.isFailure() ? FAILED_INTERVAL : PROGRESSING_INTERVAL));
     }
@@ -88,8 +88,7 @@ public final class GitSyncController implements Controller<Id, GitSyncController
 
   /** A broken service must become healthy again, like one that the commit changed. */
   private static GitSync record(GitSync sync, RolloutProgress progress) {
-    GitSync recorded =
-        sync.withOutcome(GitSync.Outcome.of(progress.outcome())).withMessage(progress.message());
+    GitSync recorded = sync.withOutcome(progress.outcome()).withMessage(progress.message());
     if (progress.outcome() == RolloutOutcome.CONVERGED) {
       return recorded.withoutServices();
     }

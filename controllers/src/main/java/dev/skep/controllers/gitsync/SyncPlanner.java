@@ -2,7 +2,7 @@ package dev.skep.controllers.gitsync;
 
 import dev.skep.api.intent.SyncAttempt;
 import dev.skep.api.model.GitSource;
-import dev.skep.api.model.GitSync;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.util.Backoff;
 import java.time.Duration;
 import java.time.Instant;
@@ -106,7 +106,7 @@ public record SyncPlanner(
             .latest()
             .filter(sync -> sync.commit().id().equals(head))
             .filter(sync -> sync.generation() == source.generation())
-            .filter(sync -> sync.outcome() != GitSync.Outcome.BLOCKED)
+            .filter(sync -> sync.outcome() != RolloutOutcome.BLOCKED)
             .isPresent();
     return attempted
         ? new SyncPlanner(source, now, 0, null, now)
@@ -131,8 +131,8 @@ public record SyncPlanner(
             .filter(
                 _ -> source.spec().selfHeal() && !source.drift().isEmpty() && checksDrift(source))
             .filter(sync ->
-                sync.outcome() == GitSync.Outcome.CONVERGED
-                    || sync.outcome() == GitSync.Outcome.SUPERSEDED)
+                sync.outcome() == RolloutOutcome.CONVERGED
+                    || sync.outcome() == RolloutOutcome.SUPERSEDED)
             .map(sync -> new SyncAttempt(source, sync.commit().id(), true));
     return new SyncPlanner(polled, polledAt, failures, heal.orElse(null), null);
   }

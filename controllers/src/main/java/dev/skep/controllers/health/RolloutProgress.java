@@ -52,12 +52,7 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
    * the commit only after the source's timeout.
    */
   public static RolloutProgress of(ClusterHealth health, GitSource source, GitSync sync) {
-    RolloutOutcome recorded =
-        switch (sync.outcome()) {
-          case FAILED -> FAILED;
-          case ROLLED_BACK -> ROLLED_BACK;
-          default -> PROGRESSING;
-        };
+    RolloutOutcome recorded = sync.outcome();
     Duration timeout = source.spec().timeout();
     boolean overdue = !health.now().isBefore(sync.at().plus(timeout));
     RolloutProgress progress = worst(health, sync.services(), recorded, _ -> overdue);

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
-import dev.skep.api.model.GitSync.Outcome;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -35,7 +35,7 @@ class GitSyncControllerTest {
 
   GitSyncControllerTest() {
     GitSync sync =
-        Samples.sync(Outcome.PROGRESSING)
+        Samples.sync(RolloutOutcome.PROGRESSING)
             .withAt(cluster.now())
             .withServices(List.of(cluster.service("web").revision()));
     cluster.put(Samples.source("prod").withSyncs(List.of(sync)));
@@ -54,11 +54,11 @@ class GitSyncControllerTest {
 
   @Test
   void convergesWhenServicesAreHealthy() {
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.PROGRESSING);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.PROGRESSING);
 
     startTask();
 
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.CONVERGED);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.CONVERGED);
     assertThat(reconcile().services()).isEmpty();
     assertThat(cluster.events()).containsOnlyOnce("CommitConverged prod: commit 1a2b3c4 converged");
   }
@@ -72,14 +72,14 @@ class GitSyncControllerTest {
         .apply(
             new Mutation.SetWaitReason(
                 Kind.TASK, task.id(), ReasonCode.NO_SUITABLE_NODE.of("", "")));
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.PROGRESSING);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.PROGRESSING);
 
     cluster.advanceTime(Duration.ofMinutes(6));
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.FAILED);
     assertThat(reconcile().message()).startsWith("service web: ");
 
     cluster.placeTask(task, "n1", TaskState.RUNNING).advanceTime(Duration.ofMinutes(1));
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.CONVERGED);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.CONVERGED);
   }
 
   /** Rolls out the commit next to a healthy service that it does not change. */
@@ -112,7 +112,7 @@ class GitSyncControllerTest {
         .tasks("client", "1 running@n1");
   }
 
-  private Outcome outcomeAfter(Duration time) {
+  private RolloutOutcome outcomeAfter(Duration time) {
     cluster.advanceTime(time);
     return reconcile().outcome();
   }
@@ -121,8 +121,8 @@ class GitSyncControllerTest {
   void convergesOnlyAfterTheOtherServicesHaveRemainedHealthy() {
     monitorClient();
     finishRollout();
-    assertThat(outcomeAfter(Duration.ofSeconds(15))).isEqualTo(Outcome.PROGRESSING);
-    assertThat(outcomeAfter(Duration.ofSeconds(5))).isEqualTo(Outcome.CONVERGED);
+    assertThat(outcomeAfter(Duration.ofSeconds(15))).isEqualTo(RolloutOutcome.PROGRESSING);
+    assertThat(outcomeAfter(Duration.ofSeconds(5))).isEqualTo(RolloutOutcome.CONVERGED);
     assertThat(reconcile().monitored()).isEmpty();
   }
 
@@ -131,11 +131,11 @@ class GitSyncControllerTest {
     monitorClient();
     finishRollout();
     crashClient();
-    assertThat(reconcile().outcome()).as("after one crash").isEqualTo(Outcome.PROGRESSING);
+    assertThat(reconcile().outcome()).as("after one crash").isEqualTo(RolloutOutcome.PROGRESSING);
     crashClient();
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.FAILED);
     assertThat(reconcile().message()).startsWith("service client is no longer healthy: tasks keep");
-    assertThat(outcomeAfter(Duration.ofMinutes(1))).isEqualTo(Outcome.CONVERGED);
+    assertThat(outcomeAfter(Duration.ofMinutes(1))).isEqualTo(RolloutOutcome.CONVERGED);
   }
 
   @Test
@@ -144,8 +144,8 @@ class GitSyncControllerTest {
     crashClient();
     crashClient();
     finishRollout();
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.PROGRESSING);
-    assertThat(outcomeAfter(Duration.ofMinutes(1))).isEqualTo(Outcome.CONVERGED);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.PROGRESSING);
+    assertThat(outcomeAfter(Duration.ofMinutes(1))).isEqualTo(RolloutOutcome.CONVERGED);
   }
 
   @ParameterizedTest
@@ -156,11 +156,11 @@ class GitSyncControllerTest {
     cluster.node("n2", state);
     crashClient();
     crashClient();
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.PROGRESSING);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.PROGRESSING);
     cluster.advanceTime(Duration.ofMinutes(5));
     crashClient();
     crashClient();
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.CONVERGED);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.CONVERGED);
   }
 
   @Test
@@ -173,9 +173,9 @@ class GitSyncControllerTest {
         .tasks("db", "1 running@n1");
     crashClient();
     crashClient();
-    assertThat(outcomeAfter(Duration.ofSeconds(4))).isEqualTo(Outcome.PROGRESSING);
+    assertThat(outcomeAfter(Duration.ofSeconds(4))).isEqualTo(RolloutOutcome.PROGRESSING);
     crashClient();
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.FAILED);
   }
 
   @Test
@@ -184,10 +184,10 @@ class GitSyncControllerTest {
     finishRollout();
     crashClient();
     crashClient();
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.FAILED);
 
     cluster.updateService("web", SpecModifier.image("web:0"));
-    assertThat(outcomeAfter(Duration.ofMinutes(1))).isEqualTo(Outcome.FAILED);
+    assertThat(outcomeAfter(Duration.ofMinutes(1))).isEqualTo(RolloutOutcome.FAILED);
   }
 
   @Test
@@ -204,13 +204,13 @@ class GitSyncControllerTest {
   void isSupersededWhenServiceIsRemoved() {
     cluster.removeService("web");
 
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.SUPERSEDED);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.SUPERSEDED);
   }
 
   @Test
   void isSupersededByManualUpdate() {
     cluster.updateService("web", SpecModifier.image("web:2"));
 
-    assertThat(reconcile().outcome()).isEqualTo(Outcome.SUPERSEDED);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.SUPERSEDED);
   }
 }

@@ -1,6 +1,5 @@
 package dev.skep.controllers.stack;
 
-import dev.skep.api.value.Kind;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -15,6 +14,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
@@ -58,8 +58,8 @@ class StackRevisionControllerTest {
   private void addUnschedulable(String constraint) {
     cluster.service("db", 1, SpecModifier.constraints(constraint)).tasks("db", "1 pending");
     cluster.apply(
-        new Mutation.SetWaitReason(Kind.TASK, 
-            cluster.newestTask("db", 1).id(), ReasonCode.NO_SUITABLE_NODE.of("", "")));
+        new Mutation.SetWaitReason(
+            Kind.TASK, cluster.newestTask("db", 1).id(), ReasonCode.NO_SUITABLE_NODE.of("", "")));
   }
 
   private RolloutOutcome outcomeAfter(Duration time) {

@@ -12,7 +12,7 @@ import dev.skep.api.intent.SyncAttempt;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
-import dev.skep.api.model.GitSync.Outcome;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.util.Futures;
@@ -99,7 +99,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
       // Recording it as rejected keeps each poll from downloading it again.
       notApplied(
           new SyncAdmission(attempt, new GitCommit(attempt.commit(), "", "")),
-          Outcome.REJECTED,
+          RolloutOutcome.REJECTED,
           List.of(e.problem()));
       return;
     }
@@ -117,7 +117,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
               && !handover(attempt.source(), accepted).conflicts(Set.of()).isEmpty();
       notApplied(
           sync,
-          raced ? Outcome.BLOCKED : Outcome.REJECTED,
+          raced ? RolloutOutcome.BLOCKED : RolloutOutcome.REJECTED,
           problems(attempt.source(), OperationException.of(e)));
     }
   }
@@ -148,7 +148,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
       conflicts.addAll(handover.undecided(others.unreadable(handover), transferred));
     }
     if (!conflicts.isEmpty()) {
-      notApplied(sync, Outcome.BLOCKED, conflicts);
+      notApplied(sync, RolloutOutcome.BLOCKED, conflicts);
       return;
     }
     Function<List<Problem>, UnaryOperator<AdmissionFunction>> bookkeeping =
@@ -192,7 +192,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
     return cluster.digest(Bytes.utf8(text.toString()));
   }
 
-  private void notApplied(SyncAdmission sync, Outcome outcome, List<String> problems)
+  private void notApplied(SyncAdmission sync, RolloutOutcome outcome, List<String> problems)
       throws InterruptedException {
     try {
       Futures.await(

@@ -11,6 +11,7 @@ import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Verification;
@@ -544,7 +545,7 @@ class DashboardIT {
             Instant.now(),
             1,
             "digest",
-            GitSync.Outcome.CONVERGED,
+            RolloutOutcome.CONVERGED,
             "",
             List.of("service shop_cart created"),
             List.of(),
@@ -555,7 +556,7 @@ class DashboardIT {
         converged
             .withNumber(2)
             .withCommit(new GitCommit("2b".repeat(20), XSS_PAYLOAD, "Break " + XSS_PAYLOAD))
-            .withOutcome(GitSync.Outcome.REJECTED)
+            .withOutcome(RolloutOutcome.REJECTED)
             .withMessage("the manifests are invalid")
             .withChanges(List.of())
             .withProblems(List.of("shop.yml:3:5: unknown field " + XSS_PAYLOAD));

@@ -11,6 +11,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -61,7 +62,7 @@ class ClusterMetricsTest {
             Instant.EPOCH,
             1,
             "digest",
-            GitSync.Outcome.CONVERGED,
+            RolloutOutcome.CONVERGED,
             "",
             List.of(),
             List.of(),

@@ -34,6 +34,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.Service;
@@ -502,7 +503,7 @@ class WritersTest {
   }
 
   private static void concludeSync(RecordingCluster cluster) {
-    GitSync open = Samples.sync(GitSync.Outcome.PROGRESSING);
+    GitSync open = Samples.sync(RolloutOutcome.PROGRESSING);
     cluster.commit(List.of(new Mutation.Put(Samples.source("prod").withSyncs(List.of(open)))));
     cluster.settle();
   }

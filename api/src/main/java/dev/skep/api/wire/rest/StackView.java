@@ -62,7 +62,8 @@ public record StackView(
    * @param runningServices the number of services that run this revision
    * @param outcome {@code Progressing}, {@code Converged}, {@code Failed}, {@code RolledBack} or
    *     {@code Superseded}
-   * @param message the reason why the revision failed or was superseded, or the services that were already degraded if it converged
+   * @param message the reason why the revision failed or was superseded, or the services that were
+   *     already degraded if it converged
    * @param appliedAt the time at which the revision was applied
    * @param appliedBy the caller that applied the revision, or empty if unknown
    * @param files the names of the applied files, or empty if unknown

@@ -32,6 +32,7 @@ import dev.skep.api.model.Notification;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RebalanceStatus;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.SavedSnapshot;
@@ -477,7 +478,7 @@ class StoreCodecTest {
   void roundTripsGitSourcesAndDecryptionKey() {
     GitSource plain = Samples.source("plain");
     GitSync sync =
-        Samples.sync(GitSync.Outcome.FAILED)
+        Samples.sync(RolloutOutcome.FAILED)
             .withSelfHeal(true)
             .withRevision(7)
             .withMessage("it crashed")
@@ -499,7 +500,7 @@ class StoreCodecTest {
                     .withCredentials(new GitSourceSpec.Credentials("u", "t", "ca", "k", "hosts"))
                     .withAllowedSigners(List.of("signer"))
                     .withWebhookSecret("hook"))
-            .withSyncs(List.of(Samples.sync(GitSync.Outcome.REJECTED).withDigest(""), sync))
+            .withSyncs(List.of(Samples.sync(RolloutOutcome.REJECTED).withDigest(""), sync))
             .withError(new GitSource.FetchError("Timeout", "no answer", 2, Instant.EPOCH))
             .withDrift(List.of(new GitSource.Difference(Kind.SERVICE, "web", "", "removed", "")));
     DecryptionKey key =

@@ -1,7 +1,7 @@
 package dev.skep.cli.command.git;
 
 import dev.skep.api.model.GitCommit;
-import dev.skep.api.model.GitSync;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.cli.command.base.CliException;
@@ -126,20 +126,20 @@ public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
 
   private boolean hasConverged(GitSourceView.Sync sync) {
     printOnce(GitSourceFormatter.details(sync));
-    GitSync.Outcome outcome =
-        Arrays.stream(GitSync.Outcome.values())
+    RolloutOutcome outcome =
+        Arrays.stream(RolloutOutcome.values())
             .filter(candidate -> candidate.wireName().equals(sync.outcome()))
             .findFirst()
-            .orElse(GitSync.Outcome.PROGRESSING);
+            .orElse(RolloutOutcome.PROGRESSING);
     String summary = "commit " + GitCommit.abbreviate(sync.commit()) + " " + outcome.phrase();
-    if (outcome == GitSync.Outcome.CONVERGED) {
+    if (outcome == RolloutOutcome.CONVERGED) {
       printOnce(summary);
-    } else if (outcome != GitSync.Outcome.PROGRESSING) {
+    } else if (outcome != RolloutOutcome.PROGRESSING) {
       throw new CliException(
           outcome.isApplied() ? ExitCode.NOT_CONVERGED : ifRejected,
           summary + ": " + sync.message() + (outcome.isOpen() ? retryHint() : ""));
     }
-    return outcome == GitSync.Outcome.CONVERGED;
+    return outcome == RolloutOutcome.CONVERGED;
   }
 
   private String retryHint() {
