@@ -210,6 +210,8 @@ public final class DescribeFormatter {
         "Heartbeat:\tevery %s (node is down after %s missed)"
             .formatted(cluster.heartbeatPeriod(), cluster.missedHeartbeats()));
     out.add("Task history:\t" + cluster.taskHistoryLimit());
+    out.add("Drain timeout:\t" + cluster.drainTimeout());
+    out.add("Auto rebalance:\t" + (cluster.autoRebalance() ? "on" : "off"));
     out.add(
         "Address pool:\t"
             + String.join(", ", cluster.addressPools())

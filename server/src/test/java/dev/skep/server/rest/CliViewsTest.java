@@ -55,6 +55,7 @@ class CliViewsTest {
         .startsWith("Name:\t\tprod\n")
         .contains("cluster   default   heartbeatPeriod\n", "\nEvents:\nTIME ");
     assertThat(cli.runOk("describe", "cluster"))
+        .containsPattern("Drain timeout:\\s+4m")
         .contains(
             "Heartbeat:\tevery 2s (node is down after ", "ClusterInitialized", "ClusterUpdated");
     assertThat(cli.skep("describe", "cluster", "other").err())
