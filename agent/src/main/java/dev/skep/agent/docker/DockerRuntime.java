@@ -34,6 +34,7 @@ import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.UnmountedVolumes;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -265,8 +266,12 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public boolean hasImage(AssignedTask task) throws RuntimeFailure {
-    String image = ImageName.of(task.spec().container().image()).withDefaultTag();
-    return engine.find("/images/" + image + "/json", InspectImageResponse.class).isPresent();
+    return findImage(task.spec().container()).isPresent();
+  }
+
+  private Optional<InspectImageResponse> findImage(ContainerSpec container) throws RuntimeFailure {
+    String image = ImageName.of(container.image()).withDefaultTag();
+    return engine.find("/images/" + image + "/json", InspectImageResponse.class);
   }
 
   @Override
@@ -411,6 +416,23 @@ public final class DockerRuntime implements ContainerRuntime {
       if (problem.isPresent()) {
         throw new RuntimeFailure.Rejected(problem.get()).asConfigError();
       }
+    }
+    checkImageVolumes(container);
+  }
+
+  /** Rejects a task before it writes data to an anonymous volume instead of its named one. */
+  private void checkImageVolumes(ContainerSpec container) throws RuntimeFailure {
+    if (!UnmountedVolumes.keepsData(container)) {
+      return;
+    }
+    Optional<String> problem =
+        findImage(container)
+            .map(InspectImageResponse::getConfig)
+            .flatMap(image ->
+                UnmountedVolumes.findMisplacedData(
+                    container, orEmpty(image.getVolumes()).keySet(), orEmpty(image.getEnv())));
+    if (problem.isPresent()) {
+      throw new RuntimeFailure.Rejected(problem.get()).asConfigError();
     }
   }
 

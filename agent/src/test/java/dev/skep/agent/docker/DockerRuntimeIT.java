@@ -472,6 +472,35 @@ class DockerRuntimeIT {
   }
 
   @Test
+  void rejectsTaskWhoseImageVolumeHidesPartOfItsNamedVolume() {
+    String image = fixture.uniqueName("declares");
+    String source = fixture.uniqueName("declaring");
+    engine.docker("create", "--name", source, fixture.image("skep/pause:1")).orThrow();
+    engine.docker("commit", "--change", "VOLUME /srv/db/data", source, image).orThrow();
+    engine.docker("rm", source).orThrow();
+    Mount parent = Mount.of(Mount.Type.VOLUME, fixture.uniqueName("db"), "/srv/db", false);
+    AssignedTask hides =
+        Tasks.task(1, container -> Tasks.withFixedImage(container, image).mounts(List.of(parent)));
+    AssignedTask fixed =
+        Tasks.task(
+            2,
+            container ->
+                Tasks.withFixedImage(container, image)
+                    .mounts(List.of(parent.withTarget("/srv/db/data"))));
+
+    node.agent.assign(fullAssignment(hides, fixed));
+
+    node.awaitState(fixed, "running");
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() ->
+            assertThat(node.state(hides))
+                .startsWith("rejected: the image declares VOLUME /srv/db/data"));
+    assertThat(node.status(hides).misconfigured()).isTrue();
+    assertThat(engine.exists(hides.name())).isFalse();
+  }
+
+  @Test
   void mountsVolumeSubpathUnlessEngineIsTooOld() {
     Mount whole = Mount.of(Mount.Type.VOLUME, fixture.uniqueName("parts"), "/all", false);
     AssignedTask fills = task(1, "skep/pause:1", container -> container.mounts(List.of(whole)));
