@@ -136,7 +136,8 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
         Optional<String> problem = findUnreadManifests(filter, entry, path);
         if (problem.isPresent()) {
           throw new InvalidValueException(
-              "cannot read the manifests in '/%s': %s, or list it in %s. Nothing was pruned"
+              ("cannot read the manifests in '/%s': %s. Nothing was pruned. To skip it, list it in"
+                      + " %s, but a source that prunes then removes what was deployed from it")
                   .formatted(path, problem.get(), ignoreFile));
         }
       }
@@ -162,7 +163,7 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
       };
     } catch (NoSuchFileException e) {
       // The author's checkout may have the target as an ignored or uncommitted directory.
-      return Optional.of("the target of the symbolic link is not in the commit; remove the link");
+      return Optional.of("the target of the symbolic link is not in the commit; commit the target");
     } catch (IOException e) {
       return Optional.of(
           "the symbolic link cannot be followed (" + e.getMessage() + "); remove the link");
