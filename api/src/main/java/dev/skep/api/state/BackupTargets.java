@@ -132,13 +132,18 @@ public final class BackupTargets {
     if (node.isDown()) {
       return Optional.of("node " + node.meta().name() + " is down");
     }
-    return state
-        .volumeByName(target)
-        .filter(Volume::isMissingOrOutdated)
-        .map(volume ->
-            volume.missing()
-                ? describeMissing(node)
-                : "the copy on node " + node.meta().name() + " is outdated; see 'skep volume ls'");
+    Optional<Volume> bound = state.volumeByName(target).filter(volume -> volume.node() != null);
+    if (bound.filter(Volume::missing).isPresent()) {
+      return Optional.of(describeMissing(node));
+    }
+    boolean outdated =
+        bound
+            .map(Volume::isMissingOrOutdated)
+            .orElseGet(() -> VolumeRecovery.findLeftBehind(state, target, node).isPresent());
+    return outdated
+        ? Optional.of(
+            "the copy on node " + node.meta().name() + " is outdated; see 'skep volume ls'")
+        : Optional.empty();
   }
 
   /**

@@ -5,6 +5,8 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.value.Kind;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -83,6 +85,16 @@ public final class VolumeRecovery {
         (recreated ? ReasonCode.VOLUME_RECREATED : ReasonCode.VOLUME_MISSING)
             .of(name, volume.hostname())
             .causedBy(options(state, name)));
+  }
+
+  /**
+   * Returns the stamp of a node's copy if a move or restore left it behind, and the binding that
+   * replaced it has been dropped. A release keeps the volume's ID, and states which copy is used
+   * next.
+   */
+  public static Optional<VolumeStamp> findLeftBehind(ClusterState state, String name, Node node) {
+    return Optional.ofNullable(node.description().volumeStamp(name))
+        .filter(stamp -> !stamp.bound() && state.resource(Kind.VOLUME, stamp.volume()).isEmpty());
   }
 
   /** Returns the reason for a volume on a node that is down and might not return. */

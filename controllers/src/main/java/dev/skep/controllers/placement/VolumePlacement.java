@@ -7,11 +7,9 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
-import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
-import dev.skep.api.value.Kind;
 import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
 import dev.skep.controllers.placement.VolumeRequirement.Blocked;
 import dev.skep.controllers.placement.VolumeRequirement.OnNode;
@@ -137,20 +135,19 @@ final class VolumePlacement {
     return Optional.empty();
   }
 
-  /**
-   * Blocks the use of a copy that a move or restore left behind, if the binding that replaced it
-   * has been dropped. The release of a volume keeps its ID, and states which copy is used next.
-   */
+  /** Blocks the use of a copy that a move or restore left behind. */
   private Optional<VolumeRequirement> findLeftBehind(
       List<String> unbound, Map<String, Node> located) {
     for (String name : unbound) {
       @Nullable Node node = located.get(name);
-      @Nullable VolumeStamp stamp = node == null ? null : node.description().volumeStamp(name);
-      if (node != null
-          && stamp != null
-          && !stamp.bound()
-          && state.resource(Kind.VOLUME, stamp.volume()).isEmpty()) {
-        return Optional.of(new Blocked(VolumeWaitReasons.leftBehind(state, name, node, stamp)));
+      Optional<VolumeRequirement> blocked =
+          node == null
+              ? Optional.empty()
+              : VolumeRecovery.findLeftBehind(state, name, node)
+                  .map(
+                      stamp -> new Blocked(VolumeWaitReasons.leftBehind(state, name, node, stamp)));
+      if (blocked.isPresent()) {
+        return blocked;
       }
     }
     return Optional.empty();

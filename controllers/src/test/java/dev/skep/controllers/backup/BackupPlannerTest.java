@@ -9,6 +9,7 @@ import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -157,6 +158,13 @@ class BackupPlannerTest {
   private BackupStep nextAfterInspection(BackupObservation.VolumeStatus status) {
     return BackupPlanner.next(
         fixture.state(), backups.backup(), new BackupObservation(Map.of(), Map.of("data", status)));
+  }
+
+  @Test
+  void copyThatAMoveLeftBehindIsNotSaved() {
+    cluster.hasStamp("a", "data", new VolumeStamp(Samples.id("dropped"), 1, "b", false));
+    backups.startRun();
+    assertFails("the copy on node a is outdated");
   }
 
   @Test

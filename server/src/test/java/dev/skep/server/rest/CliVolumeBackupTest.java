@@ -605,6 +605,7 @@ class CliVolumeBackupTest {
     manager.volumes(SELF).put(name, NEWER);
     Polling.until(() -> state().node(SELF).orElseThrow().description().hasLocalVolume(name));
     deploy(COMMAND);
+    Polling.until(() -> cli.runOk("volume", "ls").matches("(?s).*" + name + " .* never.*"));
     for (int i = 0; i < 4; i++) {
       cli.runOk("backup", "run", "--wait", name);
     }

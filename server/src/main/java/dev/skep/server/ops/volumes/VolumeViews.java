@@ -148,7 +148,15 @@ public final class VolumeViews {
                 Comparator.comparing((VolumeView.Copy copy) -> !copy.nodeId().equals(boundId))
                     .thenComparing(VolumeView.Copy::node))
             .toList(),
-        LastBackup.of(state, name).map(VolumeViews::snapshot).orElse(null));
+        LastBackup.of(state, name)
+            .filter(last -> volume.filter(it -> isNewerThan(it, last)).isEmpty())
+            .map(VolumeViews::snapshot)
+            .orElse(null));
+  }
+
+  /** Returns whether a volume was created after the snapshot, which therefore has other data. */
+  private static boolean isNewerThan(Volume volume, LastBackup last) {
+    return volume.restore() == null && volume.meta().createdAt().isAfter(last.snapshot().takenAt());
   }
 
   private static VolumeView.Snapshot snapshot(LastBackup last) {
