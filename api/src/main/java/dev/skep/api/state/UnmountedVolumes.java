@@ -102,7 +102,7 @@ public final class UnmountedVolumes {
                         .substring(1)));
   }
 
-  /** Describes a named volume in or beside the anonymous volume that has the data directory. */
+  /** Describes a named volume in or next to the anonymous volume that has the data directory. */
   private static Optional<String> findMissedDirectory(
       List<Mount> mounts, String path, String data) {
     if (!contains(path, data)

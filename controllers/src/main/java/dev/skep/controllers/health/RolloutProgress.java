@@ -108,8 +108,8 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
   }
 
   /**
-   * A stack has no timeout, so a degraded service is a failure at once, unless a node outage
-   * explains it. After a failure, the monitored services must also become healthy.
+   * A stack has no timeout, so a degraded service fails immediately, unless a node outage explains
+   * it. After a failure, the monitored services must also become healthy.
    */
   private static RolloutProgress duringRollout(ClusterHealth health, Stack.Revision latest) {
     RolloutOutcome recorded = latest.status().outcome();

@@ -189,7 +189,7 @@ class DashboardIT {
     browser.confirm();
     browser.awaitText("Revision 2");
     browser.await("networks", "document.querySelectorAll('.attachment').length >= 5");
-    // The service report cannot be scheduled, so no revision converges.
+    // The service report cannot be scheduled, so the first revision does not converge.
     browser.click("Deploy anyway");
     browser.awaitText("skep rollback stack shop --to 1");
     browser.awaitText("the target did not converge");
