@@ -160,6 +160,7 @@ class WritersTest {
           "ScheduledBackup.results",
           "ScheduledBackup.restores",
           "ScheduledBackup.lastSnapshots",
+          "ScheduledBackup.retentionDeferredSince",
           "ScheduledBackup.verification",
           // Written together with the history when a run succeeds.
           "ScheduledBackup.lastSuccess",
