@@ -13,7 +13,9 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -227,7 +229,7 @@ final class TaskReconcilers {
 
   /**
    * Activates the cached assignments, unless a manager has already sent assignments. Only the
-   * interrupted tasks that are not pinned start again.
+   * interrupted tasks that are not pinned start again, and only one in each slot.
    *
    * @return true if the cached assignments were activated
    */
@@ -236,9 +238,20 @@ final class TaskReconcilers {
       return false;
     }
     assignmentSource = AssignmentSource.CACHE;
-    for (TaskReconciler reconciler : reconcilers.values()) {
-      TaskRecord record = reconciler.record();
-      if (record.canResume() && !record.isPinned()) {
+    // A slot has two tasks while one replaces the other. The one that was running is preferred.
+    List<TaskRecord> records =
+        reconcilers.values().stream()
+            .map(TaskReconciler::record)
+            .sorted(
+                Comparator.comparing(record -> record.lastStatus().state() != TaskState.RUNNING))
+            .toList();
+    Set<Map.Entry<Id, Integer>> resumedSlots = new HashSet<>();
+    for (TaskRecord record : records) {
+      @Nullable AssignedTask task = record.assigned();
+      if (task != null
+          && record.canResume()
+          && !record.isPinned()
+          && resumedSlots.add(Map.entry(task.service(), task.slot()))) {
         record.resume();
       } else {
         record.markUnconfirmed();

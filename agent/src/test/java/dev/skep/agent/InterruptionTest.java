@@ -120,6 +120,16 @@ class InterruptionTest {
   }
 
   @Test
+  void bootWithoutLeaderRestartsOneTaskInEachSlot() throws RuntimeFailure {
+    AssignedTask replacement = task(5).withService(WEB.service()).withSlot(WEB.slot());
+    node.agent.assign(fullAssignment(WEB, replacement));
+    node.reboot(cache, 0);
+    node.advance(RESTORE_DELAY.multipliedBy(10));
+
+    assertThat(runs(WEB)).isNotEqualTo(runs(replacement));
+  }
+
+  @Test
   void bootWithoutLeaderRestartsOnlyUnpinnedServices() throws RuntimeFailure {
     node.agent.assign(fullAssignment(WEB.withStarted(true), DATABASE, JOB, MIGRATION));
     node.reboot(cache, 0);
