@@ -13,6 +13,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LastBackup;
+import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.ReasonView;
@@ -218,6 +219,12 @@ public final class VolumeViews {
     }
     if (volume.isPresent() && state.node(node).filter(volume.get()::hasNewerCopyOn).isPresent()) {
       return "newer";
+    } else if (state
+            .node(node)
+            .flatMap(it -> VolumeRecovery.findLeftBehind(state, name, it))
+            .isPresent()
+        && volume.map(Volume::node).isEmpty()) {
+      return "outdated";
     }
     return volume.filter(found -> found.releasedNodes().contains(node)).isPresent()
         ? "released"
