@@ -59,6 +59,9 @@ public final class BackupPlanner {
   private record HookedTask(
       String service, BackupHook hook, List<String> volumes, Optional<Task> task) {}
 
+  /** A backup that waits for a command, and the time between its scheduled runs. */
+  private record DelayedBackup(String name, Duration interval) {}
+
   private BackupPlanner(ClusterState state, ScheduledBackup backup, BackupObservation observed) {
     this.state = state;
     this.backup = backup;
@@ -258,11 +261,18 @@ public final class BackupPlanner {
               true));
     }
     String prefix = "the backup command of service " + user.service();
+    Optional<DelayedBackup> delayed =
+        findDelayedBackup(user).filter(it -> it.interval().compareTo(user.hook().timeout()) < 0);
+    Duration timeout = delayed.map(DelayedBackup::interval).orElse(user.hook().timeout());
     return Optional.ofNullable(
         switch (observed.commands().get(container.id())) {
           case null ->
               new BackupStep.RunCommand(
-                  volumes, node, container.id(), user.hook(), commandDeadline());
+                  volumes,
+                  node,
+                  container.id(),
+                  user.hook().withTimeout(timeout),
+                  commandDeadline());
           case CommandStatus.Running _ -> new BackupStep.Wait(group);
           case CommandStatus.Failed failed ->
               new BackupStep.Fail(
@@ -271,8 +281,29 @@ public final class BackupPlanner {
               code == 0
                   ? null
                   : new BackupStep.Fail(
-                      volumes, prefix + describeExit(code, user.service()), false);
+                      volumes, prefix + describeExit(code, user.service(), delayed), false);
         });
+  }
+
+  /**
+   * Returns the most frequent backup whose other volumes wait for a task's command, because runs of
+   * one repository do not overlap. The command may last at most one interval of that backup.
+   */
+  private Optional<DelayedBackup> findDelayedBackup(HookedTask user) {
+    Instant start = backup.running().map(JobHistory.Run::startedAt).orElseThrow();
+    return state
+        .backups()
+        .filter(it -> it.spec().repository().url().equals(backup.spec().repository().url()))
+        .filter(it -> !user.volumes().containsAll(BackupTargets.of(state, it.spec())))
+        .flatMap(it ->
+            it.spec().job().schedule().stream()
+                .filter(schedule -> schedule.next(start).isBefore(Instant.MAX))
+                .map(schedule -> {
+                  Instant due = schedule.next(start);
+                  return new DelayedBackup(
+                      it.meta().name(), Duration.between(due, schedule.next(due)));
+                }))
+        .min(Comparator.comparing(DelayedBackup::interval).thenComparing(DelayedBackup::name));
   }
 
   /** Reserves a tenth of the run's time, so that the run can report a command that hangs. */
@@ -286,10 +317,14 @@ public final class BackupPlanner {
   }
 
   /** The output is not reported, because it can contain credentials or data. */
-  private static String describeExit(int code, String service) {
+  private static String describeExit(int code, String service, Optional<DelayedBackup> delayed) {
     return switch (code) {
       case CommandStatus.Exited.TIMED_OUT ->
-          " timed out; increase 'x-skep.backup.timeout' and the backup's 'timeout'";
+          delayed
+              .map(it ->
+                  " timed out after one interval of backup %s, whose other volumes wait for it; if it needs more time, save its volumes in a separate repository"
+                      .formatted(it.name()))
+              .orElse(" timed out; increase 'x-skep.backup.timeout' and the backup's 'timeout'");
       case BackupHook.NO_PIPEFAIL ->
           " has a pipeline, but the image's shell cannot detect a failure in it; write to a file instead of a pipe, or install bash";
       default ->

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -239,6 +240,25 @@ class BackupPlannerTest {
             backups.next(
                 Map.of(hanging, new CommandStatus.Running(), other, new CommandStatus.Exited(0))))
         .isEqualTo(new BackupStep.Save(List.of("other"), fixture.node("a"), Optional.empty()));
+  }
+
+  @Test
+  void commandLastsAtMostOneIntervalOfTheBackupsThatItDelays() {
+    cluster.hasVolumes("a", "data", "other");
+    ContainerId db = deployWithCommand("db", "data");
+    backups.startRun();
+    backups.configure(spec -> spec.withSchedule("* * * * *"));
+    assertThat(((BackupStep.RunCommand) backups.next()).hook().timeout()).hasHours(24);
+
+    ScheduledBackup hourly = Samples.backup("hourly", "other");
+    fixture.put(hourly.withSpec(hourly.spec().withSchedule("0 * * * *")));
+    assertThat(((BackupStep.RunCommand) backups.next()).hook().timeout()).hasHours(1);
+    assertThat(((BackupStep.Fail) backups.next(Map.of(db, new CommandStatus.Exited(124)))).cause())
+        .contains("service db timed out after one interval of backup hourly");
+
+    backups.configure(spec -> spec.withVolumes(List.of("data", "other")));
+    backups.change(backup -> backup.addResults(List.of(Result.failed("other", "skipped"))));
+    assertThat(((BackupStep.RunCommand) backups.next()).hook().timeout()).hasMinutes(1);
   }
 
   @Test
