@@ -2494,6 +2494,38 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/AutoscaleView" }
         default: { $ref: "#/components/responses/Error" }
+  /nodes/{ref}/disk:
+    get:
+      tags: [usage]
+      operationId: getNodeDiskUsage
+      summary: Get what uses the disks of a node
+      description: The node reuses a measurement for 15 seconds. If it does not respond, `error` has the reason.
+      parameters:
+        - name: ref
+          in: path
+          required: true
+          description: The hostname, ID, or unique ID prefix of the node.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The disks, and the largest items on them.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/DiskUsageView" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/disk:
+    get:
+      tags: [usage]
+      operationId: getLocalDiskUsage
+      summary: Get what uses the disks of this node
+      description: Also available on workers.
+      responses:
+        "200":
+          description: The disks, and the largest items on them.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/DiskUsageView" }
+        default: { $ref: "#/components/responses/Error" }
   /node/requests:
     get:
       tags: [usage]
@@ -3102,17 +3134,79 @@ components:
         kind:
           type: string
           description: >-
-            One of `cluster`, `node`, `certificate`, `disk`, `service`, or `route`, or another manifest kind that has a
+            One of `cluster`, `node`, `certificate`, `service`, or `route`, or another manifest kind that has a
             health condition, such as `backup`.
         id:
           type: string
-          description: The object's ID. For a certificate or disk, the ID of its node. For a route, its name.
+          description: The object's ID. For a certificate, the ID of its node. For a route, its name.
         name:
           type: string
-          description: The object's name. For a certificate or disk, the hostname of its node.
+          description: The object's name. For a certificate, the hostname of its node.
         health:
           $ref: "#/components/schemas/HealthView"
           description: The condition.
+    DiskUsageView:
+      description: The disks of a node, and what uses them.
+      type: object
+      required: [disks, totals, largest, error]
+      properties:
+        disks:
+          type: array
+          items: { $ref: "#/components/schemas/DiskUsageViewDisk" }
+          description: The filesystems that the node could measure.
+        totals:
+          type: array
+          items: { $ref: "#/components/schemas/DiskUsageViewItem" }
+          description: The size of each kind of item, largest first. Names and notes are empty.
+        largest:
+          type: array
+          items: { $ref: "#/components/schemas/DiskUsageViewItem" }
+          description: Up to 15 items, largest first.
+        error:
+          type: string
+          description: Why the sizes are missing or incomplete, or empty.
+    DiskUsageViewDisk:
+      description: A filesystem of a node.
+      type: object
+      required: [holds, usedBytes, freeBytes, usedPercent, inodesPercent]
+      properties:
+        holds:
+          type: string
+          description: What the node stores on it, such as `images, volumes`.
+        usedBytes:
+          type: integer
+          format: int64
+          description: The used space.
+        freeBytes:
+          type: integer
+          format: int64
+          description: The available space.
+        usedPercent:
+          type: integer
+          format: int32
+          description: The used space, as `df` reports it.
+        inodesPercent:
+          type: integer
+          format: int32
+          description: The used inodes, or 0 if their number is not limited.
+    DiskUsageViewItem:
+      description: Something that uses disk space.
+      type: object
+      required: [kind, name, bytes, keptBecause]
+      properties:
+        kind:
+          type: string
+          description: One of `image`, `container`, `log`, `volume`, or `archived logs`.
+        name:
+          type: string
+          description: The name of the image, task, or volume.
+        bytes:
+          type: integer
+          format: int64
+          description: The size. A layer counts for each image that has it.
+        keptBecause:
+          type: string
+          description: Why skep does not remove it under disk pressure, or empty if it can.
     NodeStatusView:
       description: The disks and certificates of a node.
       type: object

@@ -4,6 +4,7 @@ import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.NodeStorage;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
@@ -12,6 +13,7 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.ImageFetchRequest;
 import dev.skep.api.wire.agent.SessionMessage.ImageFetchResult;
@@ -24,6 +26,7 @@ import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
 import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.net.DataPlane;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -31,7 +34,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,6 +72,9 @@ public final class Agent implements AutoCloseable {
   private final AgentScheduler scheduler;
   private final NetworkReconciler networks;
   private final Optional<ImageGarbageCollector> images;
+  private final Optional<DiskReclaimer> reclaimer;
+  private final Optional<DiskMonitor> disks;
+  private final Optional<DiskUsageReporter> diskUsage;
   private final Optional<ProxyManager> proxy;
   private final VolumeReconciler volumes;
   private final TaskExecutor taskExecutor;
@@ -73,6 +83,7 @@ public final class Agent implements AutoCloseable {
   private final ImageFetcher fetcher;
   private final TaskReconcilers reconcilers;
   private List<ContainerRuntime.Watch> watches = List.of();
+  private volatile Consumer<AssignedTask> oomListener = _ -> {};
 
   /** The state that the previous agent process saved in the assignment cache. */
   private volatile CachedState cachedState =
@@ -89,24 +100,33 @@ public final class Agent implements AutoCloseable {
    * @param parallelPulls the maximum number of concurrent image pulls
    * @param imageGcThreshold the image disk usage, in percent, above which unused images are
    *     removed; 0 disables removal
+   * @param diskLimit the usage of a disk, in percent, at which disk pressure begins; 0 disables it
    */
   public record Settings(
       Duration resyncInterval,
       Duration restoreDelay,
       int parallelTasks,
       int parallelPulls,
-      int imageGcThreshold) {
+      int imageGcThreshold,
+      int diskLimit) {
     /**
      * Returns the default settings: a resync every 15 s, a 10 s wait for a manager, 8 concurrent
-     * tasks, 3 concurrent pulls and no image garbage collection.
+     * tasks, 3 concurrent pulls and no limits on disk usage.
      */
     public static Settings defaults() {
-      return new Settings(Duration.ofSeconds(15), Duration.ofSeconds(10), 8, 3, 0);
+      return new Settings(Duration.ofSeconds(15), Duration.ofSeconds(10), 8, 3, 0, 0);
     }
 
     /** Returns a copy with the given disk usage threshold for image garbage collection. */
     public Settings withImageGcThreshold(int percent) {
-      return new Settings(resyncInterval, restoreDelay, parallelTasks, parallelPulls, percent);
+      return new Settings(
+          resyncInterval, restoreDelay, parallelTasks, parallelPulls, percent, diskLimit);
+    }
+
+    /** Returns a copy with the given threshold for disk pressure. */
+    public Settings withDiskLimit(int percent) {
+      return new Settings(
+          resyncInterval, restoreDelay, parallelTasks, parallelPulls, imageGcThreshold, percent);
     }
   }
 
@@ -176,6 +196,30 @@ public final class Agent implements AutoCloseable {
                     this::assigned,
                     this::scheduleCacheSave,
                     outbox::wakeSender));
+    DiskLimit diskLimit = new DiskLimit(settings.diskLimit());
+    Optional<NodeStorage> storage = runtime.storage();
+    this.reclaimer =
+        storage.map(found ->
+            new DiskReclaimer(
+                runtime,
+                found,
+                diskLimit,
+                scheduler,
+                this::reclaimRules,
+                payloads,
+                () -> images.ifPresent(ImageGarbageCollector::requestCheck)));
+    this.disks =
+        storage.map(found ->
+            new DiskMonitor(
+                found, diskLimit, scheduler, reclaimer.orElseThrow()::reclaim, outbox::wakeSender));
+    this.diskUsage =
+        storage.map(found ->
+            new DiskUsageReporter(
+                runtime,
+                found,
+                context,
+                this::reclaimRules,
+                reclaimer.orElseThrow()::isUnconfirmed));
     this.fetcher = new ImageFetcher(outbox::wakeSender);
     this.taskExecutor =
         new TaskExecutor(
@@ -187,6 +231,7 @@ public final class Agent implements AutoCloseable {
             name -> images.ifPresent(collector -> collector.pulled(name)),
             this::hasUpdateImage,
             fetcher,
+            reclaimer,
             settings);
     this.updateImages = new UpdateImagePuller(taskExecutor, scheduler, outbox::wakeSender);
     this.reconcilers =
@@ -213,6 +258,7 @@ public final class Agent implements AutoCloseable {
     }
     proxy.ifPresent(manager -> manager.start(reconcilers::wakeAll));
     images.ifPresent(collector -> collector.start(cachedState.images()));
+    disks.ifPresent(DiskMonitor::start);
     watches =
         List.of(
             runtime.watch(new RuntimeEventHandler()),
@@ -244,6 +290,11 @@ public final class Agent implements AutoCloseable {
     }
 
     @Override
+    public void onOutOfMemory(Id task) {
+      reconcilers.onOutOfMemory(task, oomListener);
+    }
+
+    @Override
     public void onEventsLost() {
       reconcilers.reinspectAll();
     }
@@ -266,6 +317,8 @@ public final class Agent implements AutoCloseable {
     if (!pinned.isEmpty()) {
       LOG.warn("{}", DaemonInfo.describeWaitingTasks(pinned));
     }
+    // No session has described the node, which is how the engine's disks become known.
+    disks.ifPresent(_ -> scheduler.coalescing(taskExecutor::describe).request());
     networks.restore(cachedState.networks());
     volumes.restore();
     updateProxyTasks();
@@ -439,6 +492,31 @@ public final class Agent implements AutoCloseable {
     images.ifPresent(collector -> collector.onUnusedImages(response.images()));
   }
 
+  /** Returns the disk pressure if it has changed. The caller must send it immediately. */
+  public Optional<SessionMessage.DiskReport> pollDiskReport() {
+    return disks.flatMap(DiskMonitor::pollReport);
+  }
+
+  /** Measures what uses the node's disks. The stage completes within about eight seconds. */
+  public CompletionStage<DiskUsageView> diskUsage() {
+    return diskUsage
+        .map(DiskUsageReporter::report)
+        .orElseGet(() -> CompletableFuture.completedStage(DiskUsageView.unavailable("")));
+  }
+
+  private ReclaimRules reclaimRules() {
+    return new ReclaimRules(
+        Stream.concat(reconcilers.assigned().stream(), updateImages.templates().stream()).toList(),
+        reconcilers.statuses(),
+        images.map(ImageGarbageCollector::pulled).orElse(Map.of()),
+        settings.imageGcThreshold() > 0);
+  }
+
+  /** Sets the listener for each kill for lack of memory in a task. It must return quickly. */
+  public void setOomListener(Consumer<AssignedTask> listener) {
+    oomListener = listener;
+  }
+
   /** Returns the pending requests for pushed images. The caller must send them immediately. */
   public List<ImageFetchRequest> pollImageFetchRequests() {
     return fetcher.pollRequests();
@@ -516,7 +594,10 @@ public final class Agent implements AutoCloseable {
    * description or one built from kernel information.
    */
   public Node.Description describe() {
-    return taskExecutor.describe().withVolumes(volumes.inventory());
+    return taskExecutor
+        .describe()
+        .withVolumes(volumes.inventory())
+        .withDiskPressure(disks.map(DiskMonitor::pressure).orElse(null));
   }
 
   /** Stops the agent. Containers keep running, and the runtime is not closed. */

@@ -117,6 +117,11 @@ final class ImageGarbageCollector {
       pulled.put(image, scheduler.now());
     }
     onStateChanged.run();
+    requestCheck();
+  }
+
+  /** Checks the disk usage and the stored images soon. */
+  void requestCheck() {
     if (thresholdPercent != DISABLED) {
       checkAction.request();
     }

@@ -5,6 +5,7 @@ import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.ConfigErrorClassifier;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
@@ -41,6 +42,7 @@ final class TaskExecutor {
   private final Consumer<String> onImagePulled;
   private final Predicate<AssignedTask> pulledForUpdate;
   private final ImageFetcher fetcher;
+  private final Optional<DiskReclaimer> reclaimer;
   private final RuntimeReachability reachability = new RuntimeReachability();
   private final Semaphore taskPermits;
   private final Semaphore pullPermits;
@@ -60,6 +62,7 @@ final class TaskExecutor {
    * @param onImagePulled called with the name of each pulled image that was not already present
    * @param pulledForUpdate returns whether a task's image was pulled for its service's update
    * @param fetcher obtains the images that are not in a registry
+   * @param reclaimer frees space for an image, or is empty if the runtime has no disks
    * @param settings the concurrency limits
    */
   TaskExecutor(
@@ -71,6 +74,7 @@ final class TaskExecutor {
       Consumer<String> onImagePulled,
       Predicate<AssignedTask> pulledForUpdate,
       ImageFetcher fetcher,
+      Optional<DiskReclaimer> reclaimer,
       Agent.Settings settings) {
     this.runtime = runtime;
     this.payloads = payloads;
@@ -78,6 +82,7 @@ final class TaskExecutor {
     this.volumes = volumes;
     this.proxy = proxy;
     this.fetcher = fetcher;
+    this.reclaimer = reclaimer;
     this.onImagePulled = onImagePulled;
     this.pulledForUpdate = pulledForUpdate;
     this.taskPermits = new Semaphore(settings.parallelTasks());
@@ -189,10 +194,10 @@ final class TaskExecutor {
       try {
         String image = task.spec().container().image();
         if (PushedImage.matches(image)) {
-          fetcher.fetch(image);
+          download(() -> fetcher.fetch(image));
           return "";
         }
-        runtime.pullImage(task, payloads.credentialsFor(task));
+        download(() -> runtime.pullImage(task, payloads.credentialsFor(task)));
         if (!wasPresent) {
           onImagePulled.accept(image);
         }
@@ -207,6 +212,24 @@ final class TaskExecutor {
       }
     } finally {
       taskPermits.acquireUninterruptibly();
+    }
+  }
+
+  private interface Download {
+    void run() throws RuntimeFailure, InterruptedException;
+  }
+
+  /** Downloads an image. If the disk is too full for it, frees space and tries once more. */
+  private void download(Download download) throws RuntimeFailure, InterruptedException {
+    try {
+      download.run();
+    } catch (RuntimeFailure.Rejected e) {
+      if (!ConfigErrorClassifier.isOutOfSpace(e.message())
+          || reclaimer.isEmpty()
+          || !reclaimer.get().makeRoomForImage()) {
+        throw e;
+      }
+      download.run();
     }
   }
 

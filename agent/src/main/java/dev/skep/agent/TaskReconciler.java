@@ -50,6 +50,9 @@ final class TaskReconciler {
    */
   private static final Duration REPORT_DELAY = Duration.ofMillis(500);
 
+  /** Minimum interval between reports of kills for lack of memory. Each report is a Raft commit. */
+  private static final Duration OOM_REPORT_INTERVAL = Duration.ofSeconds(10);
+
   private final Id id;
   private final TaskRecord record;
   private final TaskExecutor taskExecutor;
@@ -71,6 +74,7 @@ final class TaskReconciler {
   private @Nullable Instant nextWakeup;
   private @Nullable Thread pullThread;
   private int failedAttempts;
+  private boolean oomReportScheduled;
 
   /**
    * Creates a reconciler for the task that owns the given container. The task has no assignment
@@ -131,6 +135,28 @@ final class TaskReconciler {
     if (record.onStartEvent()) {
       wake();
     }
+  }
+
+  /** Reports a kill for lack of memory, together with later ones if they are frequent. */
+  void onOutOfMemory() {
+    synchronized (this) {
+      record.onOomKill();
+      if (oomReportScheduled) {
+        return;
+      }
+    }
+    reportOomKills();
+  }
+
+  private void reportOomKills() {
+    synchronized (this) {
+      oomReportScheduled = record.publishOomKills();
+      if (!oomReportScheduled) {
+        return;
+      }
+    }
+    scheduler.schedule(OOM_REPORT_INTERVAL, this::reportOomKills);
+    wake();
   }
 
   /** Requests a reconciliation because one of the task's inputs may have changed. */

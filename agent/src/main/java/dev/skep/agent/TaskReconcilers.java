@@ -323,6 +323,16 @@ final class TaskReconcilers {
     notifyReconciler(task, reconciler -> reconciler.record().onSignalEvent(scheduler.now()));
   }
 
+  /** Handles a kill for lack of memory, and passes the task to the listener if it is assigned. */
+  void onOutOfMemory(Id task, Consumer<AssignedTask> listener) {
+    notifyReconciler(
+        task,
+        reconciler -> {
+          Optional.ofNullable(reconciler.record().assigned()).ifPresent(listener);
+          reconciler.onOutOfMemory();
+        });
+  }
+
   /** Wakes a task's reconciler because an input other than its container has changed. */
   void wake(Id task) {
     notifyReconciler(task, TaskReconciler::wake);

@@ -69,6 +69,13 @@ final class TaskRecord {
   private @Nullable Instant externalSignalAt;
   private @Nullable Instant pausedSince;
   private boolean released;
+
+  /** Kills for lack of memory, including those that an earlier agent process reported. */
+  private int oomKills;
+
+  /** The part of {@link #oomKills} that is reported while the container keeps running. */
+  private int reportedOomKills;
+
   private boolean unconfirmed;
   private boolean noEarlierStart;
 
@@ -208,6 +215,18 @@ final class TaskRecord {
   /** Records that the container stopped with its engine. */
   synchronized void markStoppedWithEngine() {
     interruption = "a restart of the Docker Engine";
+  }
+
+  /** Records that the kernel has killed a process of the container for lack of memory. */
+  synchronized void onOomKill() {
+    oomKills = Math.max(oomKills, lastStatus.oomKills()) + 1;
+  }
+
+  /** Includes all kills in the task's status, and returns whether any of them is new. */
+  synchronized boolean publishOomKills() {
+    boolean changed = reportedOomKills != oomKills;
+    reportedOomKills = oomKills;
+    return changed;
   }
 
   /** Records a signal that a client of the engine sent to the container. */
@@ -411,7 +430,8 @@ final class TaskRecord {
         leaseStatus.killImmediately(),
         rebooted ? REBOOT : interruption,
         assigned != null && assigned.oneTime(),
-        pausedSince);
+        pausedSince,
+        Math.max(lastStatus.oomKills(), hasProcess() ? reportedOomKills : oomKills));
   }
 
   /**

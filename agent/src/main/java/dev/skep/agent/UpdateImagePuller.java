@@ -94,6 +94,11 @@ final class UpdateImagePuller {
             pulls.values().stream().flatMap(p -> Optional.ofNullable(p.result).stream()).toList()));
   }
 
+  /** Returns the templates of the requested pulls. */
+  synchronized List<AssignedTask> templates() {
+    return pulls.values().stream().map(pull -> pull.template).toList();
+  }
+
   /** Returns whether a task's image has been provided for the update of its service. */
   synchronized boolean hasProvided(AssignedTask task) {
     String image = task.spec().container().image();

@@ -25,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -51,6 +52,30 @@ class AgentTest {
 
     assertThat(node.state(ONE)).isEqualTo("running");
     assertThat(node.agent.statuses()).containsOnlyKeys(ONE.id());
+  }
+
+  @Test
+  void reportsFirstKillForMemoryImmediatelyAndLaterOnesTogether() {
+    AssignmentCache cache = AssignmentCache.inFile(directory.resolve("cache"));
+    SimulatedNode node = new SimulatedNode(_ -> Behavior.DEFAULT, cache);
+    List<AssignedTask> counted = new ArrayList<>();
+    node.agent.setOomListener(counted::add);
+    node.agent.assign(fullAssignment(ONE));
+
+    for (int i = 0; i < 3; i++) {
+      node.runtime.killForMemory(ONE.id());
+    }
+
+    assertThat(counted).hasSize(3);
+    assertThat(node.status(ONE).oomKills()).isEqualTo(1);
+    node.advance(Duration.ofSeconds(10));
+    assertThat(node.status(ONE).oomKills()).isEqualTo(3);
+
+    node.replaceAgent(cache);
+    node.agent.assign(fullAssignment(ONE));
+    node.runtime.killForMemory(ONE.id());
+    assertThat(node.status(ONE).oomKills()).isEqualTo(4);
+    assertThat(node.state(ONE)).isEqualTo("running");
   }
 
   @Test
@@ -224,7 +249,7 @@ class AgentTest {
         new FaultyRuntime(task -> task.equals(TWO) ? Behavior.DEFAULT : endlessPull);
     InstantSource clock = InstantSource.system();
     Agent.Settings oneAtATime =
-        new Agent.Settings(Duration.ofMinutes(1), Duration.ofMinutes(1), 1, 1, 0);
+        new Agent.Settings(Duration.ofMinutes(1), Duration.ofMinutes(1), 1, 1, 0, 0);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         Agent agent =
             new Agent(

@@ -4,6 +4,8 @@ import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.ImageStore;
+import dev.skep.agent.runtime.LogStore;
+import dev.skep.agent.runtime.NodeStorage;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.agent.task.ObservedContainer;
@@ -27,6 +29,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Adds fault injection to a {@link SimulatedRuntime}. */
 final class FaultyRuntime implements ContainerRuntime {
@@ -41,6 +44,9 @@ final class FaultyRuntime implements ContainerRuntime {
 
   /** Runs at the beginning of each pull. */
   volatile Runnable beforePull = () -> {};
+
+  /** The node's disk, or null if it has none. It must be set before the agent is created. */
+  @Nullable FakeDisk disk;
 
   /** Runs at the beginning of the next start call only. */
   final AtomicReference<Runnable> beforeNextStart = new AtomicReference<>(() -> {});
@@ -273,6 +279,7 @@ final class FaultyRuntime implements ContainerRuntime {
   public boolean hasImage(AssignedTask task) throws RuntimeFailure {
     return available().hasImage(task)
         && !missingImages.contains(task.spec().container().image())
+        && (disk == null || disk.images.contains(task.spec().container().image()))
         && !behaviors.apply(task).endlessPull();
   }
 
@@ -285,6 +292,9 @@ final class FaultyRuntime implements ContainerRuntime {
     if (!pullError.isEmpty()) {
       throw new RuntimeFailure.Rejected(pullError);
     }
+    if (disk != null) {
+      disk.pull(task);
+    }
     missingImages.remove(task.spec().container().image());
     if (behaviors.apply(task).endlessPull()) {
       new CountDownLatch(1).await();
@@ -293,7 +303,7 @@ final class FaultyRuntime implements ContainerRuntime {
 
   @Override
   public Optional<ImageStore> images() {
-    return delegate.images();
+    return disk == null ? delegate.images() : Optional.of(disk);
   }
 
   @Override
@@ -351,6 +361,21 @@ final class FaultyRuntime implements ContainerRuntime {
   @Override
   public void removeFiles(ContainerHandle handle) {
     delegate.removeFiles(handle);
+  }
+
+  /** Reports that the kernel has killed a process in a container that keeps running. */
+  void killForMemory(Id task) {
+    watchers.forEach(watcher -> watcher.onOutOfMemory(task));
+  }
+
+  @Override
+  public Optional<LogStore> archivedLogs() {
+    return Optional.ofNullable(disk);
+  }
+
+  @Override
+  public Optional<NodeStorage> storage() {
+    return Optional.ofNullable(disk);
   }
 
   @Override

@@ -24,6 +24,9 @@ final class SimulatedNode {
   final FakeDataPlane dataPlane = new FakeDataPlane();
   Agent agent;
 
+  /** The settings of the next agent. */
+  Agent.Settings settings = Agent.Settings.defaults();
+
   private final Map<dev.skep.api.Id, List<String>> history = new HashMap<>();
   private final PriorityQueue<PendingTimer> timers =
       new PriorityQueue<>(Comparator.comparing(PendingTimer::when));
@@ -60,7 +63,7 @@ final class SimulatedNode {
   private Agent newAgent(AssignmentCache cache) {
     Agent created =
         new Agent(
-            Agent.Settings.defaults(),
+            settings,
             runtime,
             cache,
             new StatusOutbox(() -> {}),

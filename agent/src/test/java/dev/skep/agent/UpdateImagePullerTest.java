@@ -110,7 +110,7 @@ class UpdateImagePullerTest {
     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     try (Agent agent =
         new Agent(
-            new Agent.Settings(Duration.ofMinutes(1), Duration.ofMinutes(1), 1, 1, 0),
+            new Agent.Settings(Duration.ofMinutes(1), Duration.ofMinutes(1), 1, 1, 0, 0),
             runtime,
             AssignmentCache.none(),
             new StatusOutbox(() -> {}),

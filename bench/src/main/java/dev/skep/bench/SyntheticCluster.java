@@ -104,7 +104,8 @@ final class SyntheticCluster {
             null,
             false,
             null,
-            FeatureLevel.supported());
+            FeatureLevel.supported(),
+            null);
     return new Node(
         Metadata.of(nodeId(number), name, labels),
         Node.Role.WORKER,

@@ -20,6 +20,7 @@ public final class SkepdCommand {
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",
           "-Xmx256m",
+          "-XX:+ExitOnOutOfMemoryError",
           "--add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED",
           "--add-opens=java.base/java.util=ALL-UNNAMED",
           "--enable-native-access=ALL-UNNAMED",

@@ -347,11 +347,18 @@ final class SimDispatcher {
             .withEngineError(engineError, now()));
   }
 
-  /** Returns a node's description with its current volumes, as if each heartbeat listed them. */
+  /**
+   * Returns a node's description with its current volumes and disks, as if each heartbeat listed
+   * them.
+   */
   private Node.Description withCurrentVolumes(Id node, NodeObservation known) {
     return world
         .hostOf(node)
-        .map(host -> known.description().withVolumes(host.engine().inventory()))
+        .map(host ->
+            known
+                .description()
+                .withVolumes(host.engine().inventory())
+                .withDiskPressure(host.description().diskPressure()))
         .orElse(known.description());
   }
 

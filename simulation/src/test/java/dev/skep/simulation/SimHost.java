@@ -1,6 +1,7 @@
 package dev.skep.simulation;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -18,6 +19,7 @@ final class SimHost {
   private Id node;
   private final TreeMap<Id, AssignedTask> cache = new TreeMap<>();
   private boolean member;
+  private @Nullable DiskPressure diskPressure;
   private boolean up = true;
   private long clockOffset;
   private @Nullable SimProcess agent;
@@ -37,7 +39,12 @@ final class SimHost {
   }
 
   Node.Description description() {
-    return description.withVolumes(engine.inventory());
+    return description.withVolumes(engine.inventory()).withDiskPressure(diskPressure);
+  }
+
+  /** Sets the host's disk pressure, or ends it if the argument is null. */
+  void setDiskPressure(@Nullable DiskPressure pressure) {
+    diskPressure = pressure;
   }
 
   /** Changes the machine's CPU and memory capacity. */

@@ -126,7 +126,8 @@ final class SimWorld {
         null,
         true,
         null,
-        FeatureLevel.supported());
+        FeatureLevel.supported(),
+        null);
   }
 
   private void initialize() {

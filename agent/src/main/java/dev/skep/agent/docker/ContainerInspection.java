@@ -51,7 +51,7 @@ final class ContainerInspection {
               HealthChecks.hasExhaustedRetries(inspection) ? Health.UNHEALTHY : Health.NONE,
               exitCause(state),
               runDuration(state),
-              Boolean.TRUE.equals(state.getOOMKilled()));
+              wasKilledForMemory(state));
       default -> running(inspection);
     };
   }
@@ -111,9 +111,17 @@ final class ContainerInspection {
     }
   }
 
+  /** The engine's flag stays set after the kernel has killed any process of the container. */
+  private static boolean wasKilledForMemory(ContainerState state) {
+    return Boolean.TRUE.equals(state.getOOMKilled())
+        && orZero(state.getExitCodeLong()) == ObservedContainer.SIGKILL_EXIT_CODE;
+  }
+
   private static String exitCause(ContainerState state) {
     if (Boolean.TRUE.equals(state.getOOMKilled())) {
-      return ObservedContainer.OUT_OF_MEMORY;
+      return wasKilledForMemory(state)
+          ? ObservedContainer.OUT_OF_MEMORY
+          : "the kernel killed one of its processes earlier for lack of memory";
     }
     return error(state);
   }

@@ -21,6 +21,7 @@ import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.ImageStore;
+import dev.skep.agent.runtime.NodeStorage;
 import dev.skep.agent.runtime.ProxyHost;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ConfigErrorClassifier;
@@ -28,6 +29,7 @@ import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.DiskPressure.Content;
 import dev.skep.api.model.EngineFeature;
 import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Network;
@@ -84,8 +86,8 @@ public final class DockerRuntime implements ContainerRuntime {
   /** Whether the current engine has live restore, or null if it has not been queried yet. */
   private volatile @Nullable Boolean liveRestore;
 
-  /** The image directory from the most recent {@code /info} response. */
-  private volatile @Nullable Path images;
+  /** The data directory, and the directories from the most recent {@code /info} response. */
+  private volatile Map<Content, Path> directories;
 
   /**
    * Settings of a Docker runtime.
@@ -119,6 +121,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.files = new TaskFiles(settings.directory().resolve(TASK_FILES));
     this.localVolumes = new LocalVolumes(engine);
     this.guard = new VolumeGuard(engine);
+    this.directories = Map.of(Content.STATE, settings.directory());
     this.epoch = BootEpoch.of(settings.taskSocket().apiSocket());
   }
 
@@ -140,7 +143,13 @@ public final class DockerRuntime implements ContainerRuntime {
     SystemInfo info = EngineInfo.query(engine);
     Node.Description found = EngineInfo.describe(info, settings.skepVersion());
     host = found;
-    images = DockerImageStore.imageDirectory(info);
+    Path root = Path.of(orEmpty(info.getDockerRootDir()));
+    directories =
+        Map.of(
+            Content.IMAGES, DockerImageStore.imageDirectory(info),
+            Content.CONTAINERS, root.resolve("containers"),
+            Content.VOLUMES, root.resolve("volumes"),
+            Content.STATE, settings.directory());
     return found;
   }
 
@@ -288,7 +297,12 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public Optional<ImageStore> images() {
-    return Optional.of(new DockerImageStore(engine, images));
+    return Optional.of(new DockerImageStore(engine, directories.get(Content.IMAGES)));
+  }
+
+  @Override
+  public Optional<NodeStorage> storage() {
+    return Optional.of(new DockerStorage(engine, () -> directories, this::taskHandle));
   }
 
   @Override

@@ -123,8 +123,7 @@ public final class DockerVolumeStore implements VolumeStore {
 
   @Override
   public List<VolumeSize> measure() throws RuntimeFailure {
-    // Engines before version 23 ignore the query and also measure images and containers.
-    return sizesOf(engine.get("/system/df?type=volume&verbose=true", VolumeListing.class));
+    return sizesOf(engine.get(VolumeListing.WITH_SIZES, VolumeListing.class));
   }
 
   static List<VolumeSize> sizesOf(VolumeListing listing) {

@@ -35,6 +35,7 @@ final class EngineEvents implements Watch {
 
   private static final String START = "start";
   private static final String KILL = "kill";
+  private static final String OOM = "oom";
   private static final String SIGTERM = "15";
 
   /**
@@ -42,7 +43,7 @@ final class EngineEvents implements Watch {
    * would flood the stream.
    */
   private static final String[] ACTIONS = {
-    START, KILL, "die", "destroy", "rename", "health_status", "pause", "unpause"
+    START, KILL, OOM, "die", "destroy", "rename", "health_status", "pause", "unpause"
   };
 
   /** SIGHUP, SIGUSR1 and SIGUSR2, which usually make a process reload instead of stop. */
@@ -99,7 +100,9 @@ final class EngineEvents implements Watch {
         },
         (action, attributes) -> {
           @Nullable String task = attributes.get(Labels.TASK_ID);
-          if (!action.equals(KILL)) {
+          if (action.equals(OOM)) {
+            notifyWatcher(watcher::onOutOfMemory, task);
+          } else if (!action.equals(KILL)) {
             notifyWatcher(action.equals(START) ? watcher::onStarted : watcher::onChanged, task);
           } else if (!RELOAD_SIGNALS.contains(attributes.getOrDefault("signal", ""))) {
             notifyWatcher(watcher::onSignaled, task);

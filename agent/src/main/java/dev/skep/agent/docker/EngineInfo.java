@@ -54,7 +54,8 @@ final class EngineInfo {
         null,
         true,
         null,
-        FeatureLevel.supported());
+        FeatureLevel.supported(),
+        null);
   }
 
   /** Rejects a container that uses a feature that the engine would silently ignore. */

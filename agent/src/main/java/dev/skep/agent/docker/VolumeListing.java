@@ -30,6 +30,12 @@ record VolumeListing(
   /** The label that holds the ID of the copy that created a volume. */
   static final String COPY_LABEL = "dev.skep.volume-copy";
 
+  /**
+   * The request for all volumes with their sizes. Engines before version 23 ignore the query and
+   * also measure images and containers.
+   */
+  static final String WITH_SIZES = "/system/df?type=volume&verbose=true";
+
   private static final String MARKER_PREFIX = "skep-incomplete-";
 
   VolumeListing {
@@ -114,7 +120,8 @@ record VolumeListing(
     values.forEach(value -> Objects.requireNonNull(value, "a value is null"));
   }
 
-  private List<Entry> all() {
+  /** Returns all volumes, including anonymous volumes and markers. */
+  List<Entry> all() {
     return orEmpty(usage == null || usage.items() == null ? volumes : usage.items());
   }
 }

@@ -66,13 +66,22 @@ public record ImageGcPlan(List<StoredImage> toRemove) {
    * because a user tagged or pulled it.
    */
   private static boolean isRemovable(StoredImage image, List<String> names, Set<String> unneeded) {
-    return !image.inUse()
-        && unneeded.containsAll(names)
-        && image.names().stream()
-            .allMatch(listedName -> names.stream().anyMatch(name -> accountsFor(name, listedName)));
+    return !image.inUse() && unneeded.containsAll(names) && accountsForAll(names, image);
   }
 
-  private static boolean refersTo(String name, StoredImage image) {
+  /** Returns whether skep pulled an image, and it has no other name. */
+  public static boolean hasOnlyPulledNames(StoredImage image, Set<String> pulled) {
+    List<String> names = pulled.stream().filter(name -> refersTo(name, image)).toList();
+    return !names.isEmpty() && accountsForAll(names, image);
+  }
+
+  private static boolean accountsForAll(List<String> names, StoredImage image) {
+    return image.names().stream()
+        .allMatch(listedName -> names.stream().anyMatch(name -> accountsFor(name, listedName)));
+  }
+
+  /** Returns whether a name from a service spec identifies a stored image. */
+  public static boolean refersTo(String name, StoredImage image) {
     return image.names().contains(ImageName.of(name).normalized());
   }
 

@@ -163,6 +163,11 @@ public interface ContainerRuntime extends AutoCloseable {
    */
   Optional<ImageStore> images();
 
+  /** Returns the node's disks, or empty if this runtime stores nothing. */
+  default Optional<NodeStorage> storage() {
+    return Optional.empty();
+  }
+
   /**
    * Creates the container and its files without starting it. The task's cluster networks must
    * already have been passed to {@link #ensureNetworks}.
@@ -201,6 +206,23 @@ public interface ContainerRuntime extends AutoCloseable {
   /** Removes the container, if it exists, along with its anonymous volumes. */
   void remove(ContainerHandle handle) throws RuntimeFailure;
 
+  /**
+   * Removes the container, and records the task's error with its archived log.
+   *
+   * @param error the task's error, or an empty string if it did not fail
+   */
+  default void remove(ContainerHandle handle, String error) throws RuntimeFailure {
+    remove(handle);
+  }
+
+  /**
+   * Returns the logs of removed containers, or empty if this runtime archives none. A removal
+   * archives the container's log first, and continues if that fails.
+   */
+  default Optional<LogStore> archivedLogs() {
+    return Optional.empty();
+  }
+
   /** Removes the task's secret and config files, if there are any. */
   void removeFiles(ContainerHandle handle) throws RuntimeFailure;
 
@@ -221,6 +243,9 @@ public interface ContainerRuntime extends AutoCloseable {
 
     /** Called when a client has sent a signal to a task's container that usually stops it. */
     default void onSignaled(Id task) {}
+
+    /** Called when the kernel has killed a process in a task's container for lack of memory. */
+    default void onOutOfMemory(Id task) {}
 
     /**
      * Called when a task's container has been started, whether by the agent or by another client.

@@ -1,7 +1,8 @@
 package dev.skep.agent.runtime;
 
-import java.io.IOException;
-import java.nio.file.FileStore;
+import dev.skep.net.netlink.FileSystemCalls;
+import dev.skep.net.netlink.KernelException;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,9 +30,16 @@ public interface ImageStore {
    *
    * @param used the used space in bytes
    * @param free the available space in bytes, excluding space reserved for root
+   * @param usedInodes the number of used inodes
+   * @param freeInodes the number of free inodes; both numbers are 0 if inodes are not limited
    */
-  record DiskUsage(long used, long free) {
+  record DiskUsage(long used, long free, long usedInodes, long freeInodes) {
     private static final int HUNDRED_PERCENT = 100;
+
+    /** Creates the usage of a disk whose inodes are not limited. */
+    public DiskUsage(long used, long free) {
+      this(used, free, 0, 0);
+    }
 
     /**
      * Returns the disk usage of the file system that contains a directory, or empty if the
@@ -42,17 +50,32 @@ public interface ImageStore {
         return Optional.empty();
       }
       try {
-        FileStore disk = Files.getFileStore(directory);
+        // Unlike a FileStore, a File does not parse the mount table, which has lines for each
+        // container.
+        File disk = directory.toFile();
+        FileSystemCalls.Inodes inodes = FileSystemCalls.inodes(directory.toString());
         return Optional.of(
             new DiskUsage(
-                disk.getTotalSpace() - disk.getUnallocatedSpace(), disk.getUsableSpace()));
-      } catch (IOException e) {
+                disk.getTotalSpace() - disk.getFreeSpace(),
+                disk.getUsableSpace(),
+                inodes.used(),
+                inodes.free()));
+      } catch (KernelException e) {
         return Optional.empty();
       }
     }
 
     /** Returns the percentage of the disk in use, calculated in the same way as {@code df}. */
     public int percent() {
+      return percent(used, free);
+    }
+
+    /** Returns the percentage of the inodes in use, or 0 if they are not limited. */
+    public int inodesPercent() {
+      return percent(usedInodes, freeInodes);
+    }
+
+    private static int percent(long used, long free) {
       return used + free == 0
           ? 0
           : (int) Math.ceil((double) used * HUNDRED_PERCENT / (used + free));

@@ -50,4 +50,9 @@ public final class ConfigErrorClassifier {
   public static boolean isConfigError(String error) {
     return CONFIG_ERRORS.matcher(error).find();
   }
+
+  /** Returns whether an error of the engine reports that its disk has no free bytes or inodes. */
+  public static boolean isOutOfSpace(String engineError) {
+    return engineError.contains("no space left on device");
+  }
 }

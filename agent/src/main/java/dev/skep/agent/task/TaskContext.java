@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  *     host}, or an empty string if nothing did
  * @param oneTime whether the task performs one-time work, for which an interruption is a failure
  * @param pausedSince when the container was first seen paused, or null if it is not paused
+ * @param oomKills the number of kills for lack of memory to report
  */
 public record TaskContext(
     TaskGoal goal,
@@ -54,7 +55,8 @@ public record TaskContext(
     boolean killImmediately,
     String interruption,
     boolean oneTime,
-    @Nullable Instant pausedSince) {
+    @Nullable Instant pausedSince,
+    int oomKills) {
 
   /**
    * An error that prevents a task from continuing.

@@ -215,7 +215,7 @@ public final class TaskStateMachine {
     boolean recreated =
         isPrepared(last.state())
             && last.container() != null
-            && !last.container().equals(container(container));
+            && !last.container().withOomKills(0).equals(container(container));
     return context.adopted()
         && (TaskState.READY.isAfter(last.state()) || recreated)
         && container.startError().isEmpty();
@@ -357,13 +357,14 @@ public final class TaskStateMachine {
       String message,
       String error,
       @Nullable StatusCause cause) {
+    @Nullable ContainerStatus container = container(context.observed());
     Status status =
         new Status(
             state,
             time,
             message,
             error,
-            container(context.observed()),
+            container == null ? null : container.withOomKills(context.oomKills()),
             ports(context.observed()),
             null,
             cause);

@@ -119,17 +119,13 @@ public final class CgroupUsageSource implements UsageSource {
     MemoryUsage used =
         memory.isEmpty()
             ? MemoryUsage.UNKNOWN
-            : memory(
-                memory.get(),
-                "memory.usage_in_bytes",
-                "total_inactive_file ",
-                "memory.limit_in_bytes");
+            : memory(memory.get(), "memory.usage_in_bytes", "total_", "memory.limit_in_bytes");
     return toCounters(cpu, used, process);
   }
 
   private ContainerCounters readV2(Path group, Path process) throws IOException {
     long cpu = KernelStatFile.number(Files.readString(group.resolve("cpu.stat")), "usage_usec ");
-    MemoryUsage used = memory(group, "memory.current", "inactive_file ", "memory.max");
+    MemoryUsage used = memory(group, "memory.current", "", "memory.max");
     return toCounters(cpu * NANOS_PER_MICRO, used, process);
   }
 
@@ -148,16 +144,19 @@ public final class CgroupUsageSource implements UsageSource {
     static final MemoryUsage UNKNOWN = new MemoryUsage(0, null);
   }
 
-  private static MemoryUsage memory(Path group, String used, String reclaimableKey, String limit)
+  /** Subtracts all file cache. The kernel counts tmpfs files and shared memory separately. */
+  private static MemoryUsage memory(Path group, String used, String keyPrefix, String limit)
       throws IOException {
     Path bytes = group.resolve(used);
     if (!Files.exists(bytes)) {
       return MemoryUsage.UNKNOWN;
     }
     String details = Files.readString(group.resolve("memory.stat"));
+    long cache =
+        KernelStatFile.number(details, keyPrefix + "inactive_file ")
+            + KernelStatFile.number(details, keyPrefix + "active_file ");
     return new MemoryUsage(
-        Long.parseLong(readValue(bytes)) - KernelStatFile.number(details, reclaimableKey),
-        limit(group.resolve(limit)));
+        Math.max(0, Long.parseLong(readValue(bytes)) - cache), limit(group.resolve(limit)));
   }
 
   private static String readValue(Path file) throws IOException {

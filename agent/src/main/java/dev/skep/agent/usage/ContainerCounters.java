@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
  * A container's cumulative kernel counters and current memory usage.
  *
  * @param cpuNanos the total CPU time of its processes, in nanoseconds
- * @param memoryBytes the memory in use excluding reclaimable page cache, as in {@code docker
- *     stats}; 0 if memory accounting is disabled
+ * @param memoryBytes the memory in use excluding active and inactive file cache; 0 if memory
+ *     accounting is disabled
  * @param memoryLimitBytes the memory limit, or null if there is none
  * @param receivedBytes the bytes received on all networks; 0 for a container on the host network
  * @param sentBytes the bytes sent on all networks; 0 for a container on the host network

@@ -108,6 +108,19 @@ class ContainerInspectionTest {
   }
 
   @Test
+  void doesNotBlameALaterExitOnAnEarlierKillForMemory() {
+    assertThat(
+            observed("{'Status':'exited','ExitCode':3,'OOMKilled':true}").withMemoryLimit(1 << 20))
+        .isEqualTo(
+            new ObservedContainer.Exited(
+                "c1",
+                3,
+                Health.NONE,
+                "the kernel killed one of its processes earlier for lack of memory",
+                null));
+  }
+
+  @Test
   void reportsOutOfMemoryKill() {
     assertThat(observed("{'Status':'exited','ExitCode':137,'OOMKilled':true}"))
         .isEqualTo(

@@ -98,7 +98,7 @@ final class EngineUnderTest implements AutoCloseable {
               DockerRuntime::defaultMtu);
       agent =
           new Agent(
-              new Agent.Settings(resyncInterval, Duration.ofMillis(200), 8, 3, 0),
+              new Agent.Settings(resyncInterval, Duration.ofMillis(200), 8, 3, 0, 0),
               runtime,
               cache,
               new StatusOutbox(() -> {}),

@@ -632,7 +632,8 @@ class TaskStateMachineTest {
           false,
           "",
           false,
-          null);
+          null,
+          0);
     }
   }
 }

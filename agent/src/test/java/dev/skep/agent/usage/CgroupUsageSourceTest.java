@@ -53,7 +53,9 @@ class CgroupUsageSourceTest {
     String group = "cgroup/system.slice/docker-" + CONTAINER + ".scope/";
     write(group + "cpu.stat", "usage_usec 2500000\nuser_usec 2000000\nsystem_usec 500000\n");
     write(group + "memory.current", "9000000\n");
-    write(group + "memory.stat", "anon 100\nfile 300\ninactive_anon 5\ninactive_file 1000000\n");
+    write(
+        group + "memory.stat",
+        "anon 100\nfile 300\ninactive_anon 5\ninactive_file 400000\nactive_file 600000\n");
     write(group + "memory.max", limit + "\n");
   }
 
@@ -75,7 +77,7 @@ class CgroupUsageSourceTest {
     write("cgroup/memory" + path + "/memory.usage_in_bytes", "9000000\n");
     write(
         "cgroup/memory" + path + "/memory.stat",
-        "inactive_file 5\ntotal_cache 7\ntotal_inactive_file 1000000\n");
+        "inactive_file 5\ntotal_cache 7\ntotal_inactive_file 400000\ntotal_active_file 600000\n");
     write("cgroup/memory" + path + "/memory.limit_in_bytes", "9223372036854771712\n");
     assertThat(counters().container(CONTAINER, 7))
         .contains(new ContainerCounters(2_500_000_000L, 8_000_000, null, 1_500_500, 250_070));

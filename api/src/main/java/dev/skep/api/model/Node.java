@@ -79,6 +79,11 @@ public record Node(
     return isDown() ? List.of() : description.networkConditions();
   }
 
+  /** Returns whether the node last reported a nearly full disk. */
+  public boolean hasDiskPressure() {
+    return description.diskPressure != null;
+  }
+
   /** Returns whether the host has announced a shutdown, and has not connected again since. */
   public boolean isShuttingDown() {
     return status.hasDeparture(Departure.Kind.SHUTDOWN);
@@ -329,6 +334,7 @@ public record Node(
    *     leader, or null if the node has never connected
    * @param featureLevel the highest feature level that the agent's version supports, or 0 if it is
    *     unknown
+   * @param diskPressure the node's nearly full disk, or null if it has none
    */
   @Withers
   public record Description(
@@ -349,7 +355,8 @@ public record Node(
       @Nullable NodeNetworkStatus network,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean pullsBeforeUpdates,
       @Nullable Tls tls,
-      int featureLevel)
+      int featureLevel,
+      @Nullable DiskPressure diskPressure)
       implements NodeDescriptionBuilder.With {
     public Description {
       genericResources = Immutable.map(genericResources);
@@ -363,7 +370,7 @@ public record Node(
     public static Description unknown(String hostname) {
       return new Description(
           hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null,
-          null, false, null, 0);
+          null, false, null, 0, null);
     }
 
     /**

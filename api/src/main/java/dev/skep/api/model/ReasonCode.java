@@ -50,6 +50,10 @@ public enum ReasonCode {
       "The node keeps losing its connection to the managers.",
       "nodes",
       "[{nodes} ]{nodes|is|are} flapping"),
+  NODE_DISK_PRESSURE(
+      "The node has a nearly full disk, so it gets no task that can run elsewhere.",
+      "nodes",
+      "[{nodes} ]{nodes|is|are} under disk pressure"),
   NODE_DOWN("The node is down.", "nodes", "[{nodes} ]{nodes|is|are} down"),
   NODE_DISCONNECTED("The node is disconnected.", "nodes", "[{nodes} ]{nodes|is|are} disconnected"),
   NODE_CONNECTING(

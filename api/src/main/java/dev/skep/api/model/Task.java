@@ -303,6 +303,11 @@ public record Task(
       return cause == StatusCause.MISCONFIGURED;
     }
 
+    /** Returns how often the kernel has killed one of the task's processes for lack of memory. */
+    public int oomKills() {
+      return container == null ? 0 : container.oomKills();
+    }
+
     /** Returns whether the task has started but is slow to pass its first health check. */
     public boolean awaitsHealthCheck() {
       return state == TaskState.STARTING && cause == StatusCause.HEALTH_CHECK_PENDING;
@@ -354,13 +359,15 @@ public record Task(
    *     reports may arrive late.
    * @param imageVolumes the paths that the image declares with {@code VOLUME}, while the container
    *     is running; at most {@link #MAX_IMAGE_VOLUMES}
+   * @param oomKills how often the kernel has killed a process in the container for lack of memory
    */
   public record ContainerStatus(
       ContainerId id,
       int pid,
       int exitCode,
       @Nullable Duration runDuration,
-      List<String> imageVolumes) {
+      List<String> imageVolumes,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) int oomKills) {
     /** Maximum number of paths. It limits the size of a task, and few images have more than two. */
     public static final int MAX_IMAGE_VOLUMES = 8;
 
@@ -376,6 +383,16 @@ public record Task(
                   .toList();
     }
 
+    /** Creates the status of a container in which the kernel has killed no process. */
+    public ContainerStatus(
+        ContainerId id,
+        int pid,
+        int exitCode,
+        @Nullable Duration runDuration,
+        List<String> imageVolumes) {
+      this(id, pid, exitCode, runDuration, imageVolumes, 0);
+    }
+
     /** Creates the status of a container whose image declares no volumes. */
     public ContainerStatus(ContainerId id, int pid, int exitCode, @Nullable Duration runDuration) {
       this(id, pid, exitCode, runDuration, List.of());
@@ -384,6 +401,11 @@ public record Task(
     /** Creates a status from a container ID in the engine's string format. */
     public ContainerStatus(String id, int pid, int exitCode) {
       this(ContainerId.of(id), pid, exitCode, null);
+    }
+
+    /** Returns a copy with the given number of kills. */
+    public ContainerStatus withOomKills(int count) {
+      return new ContainerStatus(id, pid, exitCode, runDuration, imageVolumes, count);
     }
   }
 

@@ -9,9 +9,9 @@ import dev.skep.api.value.TaskState;
 import java.util.Optional;
 
 /**
- * Records a warning when a task terminates unexpectedly, or starts with {@link UnmountedVolumes}.
- * The state machine records it together with the status report, because no controller acts on every
- * failure, or acts without delay.
+ * Records a warning when a task terminates unexpectedly, runs out of memory, or starts with {@link
+ * UnmountedVolumes}. The state machine records it together with the status report, because no
+ * controller acts on every failure, or acts without delay.
  */
 final class TaskEvents {
   private static final String SOURCE = "status";
@@ -22,6 +22,16 @@ final class TaskEvents {
   static void afterReport(StateDraft draft, Task before, Task after) {
     if (before.state().isTerminal()) {
       return;
+    }
+    long kills = (long) after.status().oomKills() - before.status().oomKills();
+    if (kills > 0) {
+      long limit = draft.specOf(after.revision()).task().resources().limits().memoryBytes();
+      String cause =
+          "the kernel killed %s (%s)"
+              .formatted(
+                  kills == 1 ? "a process" : kills + " processes",
+                  limit == 0 ? "the task has no memory limit" : "limit: " + (limit >> 20) + " MiB");
+      emit(draft, after, "TaskOutOfMemory", "ran out of memory", cause);
     }
     // One replica is enough to report the image.
     if (after.state() == TaskState.RUNNING

@@ -62,7 +62,8 @@ public final class Samples {
             null,
             false,
             null,
-            0);
+            0,
+            null);
     return new Node(
         Metadata.of(id(name), name, Map.of()),
         Node.Role.MANAGER,

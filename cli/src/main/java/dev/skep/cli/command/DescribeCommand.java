@@ -3,9 +3,11 @@ package dev.skep.cli.command;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.OutputFormat;
@@ -77,7 +79,10 @@ final class DescribeCommand extends ClientCommand {
           parts.put("autoscale", autoscale);
         }
       }
-      case "node" -> parts.put("tasks", get("/tasks?node=" + DaemonClient.encode(name)));
+      case "node" -> {
+        parts.put("tasks", get("/tasks?node=" + DaemonClient.encode(name)));
+        parts.put("disk", diskUsage(path));
+      }
       case "stack" -> {
         parts.put("services", get(path + "/services"));
         parts.put("tasks", get(path + "/tasks"));
@@ -116,6 +121,14 @@ final class DescribeCommand extends ClientCommand {
       }
     }
     return RecordMapper.toTree(failures);
+  }
+
+  private Tree diskUsage(String nodePath) {
+    try {
+      return daemon().get(nodePath + "/disk");
+    } catch (DaemonException e) {
+      return RecordMapper.toTree(DiskUsageView.unavailable(e.error().message()));
+    }
   }
 
   private Tree get(String path) {

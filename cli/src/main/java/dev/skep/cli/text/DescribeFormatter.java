@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.IngressView;
@@ -25,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Formats the output of {@code skep describe}: an object's details, its pending reasons and its
@@ -100,6 +102,9 @@ public final class DescribeFormatter {
       out.add("\nJob:");
       out.add(JobTables.jobs(List.of(job), now).toString().stripTrailing());
     }
+    if (description.at("disk").isPresent()) {
+      disks(RecordMapper.read(description.at("disk"), DiskUsageView.class));
+    }
     services(RecordMapper.readAll(description.at("services"), ServiceView.class));
     tasks(RecordMapper.readAll(description.at("tasks"), TaskView.class));
     for (Failure failure : RecordMapper.readAll(description.at("failures"), Failure.class)) {
@@ -115,6 +120,36 @@ public final class DescribeFormatter {
     }
     events(RecordMapper.readAll(description.at("events"), WatchEntry.class));
     return out.text();
+  }
+
+  private void disks(DiskUsageView usage) {
+    if (usage.disks().isEmpty() && usage.error().isEmpty()) {
+      return;
+    }
+    out.add("\nDisks:");
+    for (DiskUsageView.Disk disk : usage.disks()) {
+      out.add(
+          " %s: %d%% of space and %d%% of inodes used, %s free"
+              .formatted(
+                  disk.holds(),
+                  disk.usedPercent(),
+                  disk.inodesPercent(),
+                  DockerFormat.bytes(disk.freeBytes())));
+    }
+    out.addIf(!usage.error().isEmpty(), " " + usage.error());
+    if (!usage.largest().isEmpty()) {
+      out.add(
+          usage.totals().stream()
+              .map(total -> total.kind() + " " + DockerFormat.bytes(total.bytes()))
+              .collect(Collectors.joining(", ", " Total by kind: ", "")));
+      TextTable table = TextTable.of("KIND", "NAME", "SIZE", "KEPT BECAUSE");
+      usage
+          .largest()
+          .forEach(item ->
+              table.addRow(
+                  item.kind(), item.name(), DockerFormat.bytes(item.bytes()), item.keptBecause()));
+      out.add(table.toString().stripTrailing());
+    }
   }
 
   private void health(Tree health) {

@@ -6,6 +6,7 @@ import static dev.skep.api.wire.rest.HealthView.progressing;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.Task;
@@ -76,6 +77,7 @@ final class NodeHealth {
     }
     Node.Status status = node.status();
     Node.@Nullable Manager manager = node.manager();
+    @Nullable DiskPressure pressure = node.description().diskPressure();
     if (manager != null
         && Objects.equals(manager.reachable(), false)
         && !state.leader().equals(Optional.of(node.id()))) {
@@ -83,6 +85,8 @@ final class NodeHealth {
       return Optional.of(degraded("ManagerUnreachable", message + unlockHint(node), since));
     } else if (status.heldUntil() != null) {
       return Optional.of(degraded("Flapping", status.message(), since));
+    } else if (pressure != null) {
+      return Optional.of(degraded("DiskPressure", pressure.message(node.meta().name()), since));
     } else if (!node.networkConditions().isEmpty()) {
       String message =
           node.networkConditions().stream()

@@ -1,6 +1,7 @@
 package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Departure;
 import dev.skep.api.model.NodeNetworkStatus;
@@ -296,6 +297,7 @@ public final class NodeAvailabilityController
     if (!node.description().equals(description)) {
       mutations.add(new Mutation.DescribeNode(node.id(), description));
       mutations.addAll(networkEvents(node, description));
+      diskEvent(node, description).ifPresent(mutations::add);
     }
     Node.Status readyStatus =
         readyStatus(node, observation, now).withDeparture(departure(node, observation, now));
@@ -330,6 +332,17 @@ public final class NodeAvailabilityController
     return observed
         .withVolumes(keepVolumes ? stored.volumes() : observed.volumes())
         .withNetwork(observed.network() == null ? stored.network() : observed.network());
+  }
+
+  private Optional<Mutation> diskEvent(Node node, Node.Description description) {
+    @Nullable DiskPressure pressure = description.diskPressure();
+    if (Objects.equals(pressure, node.description().diskPressure())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        pressure == null
+            ? event(node, "DiskPressureResolved", "all disks have enough free space again")
+            : event(node, "DiskPressure", pressure.message(node.meta().name())));
   }
 
   /** Returns the events for the port conflicts and network conditions that have changed. */

@@ -3,6 +3,7 @@ package dev.skep.controllers.placement;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Capacity;
 import dev.skep.api.state.index.NodeReservations;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -154,6 +155,18 @@ final class CandidateNode implements Comparable<CandidateNode> {
   /** Returns the first filter that this node fails, or null if it can run the task. */
   @Nullable NodeFilter firstFailedFilter(TaskRequirements requirements) {
     return node.acceptsTasks() ? firstUnmetRequirement(requirements) : NodeFilter.READY;
+  }
+
+  /** Like {@link #firstFailedFilter}, but for a task that can run on another node. */
+  @Nullable NodeFilter firstFailedFilterOrPressure(TaskRequirements requirements) {
+    @Nullable NodeFilter failed = firstFailedFilter(requirements);
+    return failed == null && node.hasDiskPressure() ? NodeFilter.DISK_PRESSURE : failed;
+  }
+
+  /** Returns the nodes that have no disk pressure, or all nodes if each of them has. */
+  static List<CandidateNode> avoidingDiskPressure(List<CandidateNode> nodes) {
+    List<CandidateNode> others = nodes.stream().filter(it -> !it.node.hasDiskPressure()).toList();
+    return others.isEmpty() ? nodes : others;
   }
 
   /** Like {@link #firstFailedFilter}, but ignores the node's state and availability. */

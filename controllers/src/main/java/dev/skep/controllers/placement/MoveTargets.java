@@ -45,14 +45,14 @@ public final class MoveTargets {
 
   /** Returns why a node cannot receive a task, or empty if it can. */
   public Optional<Reason> whyUnsuitable(Load load) {
-    return UnschedulableReason.forNode(candidate(load), requirements);
+    return UnschedulableReason.forMove(candidate(load), requirements);
   }
 
   /** Returns the nodes that can receive a task, starting with the scheduler's first choice. */
   public List<Node> rank(List<Load> loads) {
     return loads.stream()
         .map(load -> Map.entry(load.node, candidate(load)))
-        .filter(entry -> entry.getValue().firstFailedFilter(requirements) == null)
+        .filter(entry -> entry.getValue().firstFailedFilterOrPressure(requirements) == null)
         .sorted(Map.Entry.comparingByValue())
         .map(Map.Entry::getKey)
         .toList();

@@ -13,7 +13,9 @@ enum NodeFilter {
   ENGINE_VERSION("unsupported engine version"),
   ENCRYPTION("encrypted networks not supported"),
   HOST_PORTS("host-mode port already in use"),
-  MAX_REPLICAS("max replicas per node limit exceed");
+  MAX_REPLICAS("max replicas per node limit exceed"),
+  /** Excludes a node only while a task can run on another one. */
+  DISK_PRESSURE("disk pressure");
 
   private final String message;
 
@@ -27,7 +29,14 @@ enum NodeFilter {
     return switch (this) {
       case READY -> nodeCount + " " + message;
       case MAX_REPLICAS -> message;
-      case RESOURCES, PLUGINS, CONSTRAINTS, PLATFORM, ENGINE_VERSION, ENCRYPTION, HOST_PORTS ->
+      case RESOURCES,
+          PLUGINS,
+          CONSTRAINTS,
+          PLATFORM,
+          ENGINE_VERSION,
+          ENCRYPTION,
+          HOST_PORTS,
+          DISK_PRESSURE ->
           message + " on " + nodeCount;
     };
   }

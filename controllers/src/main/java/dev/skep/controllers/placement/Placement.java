@@ -213,21 +213,65 @@ public record Placement(
       if (tasks.isEmpty()) {
         return;
       }
-      SpreadTree tree =
-          SpreadTree.of(
-              feasibleNodes(requirements, candidates.values()), spec.task().placement().spread());
+      Map<Boolean, List<CandidateNode>> byPressure =
+          feasibleNodes(requirements, candidates.values()).stream()
+              .collect(Collectors.partitioningBy(node -> node.node().hasDiskPressure()));
+      List<CandidateNode> lastResort = byPressure.getOrDefault(true, List.of());
+      tasks = spread(tasks, byPressure.getOrDefault(false, List.of()), requirements);
+      if (!tasks.isEmpty()
+          && !lastResort.isEmpty()
+          && !expectsOtherNode(tasks.getFirst(), requirements)) {
+        tasks = spread(tasks, lastResort, requirements);
+      }
+      if (!tasks.isEmpty() && assignments.size() < limit) {
+        Reason reason = UnschedulableReason.of(candidates.values(), requirements);
+        unschedulable.add(new Unschedulable(tasks, reason));
+      }
+    }
+
+    /** Assigns tasks to the given nodes while they have capacity. Returns the remaining tasks. */
+    private List<Task> spread(
+        List<Task> tasks, List<CandidateNode> nodes, TaskRequirements requirements) {
+      SpreadTree tree = SpreadTree.of(nodes, requirements.spec().task().placement().spread());
       int placed = 0;
       while (placed < tasks.size() && assignments.size() < limit) {
         @Nullable CandidateNode chosen =
             tree.selectNode(node -> assignAndCheckCapacity(node, requirements));
         if (chosen == null) {
-          Reason reason = UnschedulableReason.of(candidates.values(), requirements);
-          unschedulable.add(new Unschedulable(tasks.subList(placed, tasks.size()), reason));
-          return;
+          break;
         }
         assignments.add(new Assignment(tasks.get(placed), chosen.node()));
         placed++;
       }
+      return tasks.subList(placed, tasks.size());
+    }
+
+    /**
+     * Returns whether a node without disk pressure may soon be able to run a task, because it is
+     * connecting to a new leader or because a stopping task of the service still holds its
+     * capacity.
+     */
+    private boolean expectsOtherNode(Task task, TaskRequirements requirements) {
+      Set<Id> releasing =
+          state
+              .tasksOfService(task.service())
+              .filter(other -> other.occupiesNode() && !other.shouldRun())
+              .map(Task::node)
+              .collect(Collectors.toSet());
+      for (CandidateNode candidate : candidates.values()) {
+        Node node = candidate.node();
+        @Nullable NodeFilter failed = candidate.firstFailedFilter(requirements);
+        boolean connecting =
+            node.status().state() == Node.State.UNKNOWN
+                && node.availability() == Node.Availability.ACTIVE
+                && UnschedulableReason.mayAcceptTaskSoon(candidate, requirements);
+        boolean occupied = failed == NodeFilter.RESOURCES || failed == NodeFilter.HOST_PORTS;
+        if (!node.hasDiskPressure()
+            && (connecting || (occupied && releasing.contains(node.id())))) {
+          return true;
+        }
+      }
+      return false;
     }
 
     /**
@@ -289,8 +333,11 @@ public record Placement(
               .toList();
       List<String> spread = requirements.spec().task().placement().spread();
       @Nullable CandidateNode chosen =
-          SpreadTree.of(shared.isEmpty() ? feasible : shared, spread).selectNode(_ -> false);
-      if (chosen == null) {
+          SpreadTree.of(
+                  CandidateNode.avoidingDiskPressure(shared.isEmpty() ? feasible : shared), spread)
+              .selectNode(_ -> false);
+      if (chosen == null
+          || (chosen.node().hasDiskPressure() && expectsOtherNode(task, requirements))) {
         Reason reason = UnschedulableReason.of(candidates.values(), requirements);
         hold(task, reason, Obstacle.NO_SUITABLE_NODE);
       } else {

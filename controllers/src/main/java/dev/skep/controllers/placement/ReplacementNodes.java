@@ -38,7 +38,11 @@ public final class ReplacementNodes {
         case Blocked _ -> {}
         case OnNode required -> selected.add(required.node().id());
         case AnyNode _ -> {
-          Optional.ofNullable(task.slotNode() == null ? task.node() : task.slotNode())
+          // The replacement does not return to a node that has disk pressure.
+          Optional.ofNullable(task.slotNode())
+              .or(() ->
+                  Optional.ofNullable(task.node())
+                      .filter(id -> state.node(id).filter(Node::hasDiskPressure).isEmpty()))
               .ifPresent(selected::add);
           movable += task.slotNode() == null ? 1 : 0;
         }
@@ -55,7 +59,10 @@ public final class ReplacementNodes {
       candidate.beginGroup(requirements);
       candidates.add(candidate);
     }
-    SpreadTree tree = SpreadTree.of(candidates, requirements.spec().task().placement().spread());
+    SpreadTree tree =
+        SpreadTree.of(
+            CandidateNode.avoidingDiskPressure(candidates),
+            requirements.spec().task().placement().spread());
     for (int i = movable + overlap(movable, policy, requirements); i > 0; i--) {
       tree.selectNode(candidate -> {
         selected.add(candidate.node().id());

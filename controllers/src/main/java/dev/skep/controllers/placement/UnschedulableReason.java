@@ -55,7 +55,7 @@ final class UnschedulableReason {
   static Reason of(Collection<CandidateNode> nodes, TaskRequirements requirements) {
     UnschedulableReason explanation = new UnschedulableReason();
     for (CandidateNode node : nodes) {
-      Optional.ofNullable(node.firstFailedFilter(requirements))
+      Optional.ofNullable(node.firstFailedFilterOrPressure(requirements))
           .ifPresent(failed -> explanation.count(failed, node, requirements));
     }
     return explanation.toReason(nodes.size());
@@ -90,6 +90,12 @@ final class UnschedulableReason {
    */
   static Optional<Reason> forNode(CandidateNode node, TaskRequirements requirements) {
     return Optional.ofNullable(node.firstFailedFilter(requirements))
+        .map(failed -> detail(failed, node, requirements).toReason(""));
+  }
+
+  /** Like {@link #forNode}, but for a task that already runs on another node. */
+  static Optional<Reason> forMove(CandidateNode node, TaskRequirements requirements) {
+    return Optional.ofNullable(node.firstFailedFilterOrPressure(requirements))
         .map(failed -> detail(failed, node, requirements).toReason(""));
   }
 
@@ -134,6 +140,7 @@ final class UnschedulableReason {
     Node node = candidate.node();
     return switch (failed) {
       case READY -> new Cause(unavailable(candidate, requirements));
+      case DISK_PRESSURE -> new Cause(ReasonCode.NODE_DISK_PRESSURE);
       case RESOURCES ->
           new Cause(
               ReasonCode.INSUFFICIENT_RESOURCE,
@@ -193,7 +200,7 @@ final class UnschedulableReason {
    * for a new node whose engine is not known yet. After a restore, a node can stay away for a long
    * time.
    */
-  private static boolean mayAcceptTaskSoon(CandidateNode candidate, TaskRequirements requirements) {
+  static boolean mayAcceptTaskSoon(CandidateNode candidate, TaskRequirements requirements) {
     Node node = candidate.node();
     return node.status().reconnectBy() == null
         && (node.description().engineVersion().isEmpty()

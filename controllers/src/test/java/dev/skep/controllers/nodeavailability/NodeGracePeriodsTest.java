@@ -3,6 +3,7 @@ package dev.skep.controllers.nodeavailability;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Departure.Kind;
 import dev.skep.api.model.NodeNetworkStatus;
@@ -169,6 +170,21 @@ class NodeGracePeriodsTest {
 
     assertThat(stateAt(10)).isEqualTo(Node.State.DOWN);
     assertThat(fixture.node("a").networkConditions()).isEmpty();
+  }
+
+  @Test
+  void reportsTheBeginningAndEndOfDiskPressureOnce() {
+    Node.Description healthy = observation.description();
+    observation =
+        observation.withDescription(
+            healthy.withDiskPressure(new DiskPressure(DiskPressure.Content.STATE, true, 90)));
+    heartbeatAt(0, "");
+    heartbeatAt(1, "");
+    observation = observation.withDescription(healthy);
+    heartbeatAt(2, "");
+
+    assertThat(fixture.state().history().entries().map(entry -> entry.event().reason()))
+        .containsOnlyOnce("DiskPressure", "DiskPressureResolved");
   }
 
   @Test

@@ -43,7 +43,8 @@ class ConstraintTest {
                 null,
                 false,
                 null,
-                current.featureLevel()));
+                current.featureLevel(),
+                null));
   }
 
   @ParameterizedTest(name = "{0}: {1}")

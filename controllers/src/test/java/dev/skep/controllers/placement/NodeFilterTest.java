@@ -289,7 +289,8 @@ class NodeFilterTest {
             null,
             false,
             null,
-            current.featureLevel()));
+            current.featureLevel(),
+            null));
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")

@@ -237,7 +237,8 @@ class ConstraintEnforcementControllerTest {
         null,
         false,
         null,
-        current.featureLevel());
+        current.featureLevel(),
+        null);
   }
 
   @Test

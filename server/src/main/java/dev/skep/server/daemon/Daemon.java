@@ -118,6 +118,11 @@ final class Daemon implements AutoCloseable {
       EngineMonitor engineMonitor =
           new EngineMonitor(runtime.probe(), networks, HostRuntime.unknownHost());
       resources.push(engineMonitor);
+      if (!settings.simulated()) {
+        RaftReserve reserve = new RaftReserve(new MemberFiles(settings.dataDir()).store());
+        resources.push(reserve);
+        reserve.start();
+      }
       GitClient git = new GitClient();
       SecureRandom random = new SecureRandom();
       StandardLeaderTasks tasks =

@@ -72,7 +72,9 @@ record HostRuntime(
         (node, assignments, dataPath, reportsAvailable) -> {
           HostNetwork network = networks.open(dataPath.address());
           return new LocalAgent(
-              Agent.Settings.defaults().withImageGcThreshold(settings.imageLimit()),
+              Agent.Settings.defaults()
+                  .withImageGcThreshold(settings.imageLimit())
+                  .withDiskLimit(settings.diskLimit()),
               dockerRuntime(settings, node, network),
               true,
               new CgroupUsageSource(),
@@ -153,7 +155,8 @@ record HostRuntime(
         null,
         false,
         null,
-        FeatureLevel.supported());
+        FeatureLevel.supported(),
+        null);
   }
 
   /**

@@ -26,6 +26,7 @@ import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.net.DataPlane;
 import dev.skep.net.probe.PeerProbingDataPlane;
@@ -170,6 +171,11 @@ final class LocalAgent implements NodeAgent {
   }
 
   @Override
+  public CompletionStage<DiskUsageView> diskUsage() {
+    return agent.diskUsage();
+  }
+
+  @Override
   public Optional<ProxyTraffic> traffic() {
     return proxy.flatMap(ProxyManager::traffic);
   }
@@ -306,6 +312,7 @@ final class LocalAgent implements NodeAgent {
                 agent.pollImageUsageQuery(),
                 agent.pollPullReport(),
                 agent.pollVolumeReport(),
+                agent.pollDiskReport(),
                 networkStatus.poll())
             .<SessionMessage>flatMap(Optional::stream);
     return Stream.concat(requests, agent.pollImageFetchRequests().stream()).toList();

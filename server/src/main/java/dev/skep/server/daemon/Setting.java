@@ -43,6 +43,12 @@ enum Setting {
       "PERCENT",
       "80",
       "Disk usage threshold, in percent, above which unused images are removed"),
+  DISK_LIMIT(
+      "disk-limit",
+      "PERCENT",
+      "90",
+      "Usage of a disk's space or inodes, in percent, at which the node frees space and gets no"
+          + " task that can run elsewhere. Disabled if 0"),
   LOG_LEVEL("log-level", "LEVEL", "info", "Log level: error, warn, info, debug or trace");
 
   private final String key;

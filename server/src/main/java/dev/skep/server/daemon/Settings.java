@@ -37,6 +37,7 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
  * @param raftListen see {@link Setting#RAFT_ADDR}
  * @param metrics see {@link Setting#METRICS_ADDR}; empty if the metrics port is disabled
  * @param imageLimit see {@link Setting#IMAGE_LIMIT}; 0 to keep all images
+ * @param diskLimit see {@link Setting#DISK_LIMIT}; 0 to ignore disk pressure
  * @param logLevel see {@link Setting#LOG_LEVEL}
  */
 record Settings(
@@ -49,6 +50,7 @@ record Settings(
     HostPort raftListen,
     Optional<HostPort> metrics,
     int imageLimit,
+    int diskLimit,
     String logLevel) {
   static final Path DEFAULT_FILE = Path.of("/etc/skep/skepd.yml");
 
@@ -174,6 +176,7 @@ record Settings(
             ? Optional.empty()
             : Optional.of(address(values, Setting.METRICS_ADDR, DEFAULT_METRICS_PORT)),
         parsePercent(value(values, Setting.IMAGE_LIMIT)),
+        parseDiskLimit(value(values, Setting.DISK_LIMIT)),
         level);
   }
 
@@ -199,6 +202,16 @@ record Settings(
     } catch (IllegalArgumentException e) {
       throw StartupException.usage("engine must be unix://PATH or tcp://HOST:PORT, not " + address);
     }
+  }
+
+  private static int parseDiskLimit(String value) throws StartupException {
+    // Reclaiming continues to 10 points below the limit.
+    if (!value.matches("0|[2-9][0-9]")) {
+      throw StartupException.usage(
+          "disk-limit must be a percentage from 20 to 99, or 0 to ignore disk pressure, not "
+              + value);
+    }
+    return Integer.parseInt(value);
   }
 
   private static int parsePercent(String value) throws StartupException {

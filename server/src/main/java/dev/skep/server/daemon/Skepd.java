@@ -8,6 +8,8 @@ import dev.skep.api.value.SkepVersion;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.UnixDatagram;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +76,25 @@ public final class Skepd {
       LOG.warn(
           "skepd is starting without its class cache, so startup will be slow. {}", cacheWarning);
     }
+    if (!settings.simulated()) {
+      protectFromOomKiller();
+    }
     serve(new Daemon(settings));
+  }
+
+  /**
+   * Makes the kernel kill tasks before this process, also without the systemd unit. Containers do
+   * not inherit the score, because the engine starts them. A configured score is kept.
+   */
+  private static void protectFromOomKiller() {
+    Path score = Path.of("/proc/self/oom_score_adj");
+    try {
+      if (Files.readString(score).strip().equals("0")) {
+        Files.writeString(score, "-900");
+      }
+    } catch (IOException e) {
+      LOG.info("cannot protect skepd from the OOM killer: {}", e.getMessage());
+    }
   }
 
   /** Reports readiness to systemd, if it started this process. See sd_notify(3). */

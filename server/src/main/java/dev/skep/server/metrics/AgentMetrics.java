@@ -54,6 +54,7 @@ public final class AgentMetrics implements AutoCloseable {
   private final MetricGroup group;
   private final Histogram startDuration;
   private final Counter failures;
+  private final Counter oomKills;
   private final Counter repairs;
   private final TaskStartupTracker startupTracker =
       new TaskStartupTracker(this::recordStart, this::recordFailure);
@@ -74,6 +75,11 @@ public final class AgentMetrics implements AutoCloseable {
             "skep_task_failures_total",
             "Number of tasks that failed or were rejected on this node.",
             "service");
+    this.oomKills =
+        group.counter(
+            "skep_task_oom_kills_total",
+            "Number of times that the kernel killed a process of a task for lack of memory.",
+            "service");
     this.repairs =
         group.counter(
             "skep_network_repairs_total",
@@ -91,6 +97,10 @@ public final class AgentMetrics implements AutoCloseable {
       Agent agent, UsageMeter usage, Supplier<List<ServiceConnectionCount>> connections) {
     group.addCallback(() ->
         List.of(taskCounts(agent.statuses().values()), readiness(agent.problem().orElse(""))));
+    agent.setOomListener(task -> {
+      trackService(task.serviceName());
+      oomKills.labelValues(task.serviceName()).inc();
+    });
     group.addCallback(() -> ContainerMetrics.of(usage.count(), agent.assigned()));
     group.addCallback(() -> ConnectionMetrics.of(connections.get()));
   }
@@ -166,14 +176,17 @@ public final class AgentMetrics implements AutoCloseable {
   }
 
   /**
-   * Initializes a service's failure counter to 0, so that Prometheus sees its first failure as an
+   * Initializes a service's counters to 0, so that Prometheus sees its first failure as an
    * increase.
    */
   private synchronized void trackService(String service) {
     services.addLast(service);
     failures.initLabelValues(service);
+    oomKills.initLabelValues(service);
     if (services.size() > MAX_SERVICES) {
-      failures.remove(services.removeFirst());
+      String evicted = services.removeFirst();
+      failures.remove(evicted);
+      oomKills.remove(evicted);
     }
   }
 

@@ -3,6 +3,7 @@ package dev.skep.server.ops;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.server.cluster.membership.NodeInfo;
@@ -29,6 +30,16 @@ public final class UsageOperations {
   /** Returns the last hour's usage of a task on any node. */
   public CompletionStage<TaskUsageView> ofTask(String task) {
     return usage.taskHistory(state(), task);
+  }
+
+  /** Returns what uses the disks of any node. */
+  public CompletionStage<DiskUsageView> ofDisks(String node) {
+    return usage.diskUsage(ObjectLookup.node(state(), node));
+  }
+
+  /** Returns what uses the disks of this node. */
+  public CompletionStage<DiskUsageView> ofLocalDisks() {
+    return authorizer.node(Permission.NODE_READ).diskUsage();
   }
 
   private ClusterState state() {

@@ -17,6 +17,9 @@ final class UsageRoutes {
         new Command(GET, "/usage", UsageRoutes::clusterUsage),
         new Command(
             GET, "/tasks/{ref}/usage", context -> context.ops().usage().ofTask(context.ref())),
+        new Command(
+            GET, "/nodes/{ref}/disk", context -> context.ops().usage().ofDisks(context.ref())),
+        new Command(GET, "/node/disk", context -> context.ops().usage().ofLocalDisks()),
         new Command(GET, "/services/{ref}/autoscale", UsageRoutes::autoscale),
         new Command(
             GET,

@@ -5,7 +5,7 @@ import { Age, Health, HealthNotice, Labels, NotFound, Properties } from './compo
 import { isAdmin } from './identity.js';
 import { NodeActions } from './node-actions.js';
 import { TaskTable } from './task-table.js';
-import { Meters, useUsage } from './usage.js';
+import { DiskUsage, Meters, useUsage } from './usage.js';
 import { formatBytes } from './format.js';
 
 export function NodeView({ feed, cluster, name }) {
@@ -46,6 +46,7 @@ function NodeDetails({ feed, cluster, node, usage }) {
       ['ID', html`<code>${node.id}</code>`],
     ]} />
     <${TaskTable} cluster=${cluster} tasks=${tasks} />
+    ${node.state !== 'down' && html`<${DiskUsage} key=${node.id} node=${node} />`}
     <${Timeline} feed=${feed} kind="node" objectRef=${node.id} />
   `;
 }

@@ -65,7 +65,7 @@ const Warnings = ({ warnings }) => html`<section aria-label="Warnings">
 </section>`;
 
 /** The kinds of problems that concern a part of a node, and are identified by that node. */
-const NODE_PARTS = new Set(['certificate', 'disk']);
+const NODE_PARTS = new Set(['certificate']);
 
 function Problems({ problems, omitted }) {
   const [showAll, setShowAll] = useState(false);

@@ -2,6 +2,7 @@ import { get, path } from './api.js';
 import { usePolling } from './components.js';
 import { html } from './preact.js';
 import { formatBytes } from './format.js';
+import { Table } from './table.js';
 
 /** Returns the current resource usage of each node, keyed by node ID. */
 export const useUsage = () =>
@@ -34,6 +35,33 @@ function Meter({ name, used, reserved, total, format }) {
     ${reserved > 0 && html`<b style=${width(reserved)}></b>`}
     <i class=${used > 0.9 * total ? 'full' : ''} style=${width(used ?? 0)}></i>
   </span>`;
+}
+
+/** A measurement reads the metadata of all files in the node's containers and volumes. */
+const DISK_POLL_INTERVAL_MS = 5 * 60_000;
+
+const DISK_COLUMNS = [
+  { title: 'Size', text: (item) => formatBytes(item.bytes), sortKey: (item) => -item.bytes },
+  { title: 'Kind', text: (item) => item.kind },
+  { title: 'Name', text: (item) => item.name },
+  { title: 'Kept because', text: (item) => item.keptBecause, optional: true },
+];
+
+/** Shows how full a node's disks are, and the largest items on them. */
+export function DiskUsage({ node }) {
+  const { value: usage } = usePolling(() => get(path`/nodes/${node.id}/disk`), node.health.reason, DISK_POLL_INTERVAL_MS);
+  if (!usage || (usage.disks.length === 0 && !usage.error)) return null;
+  const lines = [
+    ...usage.disks.map((disk) =>
+      `Disk for ${disk.holds}: ${disk.usedPercent}% of space and ${disk.inodesPercent}% of inodes used, ${formatBytes(disk.freeBytes)} free`),
+    usage.totals.length > 0 && `Total by kind: ${usage.totals.map((total) => `${total.kind} ${formatBytes(total.bytes)}`).join(', ')}`,
+    usage.error && `Disk usage: ${usage.error}`,
+  ];
+  const rows = usage.largest.map((item, id) => ({ ...item, id }));
+  return html`
+    ${rows.length > 0 && html`<${Table} heading=${html`<h2>Disk usage</h2>`} noun="items" columns=${DISK_COLUMNS} rows=${rows} />`}
+    ${lines.filter(Boolean).map((line) => html`<p class="muted">${line}</p>`)}
+  `;
 }
 
 /** Charts of a task's CPU, memory, and network usage over the last hour. */

@@ -24,6 +24,7 @@ class SettingsTest {
     assertThat(settings.raftListen()).hasToString("0.0.0.0:7946");
     assertThat(settings.metrics()).as("metrics port is disabled by default").isEmpty();
     assertThat(settings.imageLimit()).isEqualTo(80);
+    assertThat(settings.diskLimit()).isEqualTo(90);
     assertThat(settings.logLevel()).isEqualTo("info");
   }
 
@@ -68,6 +69,7 @@ class SettingsTest {
     assertRejected("socket-group no-such does not exist", "--socket-group", "no-such");
     assertRejected("log-level must be one of", "--log-level", "loud");
     assertRejected("image-limit must be a percentage", "--image-limit", "100");
+    assertRejected("disk-limit must be a percentage", "--disk-limit", "5");
     assertRejected("listen-addr must be HOST or HOST:PORT", "--listen-addr", "a:b:");
     assertRejected(
         "engine must be unix://PATH or tcp://HOST:PORT, not /run/docker.sock",

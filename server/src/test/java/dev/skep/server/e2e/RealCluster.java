@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.SkepdCommand;
 import dev.skep.testbed.Engines;
@@ -210,6 +211,12 @@ public final class RealCluster implements AutoCloseable {
             socket(host).toString(),
             "--engine",
             "unix://" + host.dockerSocket()));
+    // The hosts share this machine's disk. If that is nearly full, it must not affect the tests.
+    if (DiskUsage.of(host.directory())
+        .filter(disk -> Math.max(disk.percent(), disk.inodesPercent()) > 80)
+        .isPresent()) {
+      command.addAll(List.of("--disk-limit", "0"));
+    }
     command.addAll(List.of(flags));
     host.start(ProcessSpec.of("skepd", command));
   }

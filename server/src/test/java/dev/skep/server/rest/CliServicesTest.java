@@ -421,7 +421,8 @@ class CliServicesTest {
     assertThat(cli.runOk("describe", "task", task))
         .startsWith("Name:\t\tstuck.1\n")
         .containsPattern("Waiting on:\t.*node.labels.a == b");
-    assertThat(cli.runOk("describe", "node", "node-1")).contains("Hostname:", "\nTasks:\n", "web.");
+    assertThat(cli.runOk("describe", "node", "node-1"))
+        .contains("Hostname:", "\nTasks:\n", "web.", "\nDisks:\n");
     assertThat(cli.runOk("describe", "service", "web", "-o", "json"))
         .contains("\"kind\": \"service\"", "\"events\": [", "\"tasks\": [");
 

@@ -28,6 +28,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.controllers.Observations;
@@ -277,7 +278,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         null,
         false,
         null,
-        FeatureLevel.supported());
+        FeatureLevel.supported(),
+        null);
   }
 
   @Override
@@ -617,6 +619,18 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   @Override
   public CompletionStage<NetworkProbeView> probePeers() {
     return CompletableFuture.completedStage(probeResult);
+  }
+
+  @Override
+  public CompletionStage<DiskUsageView> diskUsage() {
+    return CompletableFuture.completedStage(
+        new DiskUsageView(
+            List.of(
+                new DiskUsageView.Disk(
+                    "images, containers, volumes, skep data", 4L << 30, 6L << 30, 40, 7)),
+            List.of(new DiskUsageView.Item("volume", "", 3L << 30, "")),
+            List.of(new DiskUsageView.Item("volume", "uploads", 3L << 30, "it holds data")),
+            ""));
   }
 
   @Override

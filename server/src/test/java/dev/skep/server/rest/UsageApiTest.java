@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskUsageView;
@@ -128,6 +129,16 @@ class UsageApiTest {
         .containsExactly(
             new UsageView.UnresponsiveNode(
                 InMemoryManager.OTHER.toString(), "node-2", "node node-2 is unreachable"));
+  }
+
+  @Test
+  void reportsDiskUsageOrWhyItIsMissing() {
+    startGlobalService();
+    assertThat(client.get("/nodes/node-1/disk", DiskUsageView.class).largest())
+        .containsExactly(new DiskUsageView.Item("volume", "uploads", 3L << 30, "it holds data"));
+    assertThat(client.get("/nodes/node-2/disk", DiskUsageView.class))
+        .isEqualTo(DiskUsageView.unavailable("node node-2 is unreachable"));
+    assertError("/nodes/x/disk", ErrorResponse.NOT_FOUND);
   }
 
   @Test

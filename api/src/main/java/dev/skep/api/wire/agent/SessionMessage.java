@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Departure.Kind;
 import dev.skep.api.model.NodeNetworkStatus;
@@ -48,6 +49,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.PullReport.class, name = "pull-report"),
   @Type(value = SessionMessage.NetworkReport.class, name = "network-report"),
   @Type(value = SessionMessage.VolumeReport.class, name = "volume-report"),
+  @Type(value = SessionMessage.DiskReport.class, name = "disk-report"),
   @Type(value = SessionMessage.AssignedVolumes.class, name = "assigned-volumes"),
   @Type(value = SessionMessage.EngineTunnelRequest.class, name = "engine-tunnel-request"),
   @Type(value = SessionMessage.TunnelRejected.class, name = "tunnel-rejected"),
@@ -166,6 +168,13 @@ public sealed interface SessionMessage {
 
   /** Sent by the agent at the start of a session and whenever the node's volumes change. */
   record VolumeReport(VolumeInventory volumes) implements SessionMessage {}
+
+  /**
+   * Sent by the agent when disk pressure begins, changes or ends.
+   *
+   * @param pressure the condition, or null if no disk is nearly full
+   */
+  record DiskReport(@Nullable DiskPressure pressure) implements SessionMessage {}
 
   /**
    * Sent by the leader at the start of a session and after each change, before the assignments of

@@ -3,12 +3,14 @@ package dev.skep.server.cluster.membership;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.server.cluster.dispatcher.client.SessionAgent;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The agent that runs tasks on this host while it is part of a cluster. */
@@ -38,6 +40,11 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
 
   /** Returns the meter for the resource usage of this host and its tasks. */
   UsageMeter usage();
+
+  /** Measures what uses this node's disks. The stage completes within about eight seconds. */
+  default CompletionStage<DiskUsageView> diskUsage() {
+    return CompletableFuture.completedStage(DiskUsageView.unavailable(""));
+  }
 
   /** Returns the traffic of this node's proxy, or empty if it has none. */
   default Optional<ProxyTraffic> traffic() {

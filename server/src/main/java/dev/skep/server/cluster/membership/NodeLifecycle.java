@@ -7,6 +7,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.state.Backup;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.audit.AuditLog;
@@ -113,6 +114,9 @@ public interface NodeLifecycle {
    *     cluster
    */
   UsageMeter usage();
+
+  /** Measures what uses this node's disks. The stage completes within about eight seconds. */
+  CompletionStage<DiskUsageView> diskUsage();
 
   /** Returns the traffic of this node's proxy, or empty if it has none. */
   Optional<ProxyTraffic> traffic();

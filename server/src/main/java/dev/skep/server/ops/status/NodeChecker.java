@@ -32,7 +32,6 @@ public final class NodeChecker {
   private final InstantSource clock;
   private Instant checkedAt = Instant.EPOCH;
   private CompletionStage<NodeChecks> result = CompletableFuture.completedStage(NodeChecks.NONE);
-  private volatile NodeChecks previous = NodeChecks.NONE;
 
   public NodeChecker(NodeApiClient client, InstantSource clock) {
     this.client = client;
@@ -71,9 +70,7 @@ public final class NodeChecker {
         .thenApply(_ -> {
           Map<Node, NodeStatusView> reports = new LinkedHashMap<>();
           pending.forEach((node, reply) -> reply.join().ifPresent(r -> reports.put(node, r)));
-          NodeChecks checks = previous.next(reports, now);
-          previous = checks;
-          return checks;
+          return NodeChecks.of(reports, now);
         });
   }
 }

@@ -20,15 +20,11 @@ import java.util.stream.Stream;
  * The result of checking the disks and certificates of the nodes.
  *
  * @param reports the reports of the nodes that responded
- * @param problems the findings, such as disks that are nearly full and certificates that expire
- *     soon
+ * @param problems the findings, such as certificates that expire soon
  */
 public record NodeChecks(List<NodeStatusView> reports, List<Problem> problems) {
   /** The result if no node was checked. */
   public static final NodeChecks NONE = new NodeChecks(List.of(), List.of());
-
-  /** Disk usage that is reported as a problem. Unused images are removed well below it. */
-  private static final int FULL_DISK_PERCENT = 90;
 
   /** Age of a node certificate that is reported as a problem. Nodes renew by 80% at the latest. */
   private static final int OVERDUE_RENEWAL_PERCENT = 85;
@@ -47,17 +43,13 @@ public record NodeChecks(List<NodeStatusView> reports, List<Problem> problems) {
   }
 
   /**
-   * Evaluates new reports. A disk that was already nearly full keeps the time of its condition.
+   * Evaluates new reports.
    *
    * @param latest the reports by node
    */
-  NodeChecks next(Map<Node, NodeStatusView> latest, Instant now) {
+  static NodeChecks of(Map<Node, NodeStatusView> latest, Instant now) {
     List<Problem> found = new ArrayList<>();
     latest.forEach((node, report) -> {
-      report.disks().stream()
-          .max(Comparator.comparingInt(Disk::usedPercent))
-          .filter(disk -> disk.usedPercent() >= FULL_DISK_PERCENT)
-          .ifPresent(disk -> found.add(fullDisk(node, disk, now)));
       report.certificates().stream()
           .filter(certificate -> !now.isBefore(warningTime(certificate)))
           .map(certificate -> expiring(node, certificate))
@@ -65,21 +57,6 @@ public record NodeChecks(List<NodeStatusView> reports, List<Problem> problems) {
           .forEach(found::add);
     });
     return new NodeChecks(List.copyOf(latest.values()), found);
-  }
-
-  private Problem fullDisk(Node node, Disk disk, Instant now) {
-    String id = node.id().toString();
-    Instant since =
-        problems.stream()
-            .filter(problem -> problem.kind().equals("disk") && problem.id().equals(id))
-            .map(problem -> problem.health().since())
-            .findFirst()
-            .orElse(now);
-    String message =
-        "the %s disk is %d%% full, with %d MiB left; free up space"
-            .formatted(disk.name(), disk.usedPercent(), disk.freeBytes() >> 20);
-    return new Problem(
-        "disk", id, node.meta().name(), HealthView.degraded("DiskNearlyFull", message, since));
   }
 
   private static Problem expiring(Node node, Certificate certificate) {

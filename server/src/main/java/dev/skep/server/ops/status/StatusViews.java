@@ -44,7 +44,7 @@ public final class StatusViews {
   /** The kinds of problems, ordered so that causes come before their effects. */
   private static final List<String> KINDS =
       Stream.concat(
-              Stream.of("cluster", "node", "certificate", "disk", "service", "route"),
+              Stream.of("cluster", "node", "certificate", "service", "route"),
               OTHER_KINDS.stream().map(Kind::displayName))
           .toList();
 

@@ -7,6 +7,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.server.ops.daemons.NodeApiClient;
@@ -26,6 +27,9 @@ public final class ClusterUsage {
    * first and may be busy.
    */
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+
+  /** Timeout for a node's disk usage. The node waits up to 8 seconds for its measurement. */
+  private static final Duration DISK_TIMEOUT = Duration.ofSeconds(10);
 
   /** How long a result is cached, which is half of a node's sampling interval. */
   private static final Duration CACHE_TTL = Duration.ofSeconds(5);
@@ -98,6 +102,20 @@ public final class ClusterUsage {
     return node == null
         ? CompletableFuture.completedStage(UsageViews.history(task, List.of()))
         : query(node, "/node/usage/" + found.id(), TaskUsageView.class);
+  }
+
+  /** Returns what uses a node's disks. If the node cannot be queried, the view has the reason. */
+  public CompletionStage<DiskUsageView> diskUsage(Node node) {
+    if (node.isDown()) {
+      return CompletableFuture.completedStage(DiskUsageView.unavailable("the node is down"));
+    }
+    return client
+        .get(
+            node.id(),
+            new NodeApiClient.Query<>(
+                "/node/disk", DiskUsageView.class, "disk usage", DISK_TIMEOUT))
+        .exceptionally(failure ->
+            DiskUsageView.unavailable(String.valueOf(Futures.unwrap(failure).getMessage())));
   }
 
   private <T extends Record> CompletionStage<T> query(Id node, String path, Class<T> type) {

@@ -10,6 +10,7 @@ import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.controllers.placement.PlacementCheck;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -37,7 +38,8 @@ public final class RestoreSelection {
         siblings(state, volume, followers)
             .sorted()
             .flatMap(name -> BackupTargets.locate(state, name).stream());
-    return Stream.concat(related, state.nodesById().stream())
+    return Stream.concat(
+            related, state.nodesById().stream().sorted(Comparator.comparing(Node::hasDiskPressure)))
         .filter(node -> isReady(node) && node.availability() == Node.Availability.ACTIVE)
         .filter(node ->
             followers.stream()

@@ -95,7 +95,7 @@ class StatusViewsTest {
   }
 
   @Test
-  void reportsFullDisksAndExpiringCertificates() {
+  void reportsFullestDiskAndExpiringCertificates() {
     Certificate root = new Certificate("a", "root", Instant.EPOCH, NOW.plus(Duration.ofDays(30)));
     Certificate overdue = new Certificate("a", "node", NOW.minusSeconds(900), NOW.plusSeconds(100));
     Certificate valid = new Certificate("b", "node", NOW.minusSeconds(800), NOW.plusSeconds(200));
@@ -106,13 +106,12 @@ class StatusViewsTest {
             Samples.node("b"),
                 new NodeStatusView(List.of(new Disk("b", "images", 95, 0)), List.of(valid, root)));
 
-    StatusView status =
-        status(true, NodeChecks.NONE.next(reports, NOW).next(reports, NOW.plusSeconds(10)));
+    StatusView status = status(true, NodeChecks.of(reports, NOW));
 
     assertThat(status.problems())
         .extracting(problem -> problem.kind() + " " + problem.name())
-        .containsExactly("cluster default", "certificate a", "disk b");
-    assertThat(status.problems().getLast().health().since()).isEqualTo(NOW);
+        .containsExactly("cluster default", "certificate a");
+    assertThat(status.disk()).isEqualTo(new Disk("b", "images", 95, 0));
     assertThat(status.uncheckedNodes()).isEqualTo(1);
   }
 

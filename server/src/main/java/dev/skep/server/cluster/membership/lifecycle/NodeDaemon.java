@@ -11,6 +11,7 @@ import dev.skep.api.util.Futures;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.audit.AuditLog;
@@ -442,6 +443,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public UsageMeter usage() {
     return currentMember().agent().usage();
+  }
+
+  @Override
+  public CompletionStage<DiskUsageView> diskUsage() {
+    return currentMember().agent().diskUsage();
   }
 
   @Override

@@ -1,0 +1,171 @@
+package dev.skep.agent;
+
+import dev.skep.agent.images.ImageGcPlan;
+import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.ImageStore;
+import dev.skep.agent.runtime.ImageStore.StoredImage;
+import dev.skep.agent.runtime.NodeStorage;
+import dev.skep.agent.runtime.NodeStorage.StoredContainer;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.model.DiskPressure.Content;
+import dev.skep.api.value.ImageName;
+import dev.skep.api.wire.rest.DiskUsageView;
+import dev.skep.api.wire.rest.DiskUsageView.Item;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Measures what uses a node's disks, on request and one measurement at a time. Thread-safe. */
+final class DiskUsageReporter {
+  /**
+   * Time for which a finished measurement is reused. Measuring reads the metadata of every file.
+   */
+  private static final Duration CACHE_TTL = Duration.ofSeconds(15);
+
+  /** Maximum wait for a measurement. A manager waits slightly longer for this node. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+  private static final Comparator<Item> LARGEST_FIRST =
+      Comparator.comparingLong(Item::bytes)
+          .reversed()
+          .thenComparing(Item::kind)
+          .thenComparing(Item::name);
+
+  private final ContainerRuntime runtime;
+  private final NodeStorage storage;
+  private final Agent.ExecutionContext context;
+  private final Supplier<ReclaimRules> rules;
+  private final Predicate<StoredImage> unconfirmed;
+
+  /** The running or latest measurement. Guarded by this object's monitor. */
+  private @Nullable CompletableFuture<Measurement> latest;
+
+  private record Measurement(Instant finishedAt, List<Item> items, String error) {}
+
+  /**
+   * Creates a reporter.
+   *
+   * @param unconfirmed returns whether an image's registry did not confirm that it has the image
+   */
+  DiskUsageReporter(
+      ContainerRuntime runtime,
+      NodeStorage storage,
+      Agent.ExecutionContext context,
+      Supplier<ReclaimRules> rules,
+      Predicate<StoredImage> unconfirmed) {
+    this.runtime = runtime;
+    this.storage = storage;
+    this.context = context;
+    this.rules = rules;
+    this.unconfirmed = unconfirmed;
+  }
+
+  /** Returns the current usage of the disks, and recent sizes of the items on them. */
+  CompletionStage<DiskUsageView> report() {
+    Measurement pending =
+        new Measurement(
+            Instant.EPOCH, List.of(), "the node is still measuring its files; try again shortly");
+    return measurement()
+        .copy()
+        .completeOnTimeout(pending, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .thenApplyAsync(this::toView, context.executor());
+  }
+
+  private synchronized CompletableFuture<Measurement> measurement() {
+    if (latest == null
+        || latest.isCompletedExceptionally()
+        || (latest.isDone() && isStale(latest.join()))) {
+      latest = CompletableFuture.supplyAsync(this::measure, context.executor());
+    }
+    return latest;
+  }
+
+  private boolean isStale(Measurement measurement) {
+    return Duration.between(measurement.finishedAt(), context.clock().instant())
+            .abs()
+            .compareTo(CACHE_TTL)
+        >= 0;
+  }
+
+  private Measurement measure() {
+    List<Item> items = new ArrayList<>();
+    runtime
+        .archivedLogs()
+        .ifPresent(logs -> items.add(new Item("archived logs", "", logs.sizeBytes(), "")));
+    String error = "";
+    try {
+      addContainersAndImages(items);
+      storage
+          .volumeSizes()
+          .forEach((name, bytes) ->
+              items.add(
+                  new Item(
+                      "volume", name.isEmpty() ? "(anonymous)" : name, bytes, "it holds data")));
+    } catch (RuntimeFailure e) {
+      error = "the sizes are incomplete: " + e.message();
+    }
+    items.removeIf(item -> item.bytes() <= 0);
+    return new Measurement(context.clock().instant(), items, error);
+  }
+
+  private void addContainersAndImages(List<Item> items) throws RuntimeFailure {
+    List<StoredContainer> containers = storage.containers(true);
+    ReclaimRules current = rules.get();
+    for (StoredContainer container : containers) {
+      String name = container.task() == null ? "(not a task)" : container.task().name();
+      String reason = current.whyKept(container);
+      items.add(new Item("container", name, container.bytes(), reason));
+      items.add(new Item("log", name, container.logBytes(), reason));
+    }
+    Optional<ImageStore> store = runtime.images();
+    for (StoredImage image : store.isEmpty() ? List.<StoredImage>of() : store.get().list()) {
+      String reason = current.whyKept(image, containers);
+      if (reason.isEmpty() && unconfirmed.test(image)) {
+        reason = "its registry did not confirm that it has it";
+      }
+      String name =
+          current.pulled().keySet().stream()
+              .filter(pulled -> ImageGcPlan.refersTo(pulled, image))
+              .sorted()
+              .findFirst()
+              .or(() -> image.names().stream().findFirst())
+              .map(found -> ImageName.of(found).displayName())
+              .orElse("(untagged)");
+      items.add(new Item("image", name, image.bytes(), reason));
+    }
+  }
+
+  private DiskUsageView toView(Measurement measurement) {
+    Map<String, Long> totals = new HashMap<>();
+    measurement.items().forEach(item -> totals.merge(item.kind(), item.bytes(), Long::sum));
+    return new DiskUsageView(
+        storage.disks().stream().map(DiskUsageReporter::toView).toList(),
+        totals.entrySet().stream()
+            .map(total -> new Item(total.getKey(), "", total.getValue(), ""))
+            .sorted(LARGEST_FIRST)
+            .toList(),
+        measurement.items().stream().sorted(LARGEST_FIRST).toList(),
+        measurement.error());
+  }
+
+  private static DiskUsageView.Disk toView(NodeStorage.Disk disk) {
+    return new DiskUsageView.Disk(
+        disk.contents().stream().map(Content::displayName).collect(Collectors.joining(", ")),
+        disk.usage().used(),
+        disk.usage().free(),
+        disk.usage().percent(),
+        disk.usage().inodesPercent());
+  }
+}
