@@ -2,6 +2,7 @@ package dev.skep.api.model;
 
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import java.time.Instant;
@@ -87,12 +88,12 @@ public record Event(
         "number", String.valueOf(number),
         "revision", String.valueOf(revision),
         "at", at.toString(),
-        "source", source,
-        "actor", actor,
+        "source", ControlCharacters.escape(source),
+        "actor", ControlCharacters.escape(actor),
         "kind", kind.displayName(),
         "id", object.toString(),
-        "name", name,
-        "reason", reason,
-        "message", message());
+        "name", ControlCharacters.escape(name),
+        "reason", ControlCharacters.escape(reason),
+        "message", ControlCharacters.escape(message()));
   }
 }

@@ -32,7 +32,8 @@ final class InfoCommand extends ClientCommand {
     Tree info = daemon().get("/info");
     if (template.isSpecified()) {
       print(
-          template.renderInspect(List.of(SwarmInfo.of(RecordMapper.read(info, DaemonInfo.class)))));
+          template.renderInspect(
+              List.of(SwarmInfo.of(RecordMapper.read(info.escaped(), DaemonInfo.class)))));
       return ok();
     }
     print(

@@ -25,7 +25,7 @@ final class StatusCommand extends ClientCommand {
   @Override
   public Integer call() {
     Tree response = fetchStatus();
-    StatusView status = RecordMapper.read(response, StatusView.class);
+    StatusView status = RecordMapper.read(response.escaped(), StatusView.class);
     print(output.render(response, () -> StatusFormatter.format(status, now())));
     if (!status.quorum().available()) {
       warnAboutWaitingTasks();

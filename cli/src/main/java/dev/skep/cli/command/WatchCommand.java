@@ -1,5 +1,7 @@
 package dev.skep.cli.command;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
@@ -202,7 +204,7 @@ final class WatchCommand extends ClientCommand {
     } else {
       new WatchFormatter(now().atZone(ZoneId.systemDefault()), invocation().useColor())
           .format(RecordMapper.read(entry, WatchEntry.class))
-          .ifPresent(this::println);
+          .ifPresent(line -> invocation().out().writeBytes((line + "\n").getBytes(UTF_8)));
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.wire.rest.ProgressView;
 import java.io.PrintStream;
 import java.util.LinkedHashSet;
@@ -32,7 +33,7 @@ public final class PlainDisplay implements ProgressDisplay {
   private void print(Set<String> lines) {
     for (String line : lines) {
       if (!shown.contains(line)) {
-        out.println(line);
+        out.println(ControlCharacters.escape(line));
         lastNote = "";
       }
     }

@@ -1,5 +1,8 @@
 package dev.skep.cli.progress;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.wire.rest.ProgressView;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -48,7 +51,7 @@ public final class TerminalDisplay implements ProgressDisplay {
       block.append(ESC).append(drawnLines).append('A');
     }
     for (String line : lines) {
-      block.append('\r').append(CLEAR_LINE).append(line).append('\n');
+      block.append('\r').append(CLEAR_LINE).append(ControlCharacters.escape(line)).append('\n');
     }
     int staleLines = drawnLines - lines.size();
     for (int i = 0; i < staleLines; i++) {
@@ -57,14 +60,14 @@ public final class TerminalDisplay implements ProgressDisplay {
     if (staleLines > 0) {
       block.append(ESC).append(staleLines).append('A');
     }
-    out.print(block.append(WRAP_ON));
+    out.writeBytes(block.append(WRAP_ON).toString().getBytes(UTF_8));
     out.flush();
     drawnLines = lines.size();
   }
 
   @Override
   public synchronized void close() {
-    out.print(WRAP_ON);
+    out.writeBytes(WRAP_ON.getBytes(UTF_8));
     out.flush();
     drawnLines = 0;
   }

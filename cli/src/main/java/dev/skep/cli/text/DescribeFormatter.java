@@ -38,6 +38,10 @@ public final class DescribeFormatter {
       Set.of("id", "name", "labels", "spec", "health", "version", "createdAt", "updatedAt");
 
   private final Tree description;
+
+  /** The description without escaping, for the parts that are printed as indented blocks. */
+  private final Tree original;
+
   private final Instant now;
   private final LineBuilder out = new LineBuilder();
 
@@ -45,7 +49,8 @@ public final class DescribeFormatter {
   public record Failure(TaskView task, TaskFailureView cause) {}
 
   private DescribeFormatter(Tree description, Instant now) {
-    this.description = description;
+    this.description = description.escaped();
+    this.original = description;
     this.now = now;
   }
 
@@ -87,7 +92,7 @@ public final class DescribeFormatter {
       case "set" -> set(RecordMapper.read(object, ApplySetView.class));
       case "cluster" -> cluster(RecordMapper.read(object, ClusterView.class));
       case "secret" -> out.add(PayloadFormatter.pretty(object, true).strip());
-      case "config" -> out.add(PayloadFormatter.pretty(object, false).strip());
+      case "config" -> out.add(PayloadFormatter.describeConfig(object).strip());
       default -> {
         manifest(object);
         status(object);
@@ -107,7 +112,7 @@ public final class DescribeFormatter {
     }
     services(RecordMapper.readAll(description.at("services"), ServiceView.class));
     tasks(RecordMapper.readAll(description.at("tasks"), TaskView.class));
-    for (Failure failure : RecordMapper.readAll(description.at("failures"), Failure.class)) {
+    for (Failure failure : RecordMapper.readAll(original.at("failures"), Failure.class)) {
       String title = failure.task().awaitsHealthCheck() ? "Pending health check" : "Last failure";
       out.add("\n" + title + " (" + HumanDuration.since(failure.task().since(), now) + "):");
       out.add(FailureFormatter.format(failure.task(), failure.cause()).indent(1).stripTrailing());
@@ -185,7 +190,8 @@ public final class DescribeFormatter {
     out.add("Message:\t" + spec.at("message").text());
     out.add("Created:\t" + HumanDuration.since(policy.createdAt(), now));
     out.add("\nSchema:");
-    out.add(YamlWriter.write(spec.at("schema")).indent(2).stripTrailing());
+    out.add(
+        YamlWriter.write(original.at("object").at("spec").at("schema")).indent(2).stripTrailing());
     if (policy.violations().isEmpty()) {
       out.add("\nViolations: none");
     } else {
@@ -207,7 +213,7 @@ public final class DescribeFormatter {
     out.add("Created:\t" + HumanDuration.since(Instant.parse(object.at("createdAt").text()), now));
     health(object.at("health"));
     out.add("\nSpec:");
-    out.add(YamlWriter.write(object.at("spec")).indent(2).stripTrailing());
+    out.add(YamlWriter.write(original.at("object").at("spec")).indent(2).stripTrailing());
   }
 
   /** Adds the remaining fields of a view that are not empty. */

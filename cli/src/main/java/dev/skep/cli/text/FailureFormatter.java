@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
 import java.util.List;
@@ -17,7 +18,7 @@ public final class FailureFormatter {
   /** Returns a heading and the indented details, without a final line break. */
   public static String format(TaskView task, TaskFailureView failure) {
     LineBuilder out = new LineBuilder();
-    String node = task.node().isEmpty() ? "" : " on " + task.node();
+    String node = task.node().isEmpty() ? "" : " on " + ControlCharacters.escape(task.node());
     String error =
         task.state().equals("complete")
             ? "the container exited with code 0 instead of running"
@@ -25,13 +26,13 @@ public final class FailureFormatter {
     String status = task.awaitsHealthCheck() ? "is starting" : "failed";
     out.add("Task " + task.name() + " (" + task.id() + ") " + status + node + ":");
     out.addIf(task.awaitsHealthCheck(), "  " + task.waitingOn());
-    out.addIf(!error.isEmpty(), "  " + error);
+    out.addIf(!error.isEmpty(), "  " + ControlCharacters.escape(error));
     addBlock(out, "Health check output:", failure.healthOutput().lines().toList());
     addBlock(out, "Last log lines:", failure.logLines());
     out.addIf(
         failure.logLines().isEmpty() && failure.note().isEmpty(), "  The container wrote no logs.");
-    out.addIf(!failure.note().isEmpty(), "  Note: " + failure.note());
-    return out.text().stripTrailing();
+    out.addIf(!failure.note().isEmpty(), "  Note: " + ControlCharacters.escape(failure.note()));
+    return ControlCharacters.escapeText(out.text().stripTrailing());
   }
 
   private static void addBlock(LineBuilder out, String title, List<String> lines) {

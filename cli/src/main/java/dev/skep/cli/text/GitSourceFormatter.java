@@ -1,6 +1,7 @@
 package dev.skep.cli.text;
 
 import dev.skep.api.model.GitCommit;
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.wire.rest.DecryptionKeyView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
@@ -58,8 +59,8 @@ public final class GitSourceFormatter {
             + GitCommit.abbreviate(sync.commit())
             + (sync.author().isEmpty() ? "" : " by " + sync.author() + ": " + sync.subject());
     return Stream.concat(sync.changes().stream(), sync.problems().stream())
-        .map(line -> "\n  " + line)
-        .collect(Collectors.joining("", heading, ""));
+        .map(line -> "\n  " + ControlCharacters.escape(line))
+        .collect(Collectors.joining("", ControlCharacters.escape(heading), ""));
   }
 
   static void describeStatus(GitSourceView source, Instant now, LineBuilder out) {

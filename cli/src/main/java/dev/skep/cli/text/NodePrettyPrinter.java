@@ -64,10 +64,12 @@ public final class NodePrettyPrinter {
 
   private static void addTlsInfo(String root, String issuer, LineBuilder out) {
     if (!root.isEmpty()) {
-      Mapping tlsInfo = TlsInfo.of(root, issuer);
+      // The line breaks of the cluster's own certificates were escaped with all other values.
+      String pem = root.replace("\\n", "\n");
+      Mapping tlsInfo = TlsInfo.of(pem, issuer.replace("\\n", "\n"));
       out.add("TLS Info:");
       out.add(" TrustRoot:");
-      out.add(root);
+      out.add(pem);
       out.add(" Issuer Subject:\t" + tlsInfo.text("CertIssuerSubject"));
       out.add(" Issuer Public Key:\t" + tlsInfo.text("CertIssuerPublicKey"));
     }

@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.PayloadView;
@@ -15,6 +16,17 @@ public final class PayloadFormatter {
    * contains the content.
    */
   public static String pretty(Tree detail, boolean secret) {
+    return format(detail, secret, "");
+  }
+
+  /**
+   * Describes a config. Its content is indented, so that it cannot imitate the sections after it.
+   */
+  static String describeConfig(Tree detail) {
+    return format(detail, false, " ");
+  }
+
+  private static String format(Tree detail, boolean secret, String indent) {
     Tree metadata = detail.at("config").isPresent() ? detail.at("config") : detail;
     PayloadView object = RecordMapper.read(metadata, PayloadView.class);
     LineBuilder out = new LineBuilder();
@@ -30,7 +42,8 @@ public final class PayloadFormatter {
     if (detail.at("content").isPresent()) {
       out.add("Data:");
       byte[] content = Base64.getDecoder().decode(detail.at("content").text());
-      out.add(new String(content, StandardCharsets.UTF_8));
+      String text = ControlCharacters.escapeText(new String(content, StandardCharsets.UTF_8));
+      out.add(indent + text.replace("\n", "\n" + indent));
     }
     return out.text();
   }

@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.ControlCharacters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -40,14 +41,14 @@ public final class TextTable {
     return new TextTable(header);
   }
 
-  /** Adds a row. */
+  /** Adds a row. Control characters in the cells are escaped. */
   public TextTable addRow(String... cells) {
     return addRow(List.of(cells));
   }
 
   /** Adds a row. Rows from a format template can differ in their number of cells. */
   public TextTable addRow(List<String> cells) {
-    rows.add(List.copyOf(cells));
+    rows.add(cells.stream().map(ControlCharacters::escape).toList());
     return this;
   }
 

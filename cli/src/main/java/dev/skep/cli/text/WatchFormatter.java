@@ -1,6 +1,6 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.value.Strings;
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.wire.rest.WatchEntry;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -37,7 +37,7 @@ public record WatchFormatter(ZonedDateTime now, boolean colored) {
       line.append(": ").append(style(entry.warning() ? RED : BOLD, summaryWithCount(entry)));
     }
     if (!entry.reason().isEmpty()) {
-      line.append(" (").append(Strings.oneLine(entry.reason())).append(')');
+      line.append(" (").append(ControlCharacters.escape(entry.reason())).append(')');
     }
     if (!entry.source().isEmpty()) {
       line.append(' ').append(style(DIM, "[" + entry.source() + "]"));
@@ -66,7 +66,7 @@ public record WatchFormatter(ZonedDateTime now, boolean colored) {
 
   private String style(String code, String text) {
     return colored
-        ? "\u001b[" + code + "m" + Strings.oneLine(text) + "\u001b[0m"
-        : Strings.oneLine(text);
+        ? "\u001b[" + code + "m" + ControlCharacters.escape(text) + "\u001b[0m"
+        : ControlCharacters.escape(text);
   }
 }

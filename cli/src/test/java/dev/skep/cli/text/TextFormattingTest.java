@@ -135,7 +135,7 @@ class TextFormattingTest {
   }
 
   @Test
-  void watchShowsDateAndCountAndRemovesControlCharacters() {
+  void watchShowsDateAndCountAndEscapesControlCharacters() {
     WatchEntry entry =
         new WatchEntry(
             7,
@@ -153,7 +153,7 @@ class TextFormattingTest {
             null);
     assertThat(
             new WatchFormatter(entry.at().atZone(ZoneOffset.UTC).plusDays(1), false).format(entry))
-        .hasValue("1970-01-01 00:00:00.000  warning  task web.1: TaskFailed x4 (a b)");
+        .hasValue("1970-01-01 00:00:00.000  warning  task web.1: TaskFailed x4 (a\\n\\u001bb)");
   }
 
   @Test

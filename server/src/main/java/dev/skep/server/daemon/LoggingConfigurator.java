@@ -2,12 +2,15 @@ package dev.skep.server.daemon;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
+import dev.skep.api.value.ControlCharacters;
 import java.util.Map;
 import org.slf4j.Logger;
 
@@ -28,7 +31,7 @@ public final class LoggingConfigurator extends ContextAwareBase implements Confi
   static final int RANK = -5;
 
   private static final String PATTERN =
-      "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX, UTC} %-5level %logger{0}: %msg %kvp%n";
+      "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX, UTC} %-5level %logger{0}: %msg %kvp%nopex";
 
   private static final Map<String, Level> LEVELS =
       Map.of(
@@ -52,9 +55,13 @@ public final class LoggingConfigurator extends ContextAwareBase implements Confi
 
   @Override
   public ExecutionStatus configure(LoggerContext loggers) {
-    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+    EscapingLayout layout = new EscapingLayout();
+    layout.setContext(loggers);
+    layout.setPattern(PATTERN);
+    layout.start();
+    LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
     encoder.setContext(loggers);
-    encoder.setPattern(PATTERN);
+    encoder.setLayout(layout);
     encoder.start();
     ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
     appender.setContext(loggers);
@@ -65,5 +72,21 @@ public final class LoggingConfigurator extends ContextAwareBase implements Confi
     LEVELS.forEach((name, level) -> loggers.getLogger(name).setLevel(level));
     loggers.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(appender);
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
+
+  /**
+   * Escapes control characters and indents stack traces, so that only the start of an event is at
+   * the start of a line. Messages and exceptions can quote users, nodes and the Docker Engine.
+   */
+  private static final class EscapingLayout extends PatternLayout {
+    @Override
+    public String doLayout(ILoggingEvent event) {
+      String line = ControlCharacters.escape(super.doLayout(event)) + "\n";
+      return event.getThrowableProxy() == null
+          ? line
+          : line
+              + ControlCharacters.escapeText(ThrowableProxyUtil.asString(event.getThrowableProxy()))
+                  .indent(2);
+    }
   }
 }

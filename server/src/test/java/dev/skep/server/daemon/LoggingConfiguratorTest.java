@@ -51,4 +51,24 @@ class LoggingConfiguratorTest {
     return (ConsoleAppender<ILoggingEvent>)
         loggers.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("STDERR");
   }
+
+  @Test
+  void quotedTextCannotStartALine() {
+    new LoggingConfigurator().configure(loggers);
+    LoggingEvent event =
+        new LoggingEvent(
+            "",
+            loggers.getLogger("dev.skep.Some"),
+            Level.WARN,
+            "is {}",
+            new IllegalStateException("c\u0007\nd"),
+            new Object[] {"a\nb"});
+
+    List<String> lines =
+        new String(console().getEncoder().encode(event), StandardCharsets.UTF_8).lines().toList();
+
+    assertThat(lines.getFirst()).contains("is a\\nb");
+    assertThat(lines.get(1)).endsWith("IllegalStateException: c\\u0007");
+    assertThat(lines.subList(1, lines.size())).allMatch(line -> line.startsWith("  "));
+  }
 }

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.json;
 
+import dev.skep.api.value.ControlCharacters;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +80,27 @@ public sealed interface Tree permits Mapping, Sequence, Scalar {
    */
   static Mapping record(Map<String, ? extends Tree> values, Map<String, Tree> omittedFields) {
     return new Mapping(Position.NONE, of(values).entries(), Map.copyOf(omittedFields));
+  }
+
+  /**
+   * Returns a copy for display, with {@link ControlCharacters#escape} applied to all keys and
+   * strings.
+   */
+  default Tree escaped() {
+    return switch (this) {
+      case Scalar scalar ->
+          scalar.type() == Scalar.Type.STRING
+              ? of(ControlCharacters.escape(scalar.text()))
+              : scalar;
+      case Sequence list -> of(list.items().stream().map(Tree::escaped).toList());
+      case Mapping mapping -> {
+        Map<String, Tree> values = new LinkedHashMap<>();
+        mapping
+            .fields()
+            .forEach((key, value) -> values.put(ControlCharacters.escape(key), value.escaped()));
+        yield new Mapping(Position.NONE, of(values).entries(), mapping.omittedFields());
+      }
+    };
   }
 
   /** Returns the value for a key, or {@link Scalar#NULL_VALUE} if the key is absent. */

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.base;
 
+import dev.skep.api.value.ControlCharacters;
 import java.io.BufferedOutputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * An output stream of the CLI. It writes UTF-8 and LF line endings on every platform, and is
  * buffered so that a table is printed in a single write. Unlike its superclass, it records why a
  * write failed.
+ *
+ * <p>Printed strings cannot control the terminal, because their control characters are escaped.
+ * Code that draws on the terminal, or that passes data through unchanged, writes bytes instead.
  */
 public final class StandardOutput extends PrintStream {
   private static final int BUFFER_BYTES = 16 * 1024;
@@ -26,6 +30,16 @@ public final class StandardOutput extends PrintStream {
   private StandardOutput(ErrorRecorder recorder) {
     super(new BufferedOutputStream(recorder, BUFFER_BYTES), false, StandardCharsets.UTF_8);
     this.recorder = recorder;
+  }
+
+  @Override
+  public void print(@Nullable String text) {
+    super.print(ControlCharacters.escapeText(String.valueOf(text)));
+  }
+
+  @Override
+  public void print(@Nullable Object text) {
+    print(String.valueOf(text));
   }
 
   @Override

@@ -61,7 +61,10 @@ public final class FormatTemplate {
               .strip()
               .replace("\\t", "\t")
               .replace("\\n", "\n");
-      return table ? table(GoTemplate.parse(source), objects, titles) : lines(source, objects);
+      // JSON has its own escape sequences.
+      List<Tree> values =
+          source.contains(JSON) ? objects : objects.stream().map(Tree::escaped).toList();
+      return table ? table(GoTemplate.parse(source), values, titles) : lines(source, values);
     });
   }
 
@@ -80,7 +83,9 @@ public final class FormatTemplate {
   private static String table(
       GoTemplate template, List<Tree> objects, UnaryOperator<String> titles) {
     TextTable table = TextTable.of(cells(template.renderHeader(titles)));
-    objects.forEach(object -> table.addRow(cells(template.render(object))));
+    objects.stream()
+        .flatMap(object -> Arrays.stream(template.render(object).split("\n", -1)))
+        .forEach(line -> table.addRow(cells(line)));
     return table.toString();
   }
 

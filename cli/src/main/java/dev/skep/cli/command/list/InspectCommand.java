@@ -1,5 +1,8 @@
 package dev.skep.cli.command.list;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.command.base.CliException;
@@ -51,9 +54,12 @@ public abstract class InspectCommand extends ClientCommand {
     }
     int code = forEachArgument(names, name -> found.add(fetch(name)));
     if (template.isSpecified()) {
-      print(template.renderInspect(found.stream().map(this::toTemplateData).toList()));
+      String text = template.renderInspect(found.stream().map(this::toTemplateData).toList());
+      // A script can extract a value, such as the content of a config, without changes.
+      String output = invocation().terminal() ? ControlCharacters.escapeText(text) : text;
+      invocation().out().writeBytes(output.getBytes(UTF_8));
     } else if (pretty) {
-      found.forEach(detail -> print(pretty(detail)));
+      found.forEach(detail -> print(pretty(detail.escaped())));
     } else {
       println(JsonWriter.pretty(Tree.of(found.stream().map(this::toSwarmJson).toList())));
     }

@@ -1,5 +1,8 @@
 package dev.skep.cli.command.logs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.TaskLogLine;
 import dev.skep.cli.client.DaemonClient;
@@ -159,10 +162,17 @@ final class LogFollower {
     PrintStream out = separateStderr && line.isError() ? invocation.err() : invocation.out();
     formatter
         .format(line)
-        .ifPresent(formatted -> out.print(line.partial() ? formatted : formatted + "\n"));
+        .ifPresent(
+            formatted -> out.writeBytes(forDisplay(formatted, line.partial()).getBytes(UTF_8)));
     if (out.equals(invocation.err())) {
       out.flush();
     }
+  }
+
+  /** A pipe gets a container's output unchanged. On a terminal, it can only color its own line. */
+  private String forDisplay(String text, boolean partial) {
+    String shown = invocation.terminal() ? ControlCharacters.escapeStyledText(text) : text;
+    return partial ? shown : shown + "\n";
   }
 
   private void warn(String message) {

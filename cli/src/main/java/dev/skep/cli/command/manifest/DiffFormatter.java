@@ -1,5 +1,6 @@
 package dev.skep.cli.command.manifest;
 
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ChangeReport.FieldChange;
@@ -33,10 +34,16 @@ final class DiffFormatter {
     StringBuilder out = new StringBuilder();
     for (ObjectChange change : plan.changes()) {
       if (!change.action().equals("unchanged")) {
-        out.append(sign(change)).append(' ').append(heading(change)).append('\n');
+        out.append(sign(change))
+            .append(' ')
+            .append(ControlCharacters.escape(heading(change)))
+            .append('\n');
         change
             .fields()
-            .forEach(field -> out.append(FIELD_INDENT).append(line(change, field)).append('\n'));
+            .forEach(field ->
+                out.append(FIELD_INDENT)
+                    .append(ControlCharacters.escape(line(change, field)))
+                    .append('\n'));
       }
     }
     if (plan.tasks() != null) {

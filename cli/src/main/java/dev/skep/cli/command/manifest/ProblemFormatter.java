@@ -1,6 +1,7 @@
 package dev.skep.cli.command.manifest;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.manifests.input.Source;
@@ -70,7 +71,7 @@ public final class ProblemFormatter {
         (position.isEmpty() ? "" : position + ": ")
             + problem.severity()
             + ": "
-            + problem.message()
+            + ControlCharacters.escape(problem.message())
             + "\n";
     return line(problem).map(line -> heading + quote(line, problem.column())).orElse(heading);
   }

@@ -1,5 +1,7 @@
 package dev.skep.cli.command.top;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.UsageView;
@@ -125,7 +127,7 @@ final class TopSession {
 
   private synchronized void enter() {
     entered = true;
-    invocation.out().print(ENTER);
+    invocation.out().writeBytes(ENTER.getBytes(UTF_8));
     draw();
   }
 
@@ -133,7 +135,7 @@ final class TopSession {
     if (!exited) {
       exited = true;
       if (entered) {
-        invocation.out().print(LEAVE);
+        invocation.out().writeBytes(LEAVE.getBytes(UTF_8));
         invocation.out().flush();
       }
     }
@@ -194,7 +196,7 @@ final class TopSession {
       // After a full-width line the cursor is on the last character, so erasing would remove it.
       output.append(line.text().length() < size.columns() ? ERASE_TO_END_OF_LINE : "");
     }
-    invocation.out().print(output);
+    invocation.out().writeBytes(output.toString().getBytes(UTF_8));
     invocation.out().flush();
   }
 
