@@ -181,7 +181,7 @@ final class DispatcherSession {
                   .filter(port -> port.mode() == PublishMode.HOST)
                   .toList(),
               List.of(),
-              "",
+              List.of(),
               OneTimeWork.isPerformedBy(state, task.service()),
               VolumeUse.isPinned(state, task),
               task.state() == TaskState.RUNNING);

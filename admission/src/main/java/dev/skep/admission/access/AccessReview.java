@@ -8,6 +8,9 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
+import dev.skep.api.access.RequiredGrant;
+import dev.skep.api.access.ServiceLimits;
+import dev.skep.api.access.StackNames;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
@@ -54,12 +57,27 @@ public final class AccessReview {
     this.access = access;
   }
 
-  /** Returns the request if the requester may make every change in it. */
+  /**
+   * Returns the request if the requester may make every change in it. A deployer's rights are
+   * recorded in the revisions that it writes, so that they also limit later automatic actions.
+   */
   public static AdmittedRequest of(ClusterState state, Access access, AdmittedRequest admitted) {
     if (!access.isAdmin()) {
       new AccessReview(state, access).check(admitted);
+      return withDeployer(admitted, access);
     }
     return admitted;
+  }
+
+  private static AdmittedRequest withDeployer(AdmittedRequest admitted, Access access) {
+    List<Mutation> mutations =
+        admitted.transaction().mutations().stream()
+            .map(mutation ->
+                mutation instanceof Mutation.Put(ServiceRevision revision)
+                    ? new Mutation.Put(revision.withDeployer(access))
+                    : mutation)
+            .toList();
+    return admitted.withTransaction(admitted.transaction().withMutations(mutations));
   }
 
   /** Checks that the requester manages a stack, which does not have to exist. */

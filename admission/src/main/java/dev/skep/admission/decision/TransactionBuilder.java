@@ -69,12 +69,18 @@ public final class TransactionBuilder {
     return ServiceRevision.Cause.request(request.requester(), operation);
   }
 
-  /** Creates the next revision of a service. */
-  public ServiceRevision createRevision(Service service, ServiceSpec spec) {
+  /**
+   * Creates the next revision of a service. Scaling or restarting the service does not change who
+   * wrote its spec, so such a revision keeps the {@linkplain ServiceRevision#deployer deployer}.
+   */
+  public ServiceRevision createRevision(ClusterState state, Service service, ServiceSpec spec) {
+    ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
+    boolean keepsAuthor = spec.withForceUpdateOf(current.spec()).hasSameTaskConfig(current.spec());
     ServiceRevision next =
         ServiceRevision.of(
                 newId(Kind.SERVICE_REVISION, spec.name()), service.id(), service.number() + 1, spec)
-            .withCause(cause());
+            .withCause(cause())
+            .withDeployer(keepsAuthor ? current.deployer() : null);
     mutate(new Mutation.Put(next));
     return next;
   }

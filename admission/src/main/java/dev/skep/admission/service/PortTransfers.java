@@ -2,8 +2,10 @@ package dev.skep.admission.service;
 
 import static dev.skep.admission.decision.RejectedException.attributeTo;
 
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.access.ReservedEndpoints;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -55,14 +57,14 @@ public final class PortTransfers {
     RouteAdmission.check(state, tx);
     // No conflict is possible if the transaction publishes no ports, so skip scanning the services.
     if (tx.written(ServiceRevision.class).anyMatch(PortTransfers::publishes)) {
-      Set<String> managerPorts = PortRules.managerPorts(state);
+      ReservedEndpoints reserved = new ReservedEndpoints(state);
       tx.written(ServiceRevision.class)
           .map(ServiceRevision::spec)
           .forEach(spec ->
               attributeTo(
                   Kind.SERVICE,
                   spec.name(),
-                  () -> PortRules.checkReservedPorts(state.settings(), managerPorts, spec)));
+                  () -> Rejection.check(reserved.findPortProblem(spec))));
       PortRules ports = new PortRules(tx.servicesAfter(state));
       tx.written(Service.class).map(Service::id).forEach(ports::check);
     }

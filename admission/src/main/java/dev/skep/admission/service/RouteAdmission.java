@@ -2,9 +2,11 @@ package dev.skep.admission.service;
 
 import static dev.skep.admission.decision.RejectedException.attributeTo;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.access.ReservedEndpoints;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
@@ -12,6 +14,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.ServiceRoute;
@@ -19,7 +22,9 @@ import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** Checks routes against the other services, and protects the proxy service and its ports. */
@@ -61,8 +66,7 @@ public final class RouteAdmission {
     List<PublishedPort> ports = ProxyService.spec(ingress).endpoint().ports();
     boolean changesPorts = !ports.equals(ProxyService.spec(state.ingress()).endpoint().ports());
     if (changesPorts) {
-      PortRules.checkReservedPorts(
-          state.settings(), PortRules.managerPorts(state), ProxyService.spec(ingress));
+      Rejection.check(new ReservedEndpoints(state).findPortProblem(ProxyService.spec(ingress)));
     }
     boolean relevant =
         changesPorts
@@ -79,6 +83,7 @@ public final class RouteAdmission {
             .toList();
     if (!routes.isEmpty()) {
       checkRoutes(written, routes);
+      checkHosts(written, routes);
       after.values().forEach(spec -> checkPorts(spec, ports));
     }
   }
@@ -131,6 +136,46 @@ public final class RouteAdmission {
               .findFirst();
       attributeTo(Kind.SERVICE, revision.spec().name(), () -> Rejection.check(conflict));
     }
+  }
+
+  /** Rejects reserved hosts, and warns when a service starts to share a host with another stack. */
+  private void checkHosts(List<ServiceRevision> written, List<ServiceRoute> routes) {
+    ReservedEndpoints reserved = new ReservedEndpoints(state);
+    Set<ServiceRoute> remaining = Set.copyOf(routes);
+    for (ServiceRevision revision : written) {
+      ServiceSpec spec = revision.spec();
+      attributeTo(Kind.SERVICE, spec.name(), () -> Rejection.check(reserved.findHostProblem(spec)));
+      spec.routes().stream()
+          .map(Route::host)
+          .distinct()
+          .forEach(host -> warnIfShared(revision, host, remaining));
+    }
+  }
+
+  private void warnIfShared(ServiceRevision revision, String host, Set<ServiceRoute> remaining) {
+    List<ServiceRoute> existing = state.routes(host);
+    if (existing.stream().anyMatch(other -> other.service().equals(revision.service()))) {
+      return;
+    }
+    String stack = Stack.nameIn(revision.spec().labels());
+    existing.stream()
+        .filter(remaining::contains)
+        .collect(
+            Collectors.groupingBy(
+                other -> Stack.nameIn(state.service(other.service()).orElseThrow().meta().labels()),
+                TreeMap::new,
+                Collectors.mapping(other -> other.route().path(), Collectors.joining(", "))))
+        .forEach((owner, paths) -> {
+          // Only administrators manage the services outside of stacks.
+          if (!owner.equals(stack) && !owner.isEmpty()) {
+            String message =
+                ("service %s shares host %s with stack %s, which receives the requests for %s and"
+                        + " the cookies of the whole host; if that is not intended, use another host"
+                        + " or remove the routes of that stack")
+                    .formatted(revision.spec().name(), host, owner, paths);
+            tx.warn(new AdmissionWarning(message, false));
+          }
+        });
   }
 
   private void checkPorts(ServiceSpec spec, List<PublishedPort> proxyPorts) {

@@ -82,7 +82,7 @@ public final class ServiceAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "service update");
     ServiceSpec spec = references(state, tx).resolve(desired);
     if (spec.equals(current)) {
-      return resumeIfPaused(tx, service, spec);
+      return resumeIfPaused(state, tx, service, spec);
     }
     if (spec.isTriggeredJob() && spec.task().forceUpdate() != current.task().forceUpdate()) {
       String message =
@@ -119,14 +119,14 @@ public final class ServiceAdmission {
    * changes nothing.
    */
   private static AdmittedRequest resumeIfPaused(
-      TransactionBuilder tx, Service service, ServiceSpec spec) {
+      ClusterState state, TransactionBuilder tx, Service service, ServiceSpec spec) {
     @Nullable UpdateStatus update = service.update();
     if (update == null || !update.isPaused()) {
       tx.reportUnchanged(service);
       return tx.build();
     }
     // A rollout always starts with a new revision, even if the spec is identical.
-    ServiceRevision revision = tx.createRevision(service, spec);
+    ServiceRevision revision = tx.createRevision(state, service, spec);
     tx.update(
         service,
         service.startRollout(revision).withPreviousRevision(service.previousRevision()),
@@ -219,7 +219,7 @@ public final class ServiceAdmission {
         .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
     ServiceSpec current = state.spec(service.id()).orElseThrow();
     boolean replacesTasks = !previous.hasSameTaskConfig(current);
-    ServiceRevision next = tx.createRevision(service, previous);
+    ServiceRevision next = tx.createRevision(state, service, previous);
     // Jobs have no rolling updates or rollbacks. A job starts a new run instead.
     @Nullable UpdateStatus status =
         previous.isJob()

@@ -69,7 +69,7 @@ public final class ServiceWriter {
       boolean resume) {
     ServiceSpec current = state.spec(service.id()).orElseThrow();
     boolean replacesTasks = resume || !spec.hasSameTaskConfig(current);
-    ServiceRevision next = tx.createRevision(service, spec);
+    ServiceRevision next = tx.createRevision(state, service, spec);
     List<String> known = VolumeWarnings.of(service.id(), current);
     warn(tx, VolumeWarnings.of(service.id(), spec).stream().filter(text -> !known.contains(text)));
     AbandonedVolumes.ofUpdate(state, service.id(), current, spec)

@@ -521,6 +521,10 @@ public enum ReasonCode {
       "The update has failed, and is paused because its rollback would take a bound volume from the service.",
       "",
       "{causes}; not rolled back, because the previous spec would start tasks without the data of a bound volume"),
+  ROLLBACK_REJECTED(
+      "The update has failed, and is paused because the previous spec conflicts with another object or exceeds the limits of a deployer.",
+      "problem",
+      "{causes}; not rolled back to the previous spec, because {problem}"),
   TASK_FAILED(
       "A new task has terminated within the monitoring period. `task` is its ID.",
       "task, error",

@@ -14,9 +14,16 @@ import org.jspecify.annotations.Nullable;
  * @param number the revision number, which starts at 1 and increases with each change
  * @param spec the service spec
  * @param cause the reason why this revision was created
+ * @param deployer the rights of the deployer that wrote the spec, or null if an administrator did
  */
 @Withers
-public record ServiceRevision(Metadata meta, Id service, long number, ServiceSpec spec, Cause cause)
+public record ServiceRevision(
+    Metadata meta,
+    Id service,
+    long number,
+    ServiceSpec spec,
+    Cause cause,
+    @Nullable Access deployer)
     implements Resource, ServiceRevisionBuilder.With {
 
   /**
@@ -69,6 +76,7 @@ public record ServiceRevision(Metadata meta, Id service, long number, ServiceSpe
 
   /** Creates a revision with an unknown cause. */
   public static ServiceRevision of(Id id, Id service, long number, ServiceSpec spec) {
-    return new ServiceRevision(Metadata.of(id, "", Map.of()), service, number, spec, Cause.UNKNOWN);
+    return new ServiceRevision(
+        Metadata.of(id, "", Map.of()), service, number, spec, Cause.UNKNOWN, null);
   }
 }

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -18,6 +19,9 @@ import java.util.regex.Pattern;
 public record NodeIdentity(Id node, Id cluster, Node.Role role) {
   private static final String WORKER = "swarm-worker";
   private static final String MANAGER = "swarm-manager";
+
+  /** The DNS names that node certificates have for their roles. */
+  public static final Set<String> ROLE_NAMES = Set.of(WORKER, MANAGER);
 
   /** Matches the subject in RFC 2253 format, which lists the attributes in reverse order. */
   private static final Pattern SUBJECT =

@@ -1,12 +1,14 @@
 package dev.skep.controllers.backup;
 
 import dev.skep.api.Id;
+import dev.skep.api.access.Deployers;
 import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
@@ -264,6 +266,14 @@ public final class BackupPlanner {
     Optional<DelayedBackup> delayed =
         findDelayedBackup(user).filter(it -> it.interval().compareTo(user.hook().timeout()) < 0);
     Duration timeout = delayed.map(DelayedBackup::interval).orElse(user.hook().timeout());
+
+    Optional<String> exceeded = findExceededLimit(task, user.hook());
+    if (exceeded.isPresent()) {
+      String message =
+          "%s cannot run in a task of an earlier spec, in which %s; complete the service's update"
+              .formatted(prefix, exceeded.get());
+      return Optional.of(new BackupStep.Fail(volumes, message, false));
+    }
     return Optional.ofNullable(
         switch (observed.commands().get(container.id())) {
           case null ->
@@ -304,6 +314,17 @@ public final class BackupPlanner {
                       it.meta().name(), Duration.between(due, schedule.next(due)));
                 }))
         .min(Comparator.comparing(DelayedBackup::interval).thenComparing(DelayedBackup::name));
+  }
+
+  /** A new command must not give a deployer the old container that it may not enter with exec. */
+  private Optional<String> findExceededLimit(Task task, BackupHook hook) {
+    return state
+        .serviceRevision(task.revision())
+        .map(ServiceRevision::spec)
+        .filter(spec -> !hook.equals(spec.backup()))
+        .flatMap(spec ->
+            Deployers.of(state, state.service(task.service()).orElseThrow())
+                .findExceededLimit(spec));
   }
 
   /** Reserves a tenth of the run's time, so that the run can report a command that hangs. */

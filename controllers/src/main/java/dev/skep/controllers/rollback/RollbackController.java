@@ -1,15 +1,18 @@
 package dev.skep.controllers.rollback;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.AbandonedVolumes;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -20,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Restores the previous spec of a service whose update is marked as failed. */
 public final class RollbackController implements Controller<Id, RollbackController.View> {
@@ -28,10 +32,15 @@ public final class RollbackController implements Controller<Id, RollbackControll
    *
    * @param update the status of the failed update
    * @param target the spec to restore, or empty if a rollback is not possible
-   * @param abandonsData whether the target would take a bound volume from the service
+   * @param obstacle why the previous spec cannot be restored; empty if it can, or if there is none
+   * @param deployer the deployer that wrote the current spec, or null
    */
   public record View(
-      Service service, UpdateStatus update, Optional<RollbackSpec> target, boolean abandonsData) {}
+      Service service,
+      UpdateStatus update,
+      Optional<RollbackSpec> target,
+      Optional<Reason> obstacle,
+      @Nullable Access deployer) {}
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -54,12 +63,30 @@ public final class RollbackController implements Controller<Id, RollbackControll
   }
 
   private static View view(ClusterState state, Service service, UpdateStatus update) {
-    Optional<RollbackSpec> target = RollbackSpec.of(state, service);
-    boolean abandonsData =
-        target
-            .filter(it -> !AbandonedVolumes.ofRollback(state, service, it.spec()).isEmpty())
-            .isPresent();
-    return new View(service, update, target, abandonsData);
+    Optional<ServiceSpec> previous = PreviousSpec.of(state, service);
+    Optional<RollbackSpec> target = previous.flatMap(spec -> RollbackSpec.of(state, spec));
+    Optional<Reason> obstacle =
+        previous.flatMap(spec -> findObstacle(state, service, spec, target.isPresent()));
+    return new View(
+        service,
+        update,
+        target.filter(_ -> obstacle.isEmpty()),
+        obstacle,
+        state.serviceRevision(service.revision()).orElseThrow().deployer());
+  }
+
+  private static Optional<Reason> findObstacle(
+      ClusterState state, Service service, ServiceSpec previous, boolean hasDependencies) {
+    if (!hasDependencies) {
+      return Optional.of(
+          ReasonCode.ROLLBACK_REJECTED.of(
+              "one of its networks, secrets or configs no longer exists"));
+    }
+    if (!AbandonedVolumes.ofRollback(state, service, previous).isEmpty()) {
+      return Optional.of(ReasonCode.ROLLBACK_ABANDONS_VOLUME.of());
+    }
+    return RollbackSpec.findObstacle(state, service, previous)
+        .map(problem -> ReasonCode.ROLLBACK_REJECTED.of(problem));
   }
 
   private static Optional<UpdateStatus> failedUpdate(Service service) {
@@ -75,10 +102,7 @@ public final class RollbackController implements Controller<Id, RollbackControll
         .flatMap(target -> target.dependencies().stream())
         .forEach(dependency -> unchanged.add(Precondition.unchanged(dependency)));
     List<Mutation> mutations =
-        view.target()
-            .filter(_ -> !view.abandonsData())
-            .map(target -> rollBack(view, target, now))
-            .orElseGet(() -> pause(view));
+        view.target().map(target -> rollBack(view, target, now)).orElseGet(() -> pause(view));
     return Plan.of(unchanged, mutations);
   }
 
@@ -91,6 +115,7 @@ public final class RollbackController implements Controller<Id, RollbackControll
     Id id = Id.derive(service.revision(), "rollback");
     ServiceRevision revision =
         ServiceRevision.of(id, service.id(), service.number() + 1, target.spec())
+            .withDeployer(view.deployer())
             .withCause(ServiceRevision.Cause.failure(rolledBack.causedBy(view.update().reason())));
     return List.of(
         new Mutation.Put(revision),
@@ -106,10 +131,7 @@ public final class RollbackController implements Controller<Id, RollbackControll
     Reason failure = view.update().reason();
     UpdateStatus paused =
         view.update()
-            .paused(
-                view.abandonsData()
-                    ? ReasonCode.ROLLBACK_ABANDONS_VOLUME.of().causedBy(failure)
-                    : failure);
+            .paused(view.obstacle().map(obstacle -> obstacle.causedBy(failure)).orElse(failure));
     return List.of(
         new Mutation.ReportUpdate(view.service().id(), paused),
         event(view.service(), "UpdatePaused", paused.reason()));

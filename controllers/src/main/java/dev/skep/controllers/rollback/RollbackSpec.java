@@ -1,25 +1,28 @@
 package dev.skep.controllers.rollback;
 
+import dev.skep.api.access.Deployers;
+import dev.skep.api.access.ReservedEndpoints;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Payload;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.ServiceRoute;
+import dev.skep.api.validation.rules.PortClaims;
 import dev.skep.api.value.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * A service's previous spec that can still be deployed. A spec is no longer deployable if another
- * service has taken one of its ports or routes, or if one of its networks, secrets or configs has
- * been deleted.
+ * A service's previous spec whose networks, secrets and configs still exist.
  *
  * @param spec the previous spec
  * @param dependencies the networks, secrets and configs that the spec refers to, which become
@@ -30,27 +33,71 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
     dependencies = List.copyOf(dependencies);
   }
 
-  static Optional<RollbackSpec> of(ClusterState state, Service service) {
-    return PreviousSpec.of(state, service)
-        .filter(spec -> portsAreFree(state, service, spec) && routesAreFree(state, service, spec))
-        .flatMap(spec ->
-            dependencies(state, spec).map(dependencies -> new RollbackSpec(spec, dependencies)));
+  /**
+   * Returns why the cluster's rules and the limits of the service's deployers forbid a spec, or
+   * empty if they allow it. These are the checks of a requested rollback that depend on other
+   * objects.
+   */
+  static Optional<String> findObstacle(ClusterState state, Service service, ServiceSpec spec) {
+    ReservedEndpoints reserved = new ReservedEndpoints(state);
+    return findPortConflict(state, service, spec)
+        .or(() -> findRouteConflict(state, service, spec))
+        .or(() -> reserved.findPortProblem(spec))
+        .or(() -> reserved.findHostProblem(spec))
+        .or(() ->
+            Deployers.of(state, service)
+                .findExceededLimit(spec)
+                .map(problem -> "a deployer of the stack could not request it: " + problem));
   }
 
-  private static boolean routesAreFree(ClusterState state, Service service, ServiceSpec spec) {
-    return ServiceRoute.of(service.id(), spec)
-        .allMatch(
-            entry -> entry.findConflict(state.routes(entry.route().host()).stream()).isEmpty());
+  /** Returns a spec with its dependencies, or empty if one of them no longer exists. */
+  static Optional<RollbackSpec> of(ClusterState state, ServiceSpec spec) {
+    return dependencies(state, spec).map(dependencies -> new RollbackSpec(spec, dependencies));
   }
 
-  private static boolean portsAreFree(ClusterState state, Service service, ServiceSpec spec) {
-    return spec.endpoint().ports().stream()
-        .filter(port -> port.mode() == PublishMode.INGRESS && port.published() != 0)
-        .allMatch(port ->
-            state
-                .ingressPortOwner(port.protocol(), port.published())
-                .map(service.id()::equals)
-                .orElse(true));
+  private static Optional<String> findRouteConflict(
+      ClusterState state, Service service, ServiceSpec spec) {
+    if (spec.routes().isEmpty()) {
+      return Optional.empty();
+    }
+    long others = state.routes().stream().filter(it -> !it.service().equals(service.id())).count();
+    return others + spec.routes().size() > Route.MAX_PER_CLUSTER
+        ? Optional.of("the cluster would have more than " + Route.MAX_PER_CLUSTER + " routes")
+        : ServiceRoute.of(service.id(), spec)
+            .flatMap(
+                entry -> entry.findConflict(state.routes(entry.route().host()).stream()).stream())
+            .findFirst();
+  }
+
+  private static Optional<String> findPortConflict(
+      ClusterState state, Service service, ServiceSpec spec) {
+    if (spec.endpoint().ports().isEmpty() && spec.routes().isEmpty()) {
+      return Optional.empty();
+    }
+    PortClaims<String> claims = new PortClaims<>();
+    claims.add(spec.name(), spec);
+    state
+        .activeServices()
+        .filter(
+            other -> !other.id().equals(service.id()) && !ProxyService.isProxy(other.meta().name()))
+        .forEach(other -> {
+          ServiceSpec declared = state.spec(other.id()).orElseThrow();
+          List<PublishedPort> allocated = other.allocatedEndpoint().ports();
+          claims.add(
+              declared.name(), declared.withPorts(declared.endpoint().resolvePorts(allocated)));
+        });
+    // The proxy needs its ports as long as any route exists.
+    if (!spec.routes().isEmpty()
+        || state.routes().stream().anyMatch(it -> !it.service().equals(service.id()))) {
+      claims.add(ProxyService.NAME, ProxyService.spec(state.ingress()));
+    }
+    return Stream.concat(
+            claims.findConflicts(spec.name()),
+            spec.routes().isEmpty() ? Stream.empty() : claims.findConflicts(ProxyService.NAME))
+        .findFirst()
+        .map(conflict ->
+            "port %s is in use by service %s"
+                .formatted(conflict.claim().format(), conflict.other().service()));
   }
 
   /** Returns the objects that the spec refers to, or empty if any of them no longer exists. */

@@ -2,12 +2,17 @@ package dev.skep.controllers.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Access;
 import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
@@ -283,5 +288,31 @@ class BackupPlannerTest {
     backups.startRun();
     assertThat(backups.next())
         .isEqualTo(new BackupStep.Stop(List.of("data"), fixture.node("a"), Duration.ofHours(3)));
+  }
+
+  @Test
+  void newCommandDoesNotRunInAnOldTaskThatTheDeployerMayNotEnter() {
+    cluster.hasVolumes("a", "data");
+    deployWithCommand("db", "data");
+    Metadata meta = Metadata.of(Samples.id("ci"), "ci", Map.of());
+    fixture.put(new Token(meta, Access.deployer(List.of("shop")), "hash", "", "root", null));
+    backups.startRun();
+    // The task keeps its volume, which is outside the stack.
+    fixture.updateService(
+        "db",
+        SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, "shop")),
+        spec ->
+            spec.withTask(
+                spec.task()
+                    .withContainer(
+                        spec.task()
+                            .container()
+                            .withMounts(
+                                List.of(
+                                    Mount.of(Mount.Type.VOLUME, "data", "/data", false)
+                                        .withVolumeLabels(
+                                            Map.of(Stack.NAMESPACE_LABEL, "shop")))))),
+        spec -> spec.withBackup(new BackupHook(List.of("other"), false, BackupFixture.DOWNTIME)));
+    assertFails("cannot run in a task of an earlier spec");
   }
 }

@@ -3,16 +3,24 @@ package dev.skep.controllers.rollback;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.ChangeOutcome;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Token;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.State;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.TransactionOutcome;
@@ -20,6 +28,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -166,11 +175,99 @@ class RollbackControllerTest {
   void previousSpecOnPredefinedNetworkIsDeployable() {
     fixture.updateService("web", SpecModifier.networks("host"));
     fixture.updateService("web", SpecModifier.image("web:3"));
-    assertThat(RollbackSpec.of(fixture.state(), fixture.service("web"))).isPresent();
+    assertThat(
+            PreviousSpec.of(fixture.state(), fixture.service("web"))
+                .flatMap(spec -> RollbackSpec.of(fixture.state(), spec)))
+        .isPresent();
   }
 
   @Test
   void ignoresServiceThatIsBeingRemoved() {
     failUpdate().removeService("web").assertSettled(ROLLBACK, WEB);
+  }
+
+  private static final Access DEPLOYER =
+      Access.deployer(List.of("shop"), Access.Grant.EXTERNAL_NETWORKS);
+  private static final SpecModifier IN_SHOP =
+      SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, "shop"));
+  private static final SpecModifier BIND =
+      SpecModifier.mount(Mount.of(Mount.Type.BIND, "/srv", "/srv", false));
+
+  private static SpecModifier route(String host, String path) {
+    return spec -> spec.withRoutes(List.of(Route.of(host, 80).withPath(path)));
+  }
+
+  /** Creates a service in the stack shop, and updates it to a spec without the setting. */
+  private static ClusterFixture afterRemoving(SpecModifier setting) {
+    ServiceSpec plain =
+        SpecModifier.applyAll(Samples.spec("web", 1), IN_SHOP, SpecModifier.image("web:2"));
+    return ClusterFixture.nodes("a")
+        .service("web", 1, IN_SHOP, setting)
+        .updateService("web", _ -> plain);
+  }
+
+  private static ClusterFixture withToken(ClusterFixture cluster, Access access) {
+    Metadata meta = Metadata.of(Samples.id("ci"), "ci", Map.of());
+    return cluster.put(new Token(meta, access, "hash", "", "root", null));
+  }
+
+  private static void assertPauses(ClusterFixture cluster, String reason) {
+    UpdateStatus status = failAndReconcile(cluster);
+    assertThat(status.state()).isEqualTo(State.PAUSED);
+    assertThat(status.message()).contains("task t; not rolled back", reason);
+  }
+
+  @Test
+  void doesNotRegainARouteOnTheHostOfAnotherStack() {
+    ClusterFixture cluster = withToken(afterRemoving(route("pay.test", "/login")), DEPLOYER);
+    assertPauses(
+        cluster.service("pay", 1, route("pay.test", "/")), "host pay.test has routes outside");
+  }
+
+  @Test
+  void restoresARouteThatTheDeployerCouldAdd() {
+    ClusterFixture cluster = withToken(afterRemoving(route("pay.test", "/login")), DEPLOYER);
+    assertThat(failAndReconcile(cluster).state()).isEqualTo(State.ROLLBACK_STARTED);
+  }
+
+  @Test
+  void doesNotRestoreAPrivilegeThatAnAdministratorRemoved() {
+    assertPauses(withToken(afterRemoving(BIND), DEPLOYER), "requires the grant 'bind-mounts'");
+  }
+
+  @Test
+  void ignoresTheDeployersOfOtherStacks() {
+    ClusterFixture cluster = withToken(afterRemoving(BIND), Access.deployer(List.of("blog")));
+    assertThat(failAndReconcile(cluster).state()).isEqualTo(State.ROLLBACK_STARTED);
+  }
+
+  @Test
+  void appliesTheLimitsOfADeployerWhoseTokenHasEnded() {
+    ClusterFixture cluster = afterRemoving(BIND);
+    ServiceSpec spec = cluster.state().spec(WEB).orElseThrow();
+    ServiceRevision written =
+        ServiceRevision.of(Samples.id("written"), WEB, 3, spec).withDeployer(DEPLOYER);
+    Service service = cluster.service("web");
+    cluster.apply(
+        new Mutation.Put(written),
+        new Mutation.Put(
+            service.startRollout(written).withPreviousRevision(service.previousRevision())));
+    assertPauses(cluster, "requires the grant 'bind-mounts'");
+  }
+
+  @Test
+  void doesNotTakeAPortThatAnotherServicePublishesInHostMode() {
+    ClusterFixture cluster = afterRemoving(SpecModifier.ports(SpecModifier.ingressPort(80, 8080)));
+    assertPauses(
+        cluster.service("db", 1, SpecModifier.hostPort(8080)),
+        "port 8080/tcp is in use by service db");
+  }
+
+  @Test
+  void doesNotRestoreARouteWhileAnotherServiceHasThePortOfTheProxy() {
+    ClusterFixture cluster = afterRemoving(route("shop.test", "/"));
+    assertPauses(
+        cluster.service("edge", 1, SpecModifier.hostPort(443)),
+        "port 443/tcp is in use by service edge");
   }
 }

@@ -504,4 +504,38 @@ class DeployerLimitsTest {
 
     cluster.require(SHOP_DEPLOYER, "DELETE /skep/v1/%1$s/shop_extra".formatted(kind), "");
   }
+
+  @Test
+  void revisionKeepsTheRightsOfItsDeployerWhenAnAdministratorScalesIt() {
+    cluster.require(SHOP_DEPLOYER, "POST /skep/v1/stacks/shop-author", files(PLAIN, false));
+    cluster.apply("shop-author", compose("deploy: {replicas: 2}", ""));
+
+    var service = cluster.state().serviceByName("shop-author_web").orElseThrow();
+    assertThat(cluster.state().serviceRevision(service.revision()).orElseThrow().deployer())
+        .isNotNull()
+        .extracting(Access::stacks)
+        .isEqualTo(SHOP_DEPLOYER.stacks());
+  }
+
+  @Test
+  void namesOfNodeCertificatesCannotBeRouted() {
+    String node = cluster.state().nodesById().getFirst().id().toString();
+    for (String host : List.of("swarm-manager", "swarm-worker", node)) {
+      String routed = compose("x-skep: {routes: ['%s:80']}".formatted(host), "");
+      assertThat(cluster.send(SHOP_DEPLOYER, APPLY, files(routed, true)).body())
+          .containsAnyOf("cannot route host " + host, "invalid route host '" + host);
+    }
+  }
+
+  @Test
+  void laterOwnerOfAHostIsWarnedAboutTheRoutesOfOtherStacks() {
+    String first = compose("x-skep: {routes: ['new.test:80/login']}", "");
+    cluster.require(SHOP_DEPLOYER, "POST /skep/v1/stacks/shop-first", files(first, false));
+
+    String later = compose("x-skep: {routes: ['new.test:80']}", "");
+    assertThat(cluster.require(Access.ADMIN, "POST /skep/v1/stacks/later", files(later, true)))
+        .contains(
+            "shares host new.test with stack shop-first, which receives the requests for /login");
+    cluster.require(SHOP_DEPLOYER, "DELETE /skep/v1/stacks/shop-first", "");
+  }
 }

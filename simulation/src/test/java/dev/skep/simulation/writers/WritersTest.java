@@ -115,6 +115,7 @@ class WritersTest {
           "ServiceRevision.number",
           "ServiceRevision.spec",
           "ServiceRevision.cause",
+          "ServiceRevision.deployer",
           "Network.spec",
           "Secret.versions",
           "Secret.templateDriver",

@@ -1,4 +1,4 @@
-package dev.skep.admission.access;
+package dev.skep.api.access;
 
 import dev.skep.api.model.Access.Grant;
 
@@ -7,8 +7,9 @@ import dev.skep.api.model.Access.Grant;
  *
  * @param setting a noun phrase that names the setting and contains no credentials
  */
-record RequiredGrant(Grant grant, String setting) {
-  String describe() {
+public record RequiredGrant(Grant grant, String setting) {
+  /** Returns a message that names the setting and the grant. */
+  public String describe() {
     return setting + " requires the grant '" + grant.wireName() + "'";
   }
 }

@@ -1,6 +1,5 @@
-package dev.skep.admission.access;
+package dev.skep.api.access;
 
-import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.RemovedStack;
@@ -17,11 +16,11 @@ import java.util.stream.Stream;
  * {@code a} or {@code a_b}. Only the nodes know the owner of an existing volume, so they check it
  * again before they create a container.
  */
-record StackNames(ClusterState state, Access access) {
+public record StackNames(ClusterState state, Access access) {
   private static final String SERVICE_NAME = "{{.Service.Name}}";
 
   /** Returns whether a stack may create an object with this name. */
-  boolean mayCreate(String stack, String name) {
+  public boolean mayCreate(String stack, String name) {
     return name.startsWith(stack + "_") && !isClaimedByLongerStack(new Name(name, false), stack);
   }
 
@@ -69,7 +68,10 @@ record StackNames(ClusterState state, Access access) {
   private Stream<ServiceSpec> servicesOf(String stack) {
     return Stream.concat(
         state.activeSpecs().filter(spec -> stack.equals(Stack.nameIn(spec.labels()))),
-        ObjectLookup.findByName(state, Kind.REMOVED_STACK, stack).stream()
+        state
+            .idByName(Kind.REMOVED_STACK, stack)
+            .flatMap(id -> state.resource(Kind.REMOVED_STACK, id))
+            .stream()
             .flatMap(copy -> ((RemovedStack) copy).services().stream()));
   }
 

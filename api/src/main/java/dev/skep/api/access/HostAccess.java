@@ -1,4 +1,4 @@
-package dev.skep.admission.access;
+package dev.skep.api.access;
 
 import dev.skep.api.model.Access.Grant;
 import dev.skep.api.model.ContainerSpec;

@@ -1,4 +1,4 @@
-package dev.skep.admission.access;
+package dev.skep.api.access;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
@@ -25,9 +25,9 @@ import java.util.Optional;
  *
  * @param written the objects that the request writes, by ID
  */
-record ServiceLimits(ClusterState state, Access access, Map<Id, Resource> written) {
+public record ServiceLimits(ClusterState state, Access access, Map<Id, Resource> written) {
   /** Returns a description of each problem, or an empty list if the deployer may run the spec. */
-  List<String> problems(ServiceSpec spec) {
+  public List<String> problems(ServiceSpec spec) {
     List<RequiredGrant> required = new ArrayList<>(HostAccess.of(spec));
     ContainerSpec container = spec.task().container();
     addNetworks(spec, required);

@@ -1,0 +1,68 @@
+package dev.skep.api.access;
+
+import dev.skep.api.model.Access;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Token;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The deployers that control a service. Each of them can make the service's tasks fail at any time,
+ * so an automatic action on the service must stay within the limits of all of them.
+ *
+ * @param rights the distinct rights of the deployers; empty if only administrators have access
+ */
+public record Deployers(ClusterState state, Service service, List<Access> rights) {
+  public Deployers {
+    rights = List.copyOf(rights);
+  }
+
+  /**
+   * Finds the tokens and Git sources that manage a service's stack. The deployer that wrote the
+   * spec is included even after its token has ended, because its containers keep running.
+   */
+  public static Deployers of(ClusterState state, Service service) {
+    Stream<Access> author =
+        Stream.concat(Stream.of(service.revision()), Stream.ofNullable(service.previousRevision()))
+            .flatMap(id -> state.serviceRevision(id).stream())
+            .flatMap(revision -> Stream.ofNullable(revision.deployer()))
+            .limit(1);
+    Stream<Access> tokens =
+        state
+            .resources(Kind.TOKEN)
+            .map(Token.class::cast)
+            .filter(token -> !token.isExpired(state.time()))
+            .map(Token::access);
+    Stream<Access> sources = state.gitSources().map(source -> source.spec().access());
+    String stack = Stack.nameIn(service.meta().labels());
+    return new Deployers(
+        state,
+        service,
+        Stream.concat(author, Stream.concat(tokens, sources))
+            .filter(access -> !access.isAdmin() && access.manages(stack))
+            .distinct()
+            .toList());
+  }
+
+  /**
+   * Returns what an earlier spec of the service would give to a deployer beyond its limits, or
+   * empty if there is nothing. Settings that the current spec also has do not count.
+   */
+  public Optional<String> findExceededLimit(ServiceSpec earlier) {
+    ServiceSpec current = state.spec(service.id()).orElseThrow();
+    return rights.stream()
+        .map(access -> new ServiceLimits(state, access, Map.of()))
+        .flatMap(limits -> {
+          Set<String> existing = Set.copyOf(limits.problems(current));
+          return limits.problems(earlier).stream().filter(problem -> !existing.contains(problem));
+        })
+        .findFirst();
+  }
+}

@@ -1,0 +1,81 @@
+package dev.skep.api.access;
+
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.pki.NodeIdentity;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Protocol;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The ports and host names that the cluster itself needs, and that no service can have. */
+public final class ReservedEndpoints {
+  private final Cluster.Spec settings;
+  private final Set<String> managerPorts = new HashSet<>();
+  private final Set<String> hosts = new HashSet<>(NodeIdentity.ROLE_NAMES);
+
+  /** Collects the endpoints of all nodes, because any worker can be promoted. */
+  public ReservedEndpoints(ClusterState state) {
+    settings = state.settings();
+    state
+        .nodes()
+        .forEach(node -> {
+          hosts.add(node.id().toString());
+          Stream.concat(Stream.ofNullable(node.manager()), Stream.ofNullable(node.standby()))
+              .flatMap(manager -> Stream.of(manager.apiAddress(), manager.raftAddress()))
+              .forEach(address -> {
+                int colon = address.lastIndexOf(':');
+                managerPorts.add(address.substring(colon + 1));
+                hosts.add(address.substring(0, Math.max(0, colon)).toLowerCase(Locale.ROOT));
+              });
+        });
+  }
+
+  /**
+   * Returns an error message if a service publishes a reserved port. A service on a manager's port
+   * would take that port during the manager's next restart.
+   */
+  public Optional<String> findPortProblem(ServiceSpec spec) {
+    for (PublishedPort port : spec.endpoint().ports()) {
+      if (port.protocol() == Protocol.TCP
+          && port.published() != 0
+          && managerPorts.contains(String.valueOf(port.published()))) {
+        return Optional.of(
+            ("service %s cannot publish port %s/tcp, because the managers listen on it; publish a"
+                    + " different port")
+                .formatted(spec.name(), port.published()));
+      }
+      if (settings.isTunnelPort(port.protocol(), port.published())) {
+        return Optional.of(
+            ("service %s cannot publish port %s/udp, because the nodes use UDP ports %s and %s for"
+                    + " overlay network traffic; publish a different port")
+                .formatted(
+                    spec.name(),
+                    port.published(),
+                    settings.dataPathPort(),
+                    settings.encryptionPort()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Returns an error message if a service routes a name of a manager's certificate. The Docker CLI
+   * verifies only the name, so it would accept the route's certificate as that of a manager.
+   */
+  public Optional<String> findHostProblem(ServiceSpec spec) {
+    return spec.routes().stream()
+        .map(Route::host)
+        .filter(hosts::contains)
+        .findFirst()
+        .map(host ->
+            ("service %s cannot route host %s, because the certificates of the cluster's nodes use"
+                    + " that name; route a different host")
+                .formatted(spec.name(), host));
+  }
+}
