@@ -4,7 +4,6 @@ import dev.skep.admission.decision.PolicyViolation;
 import dev.skep.admission.policy.SchemaValidator.Mismatch;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.wire.compose.ComposeService;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import java.util.ArrayList;
@@ -12,14 +11,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * A service prepared for policy evaluation.
- *
- * @param section the Compose representation of the service
- */
-record PolicySubject(ServiceSpec spec, Tree section) {
+/** A service that policies evaluate. */
+record PolicySubject(ServiceSpec spec) {
   static PolicySubject of(ServiceSpec spec) {
-    return new PolicySubject(spec, ComposeService.of(spec));
+    return new PolicySubject(spec);
   }
 
   /**
@@ -27,15 +22,17 @@ record PolicySubject(ServiceSpec spec, Tree section) {
    * service.
    */
   List<Finding> findings(Policy policy, SchemaValidator validator) {
-    return policy.appliesTo(spec)
-        ? validator.validate(policy.schema(), section).stream()
-            .map(mismatch -> finding(policy, mismatch))
-            .toList()
-        : List.of();
+    if (!policy.appliesTo(spec)) {
+      return List.of();
+    }
+    Tree section = PolicyForm.of(spec, policy.schema());
+    return validator.validate(policy.schema(), section).stream()
+        .map(mismatch -> finding(policy, section, mismatch))
+        .toList();
   }
 
   @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
-  private Finding finding(Policy policy, Mismatch mismatch) {
+  private Finding finding(Policy policy, Tree section, Mismatch mismatch) {
     List<String> keys = new ArrayList<>(mismatch.path());
     Tree part = section;
     for (int i = 0; i < keys.size(); i++) {

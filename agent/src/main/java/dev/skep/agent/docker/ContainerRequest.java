@@ -62,7 +62,7 @@ final class ContainerRequest {
     this.task = task;
     this.node = node;
     this.files = files;
-    this.container = new PlaceholderExpander(task, host).expand(task.spec().container());
+    this.container = new PlaceholderExpander(task, host).expandAndValidate(task.spec());
     this.attachment = HostNetworkConfig.of(task);
     this.hostConfig = hostConfig();
   }

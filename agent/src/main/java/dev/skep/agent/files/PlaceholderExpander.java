@@ -4,9 +4,12 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.TaskSpec;
 import dev.skep.api.validation.engine.Placeholder;
 import dev.skep.api.validation.engine.Placeholder.Expression;
 import dev.skep.api.validation.engine.PlaceholderContext;
+import dev.skep.api.validation.rules.TemplateRules;
+import dev.skep.api.validation.rules.Violation;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.ArrayList;
@@ -106,6 +109,25 @@ public final class PlaceholderExpander {
             task.id(),
             task.name(),
             task.slot());
+  }
+
+  /**
+   * Returns the task's container with all placeholders expanded.
+   *
+   * @throws RuntimeFailure.Rejected if a value would be invalid as a literal
+   */
+  public ContainerSpec expandAndValidate(TaskSpec task) throws RuntimeFailure.Rejected {
+    ContainerSpec expanded = expand(task.container());
+    // Admission has already checked the real values of a container without templates.
+    List<Violation> violations =
+        expanded.equals(task.container())
+            ? List.of()
+            : TemplateRules.checkExpanded(task.withContainer(expanded));
+    if (!violations.isEmpty()) {
+      throw new RuntimeFailure.Rejected(
+          "after template expansion, " + violations.getFirst().manifestMessage());
+    }
+    return expanded;
   }
 
   /** Returns a copy of the container spec with all placeholders expanded. */

@@ -100,4 +100,13 @@ class PlaceholderExpanderTest {
   private static ContainerSpec expand(AssignedTask task) throws RuntimeFailure.Rejected {
     return new PlaceholderExpander(task, HOST).expand(task.spec().container());
   }
+
+  @Test
+  void rejectsAValueThatIsInvalidOnlyOnThisNode() {
+    AssignedTask task =
+        Tasks.task(1, container -> container.hostname("a".repeat(60) + "{{.Node.Hostname}}"));
+
+    assertThatThrownBy(() -> new PlaceholderExpander(task, HOST).expandAndValidate(task.spec()))
+        .hasMessageContainingAll("after template expansion", "longer than 64 characters");
+  }
 }

@@ -136,7 +136,7 @@ class SupportCheckTest {
         "hostname: \"{{.Service.Name}}-{{.Task.Slot}}\"",
         "environment: {A: \"{{ .Node.Hostname }} {{index .Service.Labels \\\"x\\\"}}\"}",
         "labels: {x: \"{{.Any.Thing}}\"}",
-        "volumes: [{type: volume, source: vv, target: \"{{index .Service.Labels \\\"x\\\"}}\"}]",
+        "volumes: [{type: volume, source: vv, target: \"{{index .Service.Labels \\\"x\\\"}}\"}]\n    deploy: {labels: {x: /data}}",
         "deploy: {labels: {x: y}}\n    hostname: \"{{.Service.Labels.x}}\"",
       })
   void acceptsOptionsThatEngineAccepts(String line) {

@@ -1,5 +1,7 @@
 package dev.skep.api.validation.engine;
 
+import dev.skep.api.value.ControlCharacters;
+import dev.skep.api.value.Strings;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -12,7 +14,8 @@ import java.util.regex.Pattern;
  * value. The result is empty if the value is valid or can be checked only on a node.
  */
 public final class EngineOptionValidator {
-  private static final List<String> CAPABILITIES =
+  /** {@code ALL}, followed by the Linux capabilities without their {@code CAP_} prefix. */
+  public static final List<String> CAPABILITIES =
       splitNames(
           "ALL AUDIT_CONTROL AUDIT_READ AUDIT_WRITE BLOCK_SUSPEND BPF CHECKPOINT_RESTORE CHOWN",
           "DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID IPC_LOCK IPC_OWNER KILL LEASE",
@@ -57,6 +60,9 @@ public final class EngineOptionValidator {
   private static final Pattern BOOLEAN_PATTERN =
       Pattern.compile("1|t|T|TRUE|true|True|0|f|F|FALSE|false|False");
 
+  private static final Pattern LOCAL_VOLUME_NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]*");
+  private static final Pattern RELATIVE_SEGMENT = Pattern.compile("(?:^|/)\\.{1,2}(?:/|$)");
+  private static final int MAX_QUOTED_LENGTH = 256;
   private static final Pattern DIGITS = Pattern.compile("[0-9]+");
   private static final Pattern NEGATIVE = Pattern.compile("-[0-9]+");
   private static final String CAPABILITY_PREFIX = "CAP_";
@@ -234,10 +240,27 @@ public final class EngineOptionValidator {
    * sethostname(2)). Returns an error message, or empty if the hostname is valid.
    */
   public static Optional<String> validateHostname(String name) {
-    return name.length() <= MAX_HOSTNAME_LENGTH || name.contains(Placeholder.OPEN)
+    return name.length() <= MAX_HOSTNAME_LENGTH
         ? Optional.empty()
         : Optional.of(
             "the hostname '" + name + "' is longer than " + MAX_HOSTNAME_LENGTH + " characters");
+  }
+
+  /**
+   * Validates the name of a volume, which is empty for an anonymous volume. Returns an error
+   * message, or empty if the name is valid.
+   *
+   * @param local whether the local driver creates the volume; plugins allow more characters
+   */
+  public static Optional<String> validateVolumeName(String name, boolean local) {
+    boolean valid =
+        local ? LOCAL_VOLUME_NAME.matcher(name).matches() : !RELATIVE_SEGMENT.matcher(name).find();
+    return valid || name.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "volume name '"
+                + ControlCharacters.escape(Strings.truncate(name, MAX_QUOTED_LENGTH))
+                + "' must start with a letter or digit and contain only letters, digits, '.', '_' and '-'");
   }
 
   /** Validates a working directory. Returns an error message, or empty if the path is valid. */

@@ -1,10 +1,15 @@
 package dev.skep.api.validation.engine;
 
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ContainerSpec.Mount;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -151,6 +156,40 @@ public record Placeholder(int start, int end, String expression) {
    */
   public static String replaceAll(String text, String replacement) {
     return replaceAll(text, _ -> replacement);
+  }
+
+  /** Returns a copy of a container in which a function has replaced each possible template. */
+  public static ContainerSpec mapTemplates(ContainerSpec container, UnaryOperator<String> mapper) {
+    List<String> env =
+        container.env().stream()
+            .map(variable -> {
+              int value = variable.indexOf('=') + 1;
+              return value == 0
+                  ? variable
+                  : variable.substring(0, value) + mapper.apply(variable.substring(value));
+            })
+            .toList();
+    List<Mount> mounts =
+        container.mounts().stream()
+            .map(mount ->
+                mount
+                    .withSource(mapper.apply(mount.source()))
+                    .withTarget(mapper.apply(mount.target()))
+                    .withVolumeLabels(mapValues(mount.volumeLabels(), mapper))
+                    .withVolumeOptions(mapValues(mount.volumeOptions(), mapper)))
+            .toList();
+    return container.toBuilder()
+        .env(env)
+        .mounts(mounts)
+        .hostname(mapper.apply(container.hostname()))
+        .build();
+  }
+
+  private static Map<String, String> mapValues(
+      Map<String, String> values, UnaryOperator<String> mapper) {
+    Map<String, String> mapped = new HashMap<>(values);
+    mapped.replaceAll((_, value) -> mapper.apply(value));
+    return mapped;
   }
 
   /** Returns whether a string has a placeholder for a field, for example {@code .Task.Slot}. */

@@ -1,6 +1,7 @@
 package dev.skep.api.validation.engine;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.validation.engine.Placeholder.Expression;
@@ -59,6 +60,52 @@ public record PlaceholderContext(
         : new PlaceholderContext(
                 service, spec.name(), spec.labels(), service, host, service, "", slot)
             .expand(text);
+  }
+
+  /**
+   * Returns the context of a possible task of a service. The values that are known only on the node
+   * are as short as real ones can be, so a rule that rejects them rejects every task.
+   */
+  public static PlaceholderContext example(ServiceSpec spec) {
+    Id task = new Id(1, 3);
+    return new PlaceholderContext(
+        new Id(1, 1),
+        spec.name(),
+        spec.labels(),
+        new Id(1, 2),
+        Node.Description.unknown("n1").withOs("linux").withArchitecture("arm"),
+        task,
+        spec.name() + ".1." + task,
+        1);
+  }
+
+  /**
+   * Expands the placeholders whose values the spec itself determines: its name, its labels, and
+   * literals. The others remain.
+   */
+  public static ContainerSpec expandConstants(ServiceSpec spec) {
+    PlaceholderContext context = example(spec);
+    return Placeholder.mapTemplates(
+        spec.task().container(),
+        text ->
+            Placeholder.replaceAll(
+                text,
+                found -> {
+                  boolean varies =
+                      found.parseExpression() instanceof Expression.Field(String name)
+                          && !name.equals(".Service.Name");
+                  return context
+                      .value(found)
+                      .filter(_ -> !varies)
+                      .orElse(Placeholder.OPEN + found.expression() + "}}");
+                }));
+  }
+
+  /** Returns the total number of characters that the placeholders in a string expand to. */
+  public long insertedLength(String text) {
+    return Placeholder.findAll(text).stream()
+        .mapToLong(found -> value(found).orElse("").length())
+        .sum();
   }
 
   /**

@@ -4,7 +4,6 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.Mount.Type;
-import dev.skep.api.validation.engine.Placeholder;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -31,9 +30,7 @@ record ContainerRules(ContainerSpec container, Violations violations) {
       String target = container.mounts().get(i).target();
       String path = PATH + "mounts[" + i + "].target";
       targets.add(target, path, Rule.DUPLICATE_MOUNT, target);
-      // A target that starts with a placeholder can be validated only on the node, after expansion.
-      boolean literal = !target.startsWith(Placeholder.OPEN);
-      if (literal && !target.startsWith("/") && container.mounts().get(i).type() != Type.NPIPE) {
+      if (!target.startsWith("/") && container.mounts().get(i).type() != Type.NPIPE) {
         violations.add(
             path, startsWithDriveLetter(target) ? Rule.DRIVE_AS_TARGET : Rule.MOUNT_TARGET, target);
       }

@@ -6,11 +6,11 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ContainerSpec.Ulimit;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.EngineOptions.Tuning;
-import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.validation.engine.EngineOptionValidator;
 import dev.skep.api.validation.engine.LogOptions;
-import dev.skep.api.validation.engine.Placeholder;
 import dev.skep.api.validation.engine.VolumeOptions;
 import java.util.List;
 import java.util.Map;
@@ -35,15 +35,15 @@ final class EngineRules {
   private static final String HOST = "host";
   private static final String PATH = "task.container.";
 
-  private final ServiceSpec service;
+  private final TaskSpec task;
   private final ContainerSpec container;
   private final EngineOptions engine;
   private final Violations violations;
 
-  EngineRules(ServiceSpec service, Violations violations) {
-    this.service = service;
+  EngineRules(TaskSpec task, Violations violations) {
+    this.task = task;
     this.violations = violations;
-    container = service.task().container();
+    container = task.container();
     engine = container.engine();
   }
 
@@ -74,9 +74,8 @@ final class EngineRules {
     if (container.log() != null) {
       checkLogDriver(container.log());
     }
-    checkLimits(service.task().resources().limits());
-    checkTuning(service.task().resources().limits(), engine.tuning());
-    checkPlaceholders();
+    checkLimits(task.resources().limits());
+    checkTuning(task.resources().limits(), engine.tuning());
   }
 
   private void report(String path, Optional<String> error) {
@@ -134,6 +133,12 @@ final class EngineRules {
           EngineOptionValidator.validatePropagation(mount.propagation()));
     } else if (mount.type() == Mount.Type.VOLUME) {
       Map<String, String> options = mount.volumeOptions();
+      // A mount without a configuration can refer to an existing volume of any driver.
+      boolean local =
+          mount.volumeDriver().isEmpty()
+              ? !options.isEmpty() || mount.volumeLabels().containsKey(Stack.NAMESPACE_LABEL)
+              : mount.volumeDriver().equals(VolumeOptions.LOCAL);
+      report(path + ".source", EngineOptionValidator.validateVolumeName(mount.source(), local));
       options.keySet().stream()
           .sorted()
           .forEach(name ->
@@ -150,8 +155,7 @@ final class EngineRules {
 
   private void checkHostNamespaces() {
     boolean hostNetwork =
-        service.task().networks().stream()
-            .anyMatch(attachment -> attachment.network().equals(HOST));
+        task.networks().stream().anyMatch(attachment -> attachment.network().equals(HOST));
     boolean hostIpc = engine.namespaces().ipc().equals(HOST);
     // A different runtime may give the container its own kernel, so check sysctls only for the
     // default runtime.
@@ -232,31 +236,5 @@ final class EngineRules {
 
   private void requireTuning(boolean valid, String name, String error) {
     report("engine.tuning." + name, valid ? Optional.empty() : Optional.of(error));
-  }
-
-  private void checkPlaceholders() {
-    for (String variable : container.env()) {
-      int equals = variable.indexOf('=');
-      checkPlaceholder(envPath(variable), equals < 0 ? "" : variable.substring(equals + 1));
-    }
-    checkPlaceholder("hostname", container.hostname());
-    for (int i = 0; i < container.mounts().size(); i++) {
-      Mount mount = container.mounts().get(i);
-      String path = "mounts[" + i + "].";
-      checkPlaceholder(path + "source", mount.source());
-      checkPlaceholder(path + "target", mount.target());
-      mount
-          .volumeLabels()
-          .forEach((name, entryValue) ->
-              checkPlaceholder(path + "volumeLabels[" + name + "]", entryValue));
-      mount
-          .volumeOptions()
-          .forEach((name, entryValue) ->
-              checkPlaceholder(path + "volumeOptions[" + name + "]", entryValue));
-    }
-  }
-
-  private void checkPlaceholder(String path, String text) {
-    report(path, Placeholder.validate(text, service.labels()::containsKey));
   }
 }

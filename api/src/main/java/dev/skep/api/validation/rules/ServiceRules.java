@@ -63,12 +63,13 @@ public final class ServiceRules {
       ConstraintSyntax.check(
           violations, "task.placement.constraints[" + i + "]", constraints.get(i));
     }
-    new ContainerRules(task.container(), violations).check();
+    TaskSpec expanded = TemplateRules.expand(spec, violations);
+    new ContainerRules(expanded.container(), violations).check();
     violations.require(
         !spec.isJob() || spec.update().equals(UpdatePolicy.defaults()),
         "update",
         Rule.JOB_UPDATE_CONFIG);
-    new EngineRules(spec, violations).check();
+    new EngineRules(expanded, violations).check();
     checkPorts(spec.endpoint());
     violations.require(
         task.networks().stream()
