@@ -200,7 +200,8 @@ public final class AssignmentCache {
 
     // Registry credentials are not cached. An agent that starts without a manager uses the images
     // that are already on the node.
-    List<AssignedTask> tasks = state.tasks().stream().map(task -> task.withLogin("")).toList();
+    List<AssignedTask> tasks =
+        state.tasks().stream().map(task -> task.withLogins(List.of())).toList();
     section(out, new Assignments(0, true, tasks, List.of(), List.of()));
     List<TaskReport> reports =
         state.statuses().entrySet().stream()

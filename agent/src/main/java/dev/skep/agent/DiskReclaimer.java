@@ -221,7 +221,8 @@ final class DiskReclaimer {
                     .familiar()
                     .repository()
                     .equals(repository))
-            .map(payloads::credentialsFor);
+            .flatMap(task -> payloads.credentialsFor(task).stream())
+            .map(login -> Optional.of(login.header()));
     return Stream.concat(ofTasks, Stream.of(Optional.<Bytes>empty())).distinct();
   }
 

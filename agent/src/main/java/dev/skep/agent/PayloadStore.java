@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
@@ -11,7 +12,6 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -40,7 +40,7 @@ final class PayloadStore {
             .flatMap(task ->
                 Stream.concat(
                     references(task.spec().container()).map(FileReference::digest),
-                    Stream.of(task.login())))
+                    task.logins().stream().map(AssignedTask.Login::digest)))
             .collect(Collectors.toSet());
     long unreferencedBytes =
         contents.entrySet().stream()
@@ -63,7 +63,7 @@ final class PayloadStore {
    */
   synchronized String describeMissing(AssignedTask task) {
     ContainerSpec container = task.spec().container();
-    if (container.secrets().isEmpty() && container.configs().isEmpty() && task.login().isEmpty()) {
+    if (container.secrets().isEmpty() && container.configs().isEmpty() && task.logins().isEmpty()) {
       return "";
     }
     return Stream.of(
@@ -74,16 +74,18 @@ final class PayloadStore {
                 .filter(this::isMissing)
                 .map(file -> "config " + file.name()),
             Stream.of("registry credentials for " + container.image())
-                .filter(_ -> isMissing(task.login())))
+                .filter(_ -> task.logins().stream().anyMatch(login -> isMissing(login.digest()))))
         .flatMap(Function.identity())
         .collect(Collectors.joining(", "));
   }
 
-  /**
-   * Returns the registry credentials for pulling the task's image, or empty for an anonymous pull.
-   */
-  synchronized Optional<Bytes> credentialsFor(AssignedTask task) {
-    return Optional.ofNullable(contents.get(task.login()));
+  /** Returns the registry credentials to try for pulling the task's image, in order. */
+  synchronized List<RegistryCredentials> credentialsFor(AssignedTask task) {
+    return task.logins().stream()
+        .flatMap(login ->
+            Stream.ofNullable(contents.get(login.digest()))
+                .map(header -> new RegistryCredentials(header, login.description())))
+        .toList();
   }
 
   /** Returns the secret and config data that a task references, keyed by digest. */

@@ -6,6 +6,7 @@ import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.LogStore;
 import dev.skep.agent.runtime.NodeStorage;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.agent.task.ObservedContainer;
@@ -37,7 +38,7 @@ final class FaultyRuntime implements ContainerRuntime {
   final Set<String> missingImages = ConcurrentHashMap.newKeySet();
 
   /** The credentials of each pull so far. */
-  final List<Optional<Bytes>> pulls = new CopyOnWriteArrayList<>();
+  final List<List<RegistryCredentials>> pulls = new CopyOnWriteArrayList<>();
 
   /** The error with which pulls fail, or an empty string if they succeed. */
   volatile String pullError = "";
@@ -284,7 +285,7 @@ final class FaultyRuntime implements ContainerRuntime {
   }
 
   @Override
-  public void pullImage(AssignedTask task, Optional<Bytes> credentials)
+  public void pullImage(AssignedTask task, List<RegistryCredentials> credentials)
       throws RuntimeFailure, InterruptedException {
     beforePull.run();
     available().pullImage(task, credentials);

@@ -4,6 +4,7 @@ import static dev.skep.agent.Tasks.file;
 import static dev.skep.agent.Tasks.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -39,7 +40,8 @@ class PayloadStoreTest {
 
   @Test
   void taskWaitsForRegistryCredentials() {
-    AssignedTask task = Tasks.task(1).withLogin("digest-ann");
+    AssignedTask task =
+        Tasks.task(1).withLogins(List.of(new AssignedTask.Login("digest-ann", "a login")));
     assertThat(store.describeMissing(task))
         .isEqualTo("registry credentials for " + task.spec().container().image());
 
@@ -47,7 +49,8 @@ class PayloadStoreTest {
     store.prune(List.of(task));
 
     assertThat(store.describeMissing(task)).isEmpty();
-    assertThat(store.credentialsFor(task)).contains(Bytes.utf8("x"));
+    assertThat(store.credentialsFor(task))
+        .containsExactly(new RegistryCredentials(Bytes.utf8("x"), "a login"));
     assertThat(store.payloadsFor(task))
         .as("credentials are not mounted into the container")
         .isEmpty();

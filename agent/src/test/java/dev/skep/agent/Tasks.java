@@ -81,7 +81,7 @@ public final class Tasks {
         spec,
         hostPorts,
         List.of(),
-        "",
+        List.of(),
         false,
         false,
         false);

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.skep.agent.FaultyRuntime.Behavior;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.EngineOptions.PullPolicy;
@@ -42,14 +43,17 @@ class UpdateImagePullerTest {
     node.runtime.missingImages.add("web:2");
     Payload login = new Payload("login", Bytes.utf8("token"));
     node.agent.onRequestedPulls(
-        new RequestedPulls(List.of(template.withLogin("login")), List.of(login)));
+        new RequestedPulls(
+            List.of(template.withLogins(List.of(new AssignedTask.Login("login", "a login")))),
+            List.of(login)));
     assertThat(reportedErrors()).containsExactly("");
     assertThat(reportedErrors()).isEmpty();
 
     request(template);
 
     assertThat(reportedErrors()).containsExactly("");
-    assertThat(node.runtime.pulls).containsExactly(Optional.of(login.content()));
+    assertThat(node.runtime.pulls)
+        .containsExactly(List.of(new RegistryCredentials(login.content(), "a login")));
   }
 
   @Test

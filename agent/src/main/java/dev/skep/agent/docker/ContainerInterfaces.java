@@ -188,7 +188,7 @@ final class ContainerInterfaces {
     Map<String, InspectedEndpoint> endpoints =
         new TreeMap<>(
             engine
-                .find("/containers/" + id + "/json", InspectedNetworks.class)
+                .find("/containers/" + EnginePaths.segment(id) + "/json", InspectedNetworks.class)
                 .map(InspectedNetworks::settings)
                 .map(InspectedNetworks.Settings::networks)
                 .orElse(Map.of()));

@@ -12,8 +12,8 @@ import com.github.dockerjava.api.model.StreamType;
 import com.github.dockerjava.api.model.VolumeOptions;
 import dev.skep.agent.docker.EngineModel.CreateContainer;
 import dev.skep.agent.runtime.ContainerRunner;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.value.ImageName;
 import java.io.ByteArrayInputStream;
@@ -22,7 +22,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -72,15 +71,13 @@ record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
       """;
 
   @Override
-  public void pullIfMissing(String image, Optional<Bytes> credentials) throws RuntimeFailure {
+  public void pullIfMissing(String image, List<RegistryCredentials> credentials)
+      throws RuntimeFailure {
     ImageName name = ImageName.of(image);
-    if (engine.find("/images/" + image + "/json", Object.class).isEmpty()) {
+    if (engine.find("/images/" + EnginePaths.image(image) + "/json", Object.class).isEmpty()) {
       try {
         // This host's own credentials are not used, because they must not reach other nodes.
-        new ImagePuller(engine)
-            .attemptPull(
-                name.withDefaultTag(),
-                credentials.isEmpty() ? "" : ImagePuller.authHeader(credentials.get(), name));
+        new ImagePuller(engine).pull(name, credentials, () -> "");
       } catch (InterruptedException e) {
         throw interrupted(e);
       }
@@ -190,7 +187,9 @@ record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
         HTTP_CONFLICT);
     for (int i = 0;
         i < MAX_POLLS
-            && engine.find("/containers/" + container + "/json", Object.class).isPresent();
+            && engine
+                .find("/containers/" + EnginePaths.segment(container) + "/json", Object.class)
+                .isPresent();
         i++) {
       LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }

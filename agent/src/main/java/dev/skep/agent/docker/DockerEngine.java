@@ -133,6 +133,8 @@ public final class DockerEngine implements AutoCloseable {
   /**
    * Inspects an object whose name is user input, because docker-java's inspect commands throw if a
    * name contains a dollar sign. Returns empty if the object does not exist.
+   *
+   * @param path the request path, with names encoded by {@link EnginePaths}
    */
   <T> Optional<T> find(String path, Class<T> type) throws RuntimeFailure {
     return callUnlessMissing(exchange -> exchange.get(path, "", type));
@@ -159,7 +161,7 @@ public final class DockerEngine implements AutoCloseable {
   /**
    * Sends a GET request for which docker-java has no suitable command.
    *
-   * @param path the request path, not URL-encoded
+   * @param path the request path, with names encoded by {@link EnginePaths}
    * @param registryAuth the {@code X-Registry-Auth} header value, or an empty string for none
    * @param type the response type, annotated for Jackson
    */
@@ -169,7 +171,7 @@ public final class DockerEngine implements AutoCloseable {
 
   /** Sends a GET request for a URL-encoded path and query, and returns the decoded response. */
   <T> T get(String uri, Class<T> type) throws RuntimeFailure {
-    return call(timeouts.read(), exchange -> exchange.getEncoded(uri, "", type));
+    return call(timeouts.read(), exchange -> exchange.get(uri, "", type));
   }
 
   /**

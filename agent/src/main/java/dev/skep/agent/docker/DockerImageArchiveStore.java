@@ -17,13 +17,18 @@ public final class DockerImageArchiveStore implements ImageArchiveStore {
 
   @Override
   public boolean contains(PushedImage image) throws RuntimeFailure {
-    return engine.find("/images/" + image + "/json", InspectImageResponse.class).isPresent();
+    return engine
+        .find(
+            "/images/" + EnginePaths.image(image.toString()) + "/json", InspectImageResponse.class)
+        .isPresent();
   }
 
   @Override
   public InputStream save(PushedImage image) throws RuntimeFailure {
     // The classic image store writes all layers to disk before it sends the response headers.
-    return engine.open("/images/" + image + "/get", DockerEngine.Timeouts.defaults().write());
+    return engine.open(
+        "/images/" + EnginePaths.image(image.toString()) + "/get",
+        DockerEngine.Timeouts.defaults().write());
   }
 
   @Override

@@ -6,6 +6,7 @@ import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.github.dockerjava.api.command.InspectImageResponse;
 import dev.skep.agent.runtime.ImageResolver;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
@@ -50,7 +51,8 @@ public final class DockerImageResolver implements ImageResolver {
                 () -> HostRegistryCredentials.forCurrentUser().authHeaderFor(ImageName.of(image)));
     try {
       return parseRemote(
-          engine.get("/distribution/" + image + "/json", header, Distribution.class));
+          engine.get(
+              "/distribution/" + EnginePaths.image(image) + "/json", header, Distribution.class));
     } catch (RuntimeFailure.Unavailable e) {
       throw e.getCause() instanceof TimeoutException
           ? new RuntimeFailure.Unavailable("request timed out", e)
@@ -97,7 +99,7 @@ public final class DockerImageResolver implements ImageResolver {
   @Override
   public Optional<LocalImage> findLocal(String image) throws RuntimeFailure {
     return engine
-        .find("/images/" + image + "/json", InspectImageResponse.class)
+        .find("/images/" + EnginePaths.image(image) + "/json", InspectImageResponse.class)
         .map(found -> parseLocal(image, found));
   }
 
@@ -121,7 +123,8 @@ public final class DockerImageResolver implements ImageResolver {
    * Returns whether pulling a tag could replace a locally built image with an unrelated one from
    * Docker Hub.
    */
-  boolean mayBeLocalBuild(ImageName name, Optional<Bytes> credentials) throws RuntimeFailure {
+  boolean mayBeLocalBuild(ImageName name, List<RegistryCredentials> credentials)
+      throws RuntimeFailure {
     return name.registry().equals(RegistryName.DOCKER_HUB)
         && findLocal(name.withDefaultTag())
             .filter(local -> verifyOrigin(name, local, credentials) != Origin.REGISTRY)

@@ -81,9 +81,8 @@ record DockerImageStore(DockerEngine engine, @Nullable Path directory) implement
   public void remove(StoredImage image) throws RuntimeFailure {
     for (String name : image.names()) {
       // Removing the last tag also removes the digest references.
-      // docker-java does not encode the brackets of an IPv6 registry address.
-      String encoded = name.replace("[", "%5B").replace("]", "%5D");
-      engine.run(docker -> docker.removeImageCmd(encoded), HTTP_NOT_FOUND);
+      // docker-java does not encode names.
+      engine.run(docker -> docker.removeImageCmd(EnginePaths.image(name)), HTTP_NOT_FOUND);
     }
   }
 }

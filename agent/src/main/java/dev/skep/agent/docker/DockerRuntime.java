@@ -23,6 +23,7 @@ import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.NodeStorage;
 import dev.skep.agent.runtime.ProxyHost;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ConfigErrorClassifier;
 import dev.skep.agent.task.ObservedContainer;
@@ -280,11 +281,11 @@ public final class DockerRuntime implements ContainerRuntime {
 
   private Optional<InspectImageResponse> findImage(ContainerSpec container) throws RuntimeFailure {
     String image = ImageName.of(container.image()).withDefaultTag();
-    return engine.find("/images/" + image + "/json", InspectImageResponse.class);
+    return engine.find("/images/" + EnginePaths.image(image) + "/json", InspectImageResponse.class);
   }
 
   @Override
-  public void pullImage(AssignedTask task, Optional<Bytes> credentials)
+  public void pullImage(AssignedTask task, List<RegistryCredentials> credentials)
       throws RuntimeFailure, InterruptedException {
     ContainerSpec container = task.spec().container();
     ImageName name = ImageName.of(container.image());

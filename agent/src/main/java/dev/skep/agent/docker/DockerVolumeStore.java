@@ -101,7 +101,13 @@ public final class DockerVolumeStore implements VolumeStore {
   }
 
   private Optional<VolumeStamp> readStamp(String container) throws RuntimeFailure {
-    String uri = "/containers/" + container + "/archive?path=" + MOUNT_POINT + "/" + StampFile.NAME;
+    String uri =
+        "/containers/"
+            + EnginePaths.segment(container)
+            + "/archive?path="
+            + MOUNT_POINT
+            + "/"
+            + StampFile.NAME;
     try (InputStream archive = engine.open(uri)) {
       // The limit applies to a compromised worker, which can send headers of any size.
       TarArchiveInputStream tar =
@@ -295,7 +301,8 @@ public final class DockerVolumeStore implements VolumeStore {
   private record HelperArchive(DockerEngine engine, String container) implements Archive {
     @Override
     public InputStream read() throws RuntimeFailure {
-      return engine.open("/containers/" + container + "/archive?path=" + MOUNT_POINT);
+      return engine.open(
+          "/containers/" + EnginePaths.segment(container) + "/archive?path=" + MOUNT_POINT);
     }
 
     /** The first entry is the mount point, so the volume's root keeps its owner and mode too. */
@@ -328,7 +335,7 @@ public final class DockerVolumeStore implements VolumeStore {
   }
 
   private void removeVolume(String name) throws RuntimeFailure {
-    engine.run(docker -> docker.removeVolumeCmd(name), HTTP_NOT_FOUND);
+    engine.run(docker -> docker.removeVolumeCmd(EnginePaths.segment(name)), HTTP_NOT_FOUND);
   }
 
   private static boolean isStopped(Container container) {

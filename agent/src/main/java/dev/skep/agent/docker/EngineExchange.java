@@ -15,7 +15,6 @@ import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.ProtocolException;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -72,18 +71,7 @@ final class EngineExchange implements DockerHttpClient {
     return executors.createCreateContainerCmdExec().exec(command);
   }
 
-  <T> T get(String path, String registryAuth, Class<T> type) {
-    // The separators in image names are valid in a path (RFC 3986, section 3.3).
-    String encoded =
-        URLEncoder.encode(path, StandardCharsets.UTF_8)
-            .replace("+", "%20")
-            .replace("%2F", "/")
-            .replace("%3A", ":")
-            .replace("%40", "@");
-    return getEncoded(encoded, registryAuth, type);
-  }
-
-  <T> T getEncoded(String uri, String registryAuth, Class<T> type) {
+  <T> T get(String uri, String registryAuth, Class<T> type) {
     var request = Request.builder().method(Request.Method.GET).path(uri);
     if (!registryAuth.isEmpty()) {
       request.putHeader("X-Registry-Auth", registryAuth);
@@ -156,6 +144,7 @@ final class EngineExchange implements DockerHttpClient {
     Thread caller = Thread.currentThread();
     onClose(caller::interrupt);
     try {
+      EnginePaths.check(request.path());
       // docker-java runs streams on platform threads, where an interrupt does not abort a TCP read.
       Response response = caller.isVirtual() ? open(request) : start(() -> open(request)).get();
       if (response.getStatusCode() < HTTP_MULT_CHOICE) {

@@ -3,6 +3,7 @@ package dev.skep.agent.docker;
 import com.github.dockerjava.api.model.AuthConfig;
 import com.github.dockerjava.api.model.PullResponseItem;
 import com.github.dockerjava.api.model.ResponseItem.ErrorDetail;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
@@ -11,9 +12,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,29 +37,29 @@ record ImagePuller(
   /**
    * Pulls an image.
    *
-   * @param credentials the cluster's registry credentials, encoded as an {@code X-Registry-Auth}
-   *     header value
-   * @throws RuntimeFailure.Rejected if the pull fails; if credentials were given, it reports the
-   *     error from the attempt with those credentials
+   * @param credentials the cluster's logins, which are tried before the host's credentials
+   * @throws RuntimeFailure.Rejected if the pull fails; the message names the logins
    */
-  void pullImage(ImageName name, Optional<Bytes> credentials)
+  void pullImage(ImageName name, List<RegistryCredentials> credentials)
       throws RuntimeFailure, InterruptedException {
-    String image = name.withDefaultTag();
-    if (credentials.isEmpty()) {
-      attemptPull(image, hostCredentials.authHeaderFor(name));
-      return;
-    }
-    try {
-      attemptPull(image, authHeader(credentials.get(), name));
-    } catch (RuntimeFailure.Rejected rejection) {
-      // The host may have valid credentials, or the image may be public.
-      try {
-        attemptPull(image, hostCredentials.authHeaderFor(name));
-      } catch (RuntimeFailure retryFailure) {
-        rejection.addSuppressed(retryFailure);
-        throw rejection;
-      }
-    }
+    pull(name, credentials, () -> hostCredentials.authHeaderFor(name));
+  }
+
+  /**
+   * Pulls an image.
+   *
+   * @param fallback the header value for the last attempt, which is empty for an anonymous pull
+   */
+  void pull(ImageName name, List<RegistryCredentials> credentials, Supplier<String> fallback)
+      throws RuntimeFailure, InterruptedException {
+    RegistryCredentials.<Boolean, InterruptedException>tryEach(
+        credentials,
+        header -> {
+          attemptPull(
+              name.withDefaultTag(),
+              header.isEmpty() ? fallback.get() : authHeader(header.get(), name));
+          return true;
+        });
   }
 
   /** Returns the cluster's credentials with the server address of the image's registry. */
@@ -72,7 +76,8 @@ record ImagePuller(
    * Makes one pull attempt. The engine may reject the request immediately or report an error in the
    * progress stream.
    */
-  void attemptPull(String image, String credentials) throws RuntimeFailure, InterruptedException {
+  private void attemptPull(String image, String credentials)
+      throws RuntimeFailure, InterruptedException {
     AtomicReference<String> error = new AtomicReference<>();
     Consumer<PullResponseItem> progress =
         report ->
@@ -90,8 +95,12 @@ record ImagePuller(
     } catch (RuntimeFailure.Rejected rejection) {
       throw pullFailed(image, rejection.message());
     }
-    @Nullable String reason =
-        completed ? error.get() : "no progress for " + stallTimeout.toSeconds() + " s";
+    if (!completed) {
+      RuntimeFailure stall =
+          pullFailed(image, "no progress for " + stallTimeout.toSeconds() + " s");
+      throw new RuntimeFailure.Rejected(stall.message(), new TimeoutException());
+    }
+    @Nullable String reason = error.get();
     if (reason != null) {
       throw pullFailed(image, reason);
     }

@@ -120,7 +120,10 @@ public record TaskSocket(Path apiSocket, String engine) {
 
   private void remount(DockerEngine client, Container container) throws RuntimeFailure {
     @Nullable Inspection found =
-        client.find("/containers/" + container.getId() + "/json", Inspection.class).orElse(null);
+        client
+            .find(
+                "/containers/" + EnginePaths.segment(container.getId()) + "/json", Inspection.class)
+            .orElse(null);
     if (found == null || found.state().pid() == 0) {
       return;
     }

@@ -65,7 +65,7 @@ record VolumeListing(
 
     /** Returns the volume with the given name, or empty if the engine does not have it. */
     static Optional<Entry> find(DockerEngine engine, String name) throws RuntimeFailure {
-      return engine.find("/volumes/" + name, Entry.class);
+      return engine.find("/volumes/" + EnginePaths.segment(name), Entry.class);
     }
 
     /** Returns whether the volume is a copy whose marker still exists on its engine. */

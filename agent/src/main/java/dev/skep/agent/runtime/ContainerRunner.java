@@ -5,7 +5,6 @@ import dev.skep.api.model.ContainerSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * Runs commands on one engine, in one-off containers or in existing ones. Calls block, and an
@@ -47,8 +46,8 @@ public interface ContainerRunner {
     public static final int TIMED_OUT = 124;
   }
 
-  /** Pulls an image unless the engine has it. The credentials are an X-Registry-Auth header. */
-  void pullIfMissing(String image, Optional<Bytes> credentials) throws RuntimeFailure;
+  /** Pulls an image unless the engine has it. The credentials are tried in order. */
+  void pullIfMissing(String image, List<RegistryCredentials> credentials) throws RuntimeFailure;
 
   /**
    * Runs a one-off container to completion. The image must exist, and must contain a POSIX shell.

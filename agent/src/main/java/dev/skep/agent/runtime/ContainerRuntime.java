@@ -149,12 +149,11 @@ public interface ContainerRuntime extends AutoCloseable {
    * pull. Unless the pull policy is {@code always}, an image from Docker Hub never replaces one
    * that was built on this host.
    *
-   * @param credentials the registry credentials, encoded as an {@code X-Registry-Auth} header
-   *     value; if empty, the host's credentials are used if it has any
+   * @param credentials the logins to try in order, before the host's own credentials
    * @throws RuntimeFailure.Rejected if the image cannot be pulled, in which case {@code create}
    *     also fails
    */
-  void pullImage(AssignedTask task, Optional<Bytes> credentials)
+  void pullImage(AssignedTask task, List<RegistryCredentials> credentials)
       throws RuntimeFailure, InterruptedException;
 
   /**

@@ -46,11 +46,19 @@ public interface ImageResolver extends AutoCloseable {
   /**
    * Resolves an image in its registry.
    *
-   * @param credentials the registry credentials; see {@link ContainerRuntime#pullImage}
+   * @param credentials an {@code X-Registry-Auth} header value, or empty to use the host's
+   *     credentials
    * @throws RuntimeFailure.Rejected if the image does not exist or access is denied
    * @throws RuntimeFailure.Unavailable if the engine or the registry does not respond
    */
   RemoteImage resolveRemote(String image, Optional<Bytes> credentials) throws RuntimeFailure;
+
+  /** Like {@link #resolveRemote}, but {@linkplain RegistryCredentials#tryEach tries each login}. */
+  default RemoteImage resolveWithAny(String image, List<RegistryCredentials> credentials)
+      throws RuntimeFailure {
+    return RegistryCredentials.<RemoteImage, RuntimeException>tryEach(
+        credentials, header -> resolveRemote(image, header));
+  }
 
   /** Looks up an image on this host. Returns empty if it is not present. */
   Optional<LocalImage> findLocal(String image) throws RuntimeFailure;
@@ -60,12 +68,13 @@ public interface ImageResolver extends AutoCloseable {
    * whether the registry has the image's digest. The origin stays unknown if the registry does not
    * respond.
    */
-  default Origin verifyOrigin(ImageName name, LocalImage local, Optional<Bytes> credentials) {
+  default Origin verifyOrigin(
+      ImageName name, LocalImage local, List<RegistryCredentials> credentials) {
     if (local.origin() != Origin.UNKNOWN) {
       return local.origin();
     }
     try {
-      resolveRemote(name.repository() + "@" + local.id(), credentials);
+      resolveWithAny(name.repository() + "@" + local.id(), credentials);
       return Origin.REGISTRY;
     } catch (RuntimeFailure e) {
       return e instanceof RuntimeFailure.Rejected ? Origin.BUILT : Origin.UNKNOWN;

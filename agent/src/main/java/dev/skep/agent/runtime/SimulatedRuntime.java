@@ -170,7 +170,7 @@ public final class SimulatedRuntime implements ContainerRuntime {
   }
 
   @Override
-  public void pullImage(AssignedTask task, Optional<Bytes> credentials) {
+  public void pullImage(AssignedTask task, List<RegistryCredentials> credentials) {
     // A simulated container needs no image.
   }
 

@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
@@ -372,7 +371,7 @@ class DockerEngineTest {
   private void pull(Duration idleTimeout) throws RuntimeFailure, InterruptedException {
     new ImagePuller(
             engine, new HostRegistryCredentials(directory.resolve("config.json")), idleTimeout)
-        .pullImage(ImageName.of("x:1"), Optional.empty());
+        .pullImage(ImageName.of("x:1"), List.of());
   }
 
   private void info() throws RuntimeFailure {

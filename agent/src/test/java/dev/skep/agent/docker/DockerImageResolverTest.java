@@ -114,6 +114,6 @@ class DockerImageResolverTest {
     fake.stub("/images/app:1/", 200, "{\"Id\":\"sha256:ab\",\"RepoDigests\":[\"app@sha256:ab\"]}")
         .stub("/distribution/app@sha256:ab/json", status, "{\"message\":\"text\"}");
 
-    assertThat(images.mayBeLocalBuild(ImageName.of("app:1"), Optional.empty())).isEqualTo(expected);
+    assertThat(images.mayBeLocalBuild(ImageName.of("app:1"), List.of())).isEqualTo(expected);
   }
 }

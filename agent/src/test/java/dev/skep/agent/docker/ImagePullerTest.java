@@ -2,6 +2,7 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
@@ -9,7 +10,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
-import java.util.Optional;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -19,11 +20,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class ImagePullerTest {
   private static final ImageName APP = ImageName.of("registry.example:5000/team/app:1");
-  private static final Optional<Bytes> CREDENTIALS =
-      Optional.of(
-          Bytes.utf8(
-              Base64.getUrlEncoder()
-                  .encodeToString("{\"identitytoken\":\"old\"}".getBytes(StandardCharsets.UTF_8))));
+  private static final List<RegistryCredentials> CREDENTIALS =
+      List.of(
+          new RegistryCredentials(
+              Bytes.utf8(
+                  Base64.getUrlEncoder()
+                      .encodeToString(
+                          "{\"identitytoken\":\"old\"}".getBytes(StandardCharsets.UTF_8))),
+              "an old login"));
 
   @TempDir private Path directory;
   private FakeEngine fake;
@@ -53,6 +57,6 @@ class ImagePullerTest {
     fake.stub("/create", 404, "{\"message\":\"no basic auth credentials\"}");
     assertThatThrownBy(() -> new ImagePuller(engine).pullImage(APP, CREDENTIALS))
         .isInstanceOf(RuntimeFailure.Rejected.class)
-        .hasMessageContaining("the login has expired");
+        .hasMessageEndingWith("the login has expired (with an old login)");
   }
 }

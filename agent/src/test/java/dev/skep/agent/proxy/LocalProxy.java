@@ -51,7 +51,7 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
           ProxyService.spec(Ingress.Spec.DEFAULTS).task(),
           List.of(),
           List.of(),
-          "",
+          List.of(),
           false,
           false,
           false);

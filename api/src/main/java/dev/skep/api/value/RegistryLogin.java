@@ -1,11 +1,13 @@
 package dev.skep.api.value;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /**
  * Stored registry credentials for pulling private images.
@@ -22,6 +24,9 @@ public record RegistryLogin(String scope, PayloadVersion credentials, Instant st
    * previous image, and a few other rollback targets.
    */
   private static final int MAX_PER_SERVICE = 4;
+
+  /** Maximum number of logins to try for one image. Registries block clients that fail often. */
+  private static final int MAX_CANDIDATES = MAX_PER_SERVICE + 1;
 
   /** Creates a registry login that has not been committed yet. */
   public RegistryLogin(String scope, PayloadVersion credentials) {
@@ -42,35 +47,54 @@ public record RegistryLogin(String scope, PayloadVersion credentials, Instant st
   }
 
   /**
-   * Selects the login to use for pulling a service's image. The service's login for the image's
-   * repository is preferred. Otherwise, its login for another repository in the same registry is
-   * used, which covers updates that supply no credentials. A newer cluster-wide login for the
-   * registry overrides both, because credentials expire.
+   * Returns the logins to try for an image, in order and without repeated credentials. The
+   * service's logins for the image's repository precede its other logins for the registry, which
+   * cover updates that supply no credentials. The cluster-wide login is first if it is newer than
+   * the best of those, because credentials expire, and second otherwise.
    *
    * @param serviceLogins the logins of the service, or of all candidate services, newest last
    * @param clusterLogins the logins that apply to all services
    */
-  public static Optional<RegistryLogin> select(
+  public static List<RegistryLogin> candidates(
       String image, List<RegistryLogin> serviceLogins, List<RegistryLogin> clusterLogins) {
     if (serviceLogins.isEmpty() && clusterLogins.isEmpty()) {
-      return Optional.empty();
+      return List.of();
     }
     ImageName name = ImageName.of(image);
     String repository = scope(name);
     RegistryName registry = name.registry();
-    Optional<RegistryLogin> exact =
-        serviceLogins.stream()
-            .filter(login -> login.scope().equals(repository))
-            .reduce((older, newer) -> newer);
-    Optional<RegistryLogin> serviceLogin =
-        exact.or(() ->
-            serviceLogins.stream()
-                .filter(login -> login.registry().equals(registry))
-                .reduce((older, newer) -> newer));
-    Optional<RegistryLogin> clusterLogin =
-        clusterLogins.stream().filter(login -> login.scope().equals(registry.host())).findFirst();
-    return Stream.concat(clusterLogin.stream(), serviceLogin.stream())
-        .max(Comparator.comparing(RegistryLogin::storedAt));
+    List<RegistryLogin> ordered = new ArrayList<>(serviceLogins.reversed());
+    ordered.removeIf(login -> !login.registry().equals(registry));
+    ordered.sort(Comparator.comparing(login -> !login.scope().equals(repository)));
+    clusterLogins.stream()
+        .filter(login -> login.scope().equals(registry.host()))
+        .findFirst()
+        .ifPresent(shared -> {
+          boolean second =
+              !ordered.isEmpty() && ordered.getFirst().storedAt().isAfter(shared.storedAt());
+          ordered.add(second ? 1 : 0, shared);
+        });
+    Set<String> digests = new HashSet<>();
+    ordered.removeIf(login -> !digests.add(login.credentials().digest()));
+    return ordered.stream().limit(MAX_CANDIDATES).toList();
+  }
+
+  /** Returns the first of the {@link #candidates}, or empty if there is none. */
+  public static Optional<RegistryLogin> select(
+      String image, List<RegistryLogin> serviceLogins, List<RegistryLogin> clusterLogins) {
+    return candidates(image, serviceLogins, clusterLogins).stream().findFirst();
+  }
+
+  /**
+   * Names the login for an error message. The username is omitted, because every role can read such
+   * messages and some registries use it for a token.
+   */
+  public String describe() {
+    return "the %s login for %s, stored at %s"
+        .formatted(
+            scope.contains("/") ? "service" : "cluster-wide",
+            scope,
+            storedAt.truncatedTo(ChronoUnit.SECONDS));
   }
 
   /**

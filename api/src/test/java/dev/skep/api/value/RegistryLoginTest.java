@@ -72,4 +72,12 @@ class RegistryLoginTest {
     List<RegistryLogin> many = List.of(login("a/1", 1), login("a/2", 1), login("a/3", 1), OTHER);
     assertThat(RegistryLogin.with(many, newer)).hasSize(4).endsWith(OTHER, newer);
   }
+
+  @Test
+  void offersTheOtherLoginsAfterThePreferredOne() {
+    RegistryLogin newer = login("reg:5000/team/app", 4);
+    assertThat(RegistryLogin.candidates("reg:5000/team/app:1", List.of(OTHER, newer), List.of(ALL)))
+        .containsExactly(newer, ALL, OTHER);
+    assertThat(ALL.describe()).startsWith("the cluster-wide login for reg:5000, stored at 1970-");
+  }
 }

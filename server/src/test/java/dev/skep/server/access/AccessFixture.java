@@ -115,7 +115,7 @@ final class AccessFixture implements AutoCloseable {
     ImageLookup images =
         (names, mode, logins) -> {
           names.stream()
-              .filter(name -> logins.apply(ImageName.of(name)).isPresent())
+              .filter(name -> !logins.apply(ImageName.of(name)).isEmpty())
               .forEach(authenticatedLookups::add);
           Map<String, ResolvedImage> found = new HashMap<>();
           names.stream()

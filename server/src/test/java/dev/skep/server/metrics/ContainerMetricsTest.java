@@ -28,7 +28,7 @@ class ContainerMetricsTest {
         Samples.spec("web", 1).task(),
         List.of(),
         List.of(),
-        "",
+        List.of(),
         false,
         false,
         false);

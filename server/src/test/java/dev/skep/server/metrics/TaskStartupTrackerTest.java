@@ -33,7 +33,7 @@ class TaskStartupTrackerTest {
         Samples.spec("web", 1).task(),
         List.of(),
         List.of(),
-        "",
+        List.of(),
         false,
         false,
         false);

@@ -25,8 +25,7 @@ import java.util.Map;
  * @param spec the task spec
  * @param hostPorts the ports to publish on this host
  * @param addresses the task's addresses on cluster networks, in attachment order
- * @param login the digest of the registry credentials used to pull the image, or empty if there are
- *     none
+ * @param logins the registry logins to try for pulling the image, in order
  * @param oneTime whether the task performs {@linkplain dev.skep.api.state.OneTimeWork one-time
  *     work}, so that its node must never start it twice
  * @param pinned whether the task uses a pinned volume, so that its node must not start it without a
@@ -46,7 +45,7 @@ public record AssignedTask(
     TaskSpec spec,
     List<ServiceSpec.PublishedPort> hostPorts,
     List<NetworkAddress> addresses,
-    String login,
+    List<Login> logins,
     boolean oneTime,
     boolean pinned,
     boolean started)
@@ -55,8 +54,16 @@ public record AssignedTask(
     serviceLabels = Map.copyOf(serviceLabels);
     hostPorts = List.copyOf(hostPorts);
     addresses = List.copyOf(addresses);
-    login = Immutable.string(login);
+    logins = Immutable.list(logins);
   }
+
+  /**
+   * A reference to registry credentials.
+   *
+   * @param digest the digest of the payload that holds the credentials
+   * @param description names the login in error messages
+   */
+  public record Login(String digest, String description) {}
 
   /**
    * A task's address on a cluster network.

@@ -80,9 +80,7 @@ final class AssignmentView {
               revision.spec().task(),
               hostPorts,
               addresses(state, task, revision.spec()),
-              login(state, task.service(), revision.spec().task())
-                  .map(PayloadVersion::digest)
-                  .orElse(""),
+              loginReferences(state, task.service(), revision.spec().task()),
               OneTimeWork.isPerformedBy(state, task.service()),
               VolumeUse.isPinned(state, task),
               task.state() == TaskState.RUNNING);
@@ -150,7 +148,7 @@ final class AssignmentView {
               spec.task(),
               List.of(),
               List.of(),
-              login(state, service.id(), spec.task()).map(PayloadVersion::digest).orElse(""),
+              loginReferences(state, service.id(), spec.task()),
               false,
               false,
               false);
@@ -158,16 +156,23 @@ final class AssignmentView {
         .toList();
   }
 
-  /** Returns the registry credentials for pulling the image of a service's task. */
-  static Optional<PayloadVersion> login(ClusterState state, Id service, TaskSpec task) {
+  /** Returns the registry logins to try for pulling the image of a service's task. */
+  static List<RegistryLogin> logins(ClusterState state, Id service, TaskSpec task) {
     return state
         .service(service)
-        .flatMap(found ->
-            RegistryLogin.select(
+        .map(found ->
+            RegistryLogin.candidates(
                 task.container().image(),
                 found.logins(),
                 state.cluster().map(Cluster::logins).orElse(List.of())))
-        .map(RegistryLogin::credentials);
+        .orElse(List.of());
+  }
+
+  private static List<AssignedTask.Login> loginReferences(
+      ClusterState state, Id service, TaskSpec task) {
+    return logins(state, service, task).stream()
+        .map(login -> new AssignedTask.Login(login.credentials().digest(), login.describe()))
+        .toList();
   }
 
   /** Returns the task's network addresses, or an empty list if they have been released. */
@@ -224,9 +229,9 @@ final class AssignmentView {
             versions(state, Kind.SECRET, container.secrets()),
             versions(state, Kind.CONFIG, container.configs()))
         .forEach(version -> found.put(version.digest(), version));
-    if (!task.login().isEmpty()) {
-      login(state, task.service(), task.spec())
-          .ifPresent(version -> found.put(version.digest(), version));
+    if (!task.logins().isEmpty()) {
+      logins(state, task.service(), task.spec())
+          .forEach(login -> found.put(login.credentials().digest(), login.credentials()));
     }
     return found;
   }

@@ -211,8 +211,8 @@ final class NodeSession {
     List<AssignedTask> templates = AssignmentView.requestedPulls(state, node());
     List<Payload> logins =
         templates.stream()
-            .flatMap(task -> AssignmentView.login(state, task.service(), task.spec()).stream())
-            .flatMap(login -> loadIfUnsent(login).stream())
+            .flatMap(task -> AssignmentView.logins(state, task.service(), task.spec()).stream())
+            .flatMap(login -> loadIfUnsent(login.credentials()).stream())
             .toList();
     channel.send(new SessionMessage.RequestedPulls(templates, logins));
   }

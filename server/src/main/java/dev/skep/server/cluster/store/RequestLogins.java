@@ -2,6 +2,7 @@ package dev.skep.server.cluster.store;
 
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.registry.StagedLogins;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Cluster;
@@ -18,10 +19,12 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,11 +91,11 @@ public final class RequestLogins {
 
   /**
    * Returns a function that selects the credentials for an image lookup. Credentials from the
-   * request take precedence over those stored in the cluster.
+   * request are tried before those stored in the cluster.
    *
    * @param access the rights of the requester, who can use only the credentials of its own services
    */
-  public Function<ImageName, Optional<Bytes>> withClusterFallback(
+  public Function<ImageName, List<RegistryCredentials>> withClusterFallback(
       ClusterAccess cluster, Access access) {
     ClusterState state = cluster.store().state();
     List<RegistryLogin> clusterLogins = state.cluster().map(Cluster::logins).orElse(List.of());
@@ -106,10 +109,16 @@ public final class RequestLogins {
             .sorted(Comparator.comparing(RegistryLogin::storedAt))
             .toList();
     return image ->
-        Optional.ofNullable(credentials.get(image.registry()))
-            .or(() ->
-                RegistryLogin.select(image.toString(), serviceLogins, clusterLogins)
-                    .flatMap(login -> tryDecrypt(cluster, login)));
+        Stream.concat(
+                Stream.ofNullable(credentials.get(image.registry()))
+                    .map(header -> new RegistryCredentials(header, "the login of this request")),
+                RegistryLogin.candidates(image.toString(), serviceLogins, clusterLogins).stream()
+                    .flatMap(login ->
+                        tryDecrypt(cluster, login).stream()
+                            .filter(header ->
+                                !Objects.equals(header, credentials.get(image.registry())))
+                            .map(header -> new RegistryCredentials(header, login.describe()))))
+            .toList();
   }
 
   /**
@@ -121,8 +130,7 @@ public final class RequestLogins {
       return Optional.of(cluster.decrypt(login.credentials()));
     } catch (IllegalStateException e) {
       LOG.warn(
-          "cannot decrypt the registry credentials for {} (digest {}); querying the registry"
-              + " anonymously: {}",
+          "cannot decrypt the registry credentials for {} (digest {}); skipping them: {}",
           login.scope(),
           login.credentials().digest(),
           e.getMessage());

@@ -1,6 +1,7 @@
 package dev.skep.server.leader.backup;
 
 import dev.skep.agent.runtime.ContainerRunner;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
@@ -32,7 +33,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
@@ -274,10 +274,12 @@ public record ResticClient(
       Bytes archive,
       Duration timeout) {
     String image = backup.spec().image();
-    Optional<Bytes> login =
-        RegistryLogin.select(
+    List<RegistryCredentials> login =
+        RegistryLogin.candidates(
                 image, List.of(), cluster.store().state().cluster().orElseThrow().logins())
-            .map(it -> cluster.decrypt(it.credentials()));
+            .stream()
+            .map(it -> new RegistryCredentials(cluster.decrypt(it.credentials()), it.describe()))
+            .toList();
     node.run(store -> store.containers().pullIfMissing(image, login));
     List<String> command =
         Stream.concat(Stream.of("sh", "-c", SCRIPT, "sh"), arguments.stream()).toList();

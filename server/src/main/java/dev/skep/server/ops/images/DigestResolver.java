@@ -6,8 +6,8 @@ import dev.skep.admission.images.ResolvedImage;
 import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.ImageResolver.LocalImage;
 import dev.skep.agent.runtime.ImageResolver.Origin;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.value.RegistryName;
@@ -73,7 +73,9 @@ public final class DigestResolver implements ImageLookup {
 
   @Override
   public CompletionStage<ImagePinning> find(
-      Set<String> images, ResolveImageMode mode, Function<ImageName, Optional<Bytes>> logins) {
+      Set<String> images,
+      ResolveImageMode mode,
+      Function<ImageName, List<RegistryCredentials>> logins) {
     Map<String, CompletableFuture<ResolvedImage>> results = new TreeMap<>();
     for (String image : images) {
       if (PushedImage.matches(image)) {
@@ -97,7 +99,7 @@ public final class DigestResolver implements ImageLookup {
   }
 
   private ResolvedImage findWithPermit(
-      ImageName image, Function<ImageName, Optional<Bytes>> logins) {
+      ImageName image, Function<ImageName, List<RegistryCredentials>> logins) {
     try {
       if (permits.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
         try {
@@ -120,7 +122,8 @@ public final class DigestResolver implements ImageLookup {
    * Resolves one image. A locally built image with a Docker Hub name takes precedence, so that an
    * unrelated public image with the same name cannot replace it.
    */
-  private ResolvedImage find(ImageName image, Function<ImageName, Optional<Bytes>> logins) {
+  private ResolvedImage find(
+      ImageName image, Function<ImageName, List<RegistryCredentials>> logins) {
     @Nullable LocalImage local = image.isPinned() ? null : local(image).orElse(null);
     boolean onHub = image.registry().equals(RegistryName.DOCKER_HUB);
     if (local != null && onHub && local.origin() == Origin.BUILT) {
@@ -152,7 +155,7 @@ public final class DigestResolver implements ImageLookup {
       ImageName image,
       LocalImage local,
       ResolvedImage failure,
-      Function<ImageName, Optional<Bytes>> logins) {
+      Function<ImageName, List<RegistryCredentials>> logins) {
     return switch (local.origin()) {
       case REGISTRY -> failure;
       case BUILT -> failure.withLocalId(local.id()).withPlatforms(List.of(local.platform()));
@@ -176,19 +179,24 @@ public final class DigestResolver implements ImageLookup {
   }
 
   private ResolvedImage findInRegistry(
-      ImageName image, Function<ImageName, Optional<Bytes>> logins) {
+      ImageName image, Function<ImageName, List<RegistryCredentials>> logins) {
     Optional<String> cachedProblem = unreachableRegistries.problem(image.registry().host());
     if (cachedProblem.isPresent()) {
       return ResolvedImage.unknown(cachedProblem.get());
     }
     try {
       ImageResolver.RemoteImage remote =
-          source.resolveRemote(image.toString(), logins.apply(image));
+          source.resolveWithAny(image.toString(), logins.apply(image));
       return ResolvedImage.inRegistry(remote.digest(), remote.platforms());
     } catch (RuntimeFailure e) {
       String problem = problem(image, e.message());
       if (e instanceof RuntimeFailure.Unavailable) {
-        unreachableRegistries.put(image.registry().host(), problem);
+        // The cache serves all requesters, so it must not name this requester's logins.
+        RuntimeFailure plain =
+            !logins.apply(image).isEmpty() && e.getCause() instanceof RuntimeFailure first
+                ? first
+                : e;
+        unreachableRegistries.put(image.registry().host(), problem(image, plain.message()));
       }
       return ResolvedImage.unknown(problem);
     }

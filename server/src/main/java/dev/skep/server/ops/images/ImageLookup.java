@@ -2,9 +2,9 @@ package dev.skep.server.ops.images;
 
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
-import dev.skep.api.Bytes;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.value.ImageName;
-import java.util.Optional;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,7 +23,9 @@ public interface ImageLookup extends AutoCloseable {
    * @param logins provides the registry credentials for private images
    */
   CompletionStage<ImagePinning> find(
-      Set<String> images, ResolveImageMode mode, Function<ImageName, Optional<Bytes>> logins);
+      Set<String> images,
+      ResolveImageMode mode,
+      Function<ImageName, List<RegistryCredentials>> logins);
 
   @Override
   default void close() {}

@@ -251,7 +251,10 @@ class DispatcherTest {
     Assignments withTask = connect(M2).awaitMessage(Assignments.class, 0);
     Assignments elsewhere = connect(M1).awaitMessage(Assignments.class, 0);
 
-    assertThat(withTask.put()).extracting(AssignedTask::login).containsExactly("login");
+    assertThat(withTask.put())
+        .flatExtracting(AssignedTask::logins)
+        .extracting(AssignedTask.Login::digest)
+        .containsExactly("login");
     assertThat(withTask.payloads()).extracting(Payload::digest).contains("login");
     assertThat(elsewhere.payloads()).isEmpty();
   }

@@ -3,8 +3,8 @@ package dev.skep.server.leader.backup;
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.ContainerRunner.Exit;
 import dev.skep.agent.runtime.ContainerRunner.Request;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.Bytes;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import java.time.Duration;
 import java.time.Instant;
@@ -98,7 +98,7 @@ public final class FakeRestic {
     volumes.setContainers(
         new ContainerRunner() {
           @Override
-          public void pullIfMissing(String image, Optional<Bytes> credentials) {}
+          public void pullIfMissing(String image, List<RegistryCredentials> credentials) {}
 
           @Override
           public Exit run(Request request) throws RuntimeFailure {

@@ -33,7 +33,7 @@ class DigestResolverTest {
 
   private static Map<String, ResolvedImage> find(ImageLookup resolver, String... images) {
     return resolver
-        .find(Set.of(images), ResolveImageMode.ALWAYS, _ -> Optional.empty())
+        .find(Set.of(images), ResolveImageMode.ALWAYS, _ -> List.of())
         .toCompletableFuture()
         .join()
         .resolved();
