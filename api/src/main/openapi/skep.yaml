@@ -2394,7 +2394,14 @@ paths:
         Without `follow`, the stream ends after the last line. The server sends comments as keep-alives, and reads the
         logs only as fast as the client consumes them. The same events are available over a WebSocket, as described for
         `/watch`.
+
+        The stream includes the archived logs of removed tasks, unless `tail` is the only filter. A name can also select a
+        removed stack, service, or task.
       parameters:
+        - name: grep
+          in: query
+          description: Return only lines that match this regular expression in RE2 syntax. It applies after `tail`.
+          schema: { type: string, maxLength: 300 }
         - name: service
           in: query
           description: The ID, unique ID prefix, or name of a service. Can be repeated.
@@ -2437,6 +2444,130 @@ paths:
           content:
             text/event-stream:
               schema: { $ref: "#/components/schemas/TaskLogLine" }
+        default: { $ref: "#/components/responses/Error" }
+  /services/{ref}/failures:
+    get:
+      tags: [logs]
+      operationId: listServiceFailures
+      summary: Get the past failures of a service
+      description: >-
+        Returns the first failure with each error, for up to five errors, from the task history and the archived logs. The
+        latest series of failures takes precedence.
+      parameters:
+        - name: ref
+          in: path
+          required: true
+          description: The ID, unique ID prefix, or name of the service.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The failures, oldest first.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/PastFailureView" } }
+        default: { $ref: "#/components/responses/Error" }
+  /node/logs:
+    get:
+      tags: [logs]
+      operationId: listLocalLogs
+      summary: List the logs on this node
+      description: Lists archived logs and those of existing containers. Also available on workers.
+      parameters:
+        - name: stack
+          in: query
+          description: The name of a stack. Can be repeated.
+          schema: { type: array, items: { type: string } }
+        - name: service
+          in: query
+          description: The ID or name of a service. Can be repeated.
+          schema: { type: array, items: { type: string } }
+        - name: task
+          in: query
+          description: The ID or name of a task. Can be repeated.
+          schema: { type: array, items: { type: string } }
+        - name: since
+          in: query
+          description: Omit containers that exited before this time.
+          schema: { type: string, format: date-time }
+        - name: until
+          in: query
+          description: Omit containers that were created after this time.
+          schema: { type: string, format: date-time }
+        - name: failed
+          in: query
+          description: Return only the archived logs of failed tasks.
+          schema: { type: boolean, default: false }
+      responses:
+        "200":
+          description: The logs.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/NodeLogPage" }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [logs]
+      operationId: purgeLocalLogs
+      summary: Delete the archived logs of a stack on this node
+      description: The logs of the stack's existing containers are not archived either. Also available on workers.
+      parameters:
+        - name: stack
+          in: query
+          required: true
+          description: The name of the stack.
+          schema: { type: string }
+      responses:
+        "200":
+          description: An empty list.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/NodeLogPage" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/logs/{container}:
+    get:
+      tags: [logs]
+      operationId: getLocalLog
+      summary: Read or search a log on this node
+      description: Reads the log from the archive or the Docker Engine. Also available on workers.
+      parameters:
+        - name: container
+          in: path
+          required: true
+          description: The ID of the container.
+          schema: { type: string }
+        - name: grep
+          in: query
+          description: Return only lines that match this regular expression in RE2 syntax.
+          schema: { type: string, maxLength: 300 }
+        - name: follow
+          in: query
+          description: Keep the stream open and send new lines.
+          schema: { type: boolean, default: false }
+        - name: tail
+          in: query
+          description: Read only this number of lines from the end of the log.
+          schema: { type: integer, format: int64, minimum: 0 }
+        - name: since
+          in: query
+          description: Return only lines written since this time.
+          schema: { type: string, format: date-time }
+        - name: until
+          in: query
+          description: Return only lines written up to this time.
+          schema: { type: string, format: date-time }
+        - name: stream
+          in: query
+          description: Return only this output stream. Defaults to both streams.
+          schema: { type: string, enum: [stdout, stderr] }
+        - name: details
+          in: query
+          description: Include the attributes of the log driver. Archived logs have none.
+          schema: { type: boolean, default: false }
+      responses:
+        "200":
+          description: The lines with their timestamps, in the Docker Engine's frames. Empty frames are keep-alives.
+          content:
+            application/vnd.docker.multiplexed-stream:
+              schema: { type: string, format: binary }
         default: { $ref: "#/components/responses/Error" }
   /usage:
     get:
@@ -4755,6 +4886,79 @@ components:
         note:
           type: string
           description: The reason why details are missing, or empty if none are.
+    PastFailureView:
+      description: A failure of a service's task, which may no longer be in the task history.
+      type: object
+      required: [task, name, node, at, cause]
+      properties:
+        task:
+          type: string
+          description: The task ID.
+        name:
+          type: string
+          description: The service name and slot, or only the service name for a task of a global service.
+        node:
+          type: string
+          description: The name of the task's node.
+        at:
+          type: string
+          format: date-time
+          description: The time of the failure.
+        cause:
+          $ref: "#/components/schemas/TaskFailureView"
+          description: The error and the last output.
+    NodeLog:
+      description: The log of a task's container that a node can provide.
+      type: object
+      required: [container, task, name, service, serviceId, stack, createdAt, endedAt, archived, truncated, error, healthOutput]
+      properties:
+        container:
+          type: string
+          description: The container ID.
+        task:
+          type: string
+          description: The task ID.
+        name:
+          type: string
+          description: The service name and slot, or only the service name for a task of a global service.
+        service:
+          type: string
+          description: The service name.
+        serviceId:
+          type: string
+          description: The service ID, or empty if the archived log is damaged.
+        stack:
+          type: string
+          description: The stack name, or empty if the service belongs to no stack.
+        createdAt:
+          type: string
+          format: date-time
+          description: The time at which the container was created.
+        endedAt:
+          type: string
+          format: date-time
+          description: The time at which the container exited, or a later time if that is unknown.
+        archived:
+          type: boolean
+          description: Whether the log is in the node's archive.
+        truncated:
+          type: boolean
+          description: Whether only the last lines were archived.
+        error:
+          type: string
+          description: The task's error, or empty if it did not fail or the log is not archived.
+        healthOutput:
+          type: string
+          description: The start of the output of a failed health check, or empty.
+    NodeLogPage:
+      description: The logs of one node.
+      type: object
+      required: [logs]
+      properties:
+        logs:
+          type: array
+          items: { $ref: "#/components/schemas/NodeLog" }
+          description: The logs, in no particular order.
     TaskLogLine:
       description: One line of a task's container logs.
       type: object

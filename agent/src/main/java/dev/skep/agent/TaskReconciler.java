@@ -306,7 +306,8 @@ final class TaskReconciler {
       case TaskAction.Signal ignored -> taskExecutor.runtime().signal(record.handle());
       case TaskAction.Kill ignored -> taskExecutor.runtime().kill(record.handle());
       case TaskAction.RemoveFiles ignored -> taskExecutor.runtime().removeFiles(record.handle());
-      case TaskAction.Remove ignored -> taskExecutor.runtime().remove(record.handle());
+      case TaskAction.Remove ignored ->
+          taskExecutor.runtime().remove(record.handle(), record.lastStatus().error());
       case TaskAction.StopTracking _, TaskAction.Idle _ ->
           throw new IllegalStateException(action + " cannot be executed on the runtime");
     }

@@ -54,6 +54,10 @@ final class ClusterSettings {
         && !desired.drainTimeout().equals(current.effectiveDrainTimeout())) {
       spec = spec.withDrainTimeout(desired.drainTimeout());
     }
+    if (desired.logLimitBytes() != null
+        && desired.logLimitBytes() != current.effectiveLogLimitBytes()) {
+      spec = spec.withLogLimitBytes(desired.logLimitBytes());
+    }
     EncryptionRules.checkSettings(state, spec);
     change(cluster, desired.labels(), specifiedFields(desired), spec);
   }
@@ -78,6 +82,9 @@ final class ClusterSettings {
     put(fields, "encryptNetworks", desired.encryptNetworks());
     put(fields, "autoRebalance", desired.autoRebalance());
     put(fields, "drainTimeout", desired.drainTimeout());
+    if (desired.logLimitBytes() != null) {
+      fields.put("logLimit", ComposeValues.bytes(desired.logLimitBytes()));
+    }
     return fields;
   }
 
@@ -148,6 +155,8 @@ final class ClusterSettings {
             "autoRebalance",
             "" + spec.autoRebalance(),
             "drainTimeout",
-            ComposeValues.duration(spec.effectiveDrainTimeout())));
+            ComposeValues.duration(spec.effectiveDrainTimeout()),
+            "logLimit",
+            ComposeValues.bytes(spec.effectiveLogLimitBytes())));
   }
 }

@@ -75,6 +75,7 @@ class ApplySetAdmissionTest {
           null,
           null,
           null,
+          null,
           null);
 
   private final List<DesiredNode> nodes =
@@ -428,7 +429,17 @@ class ApplySetAdmissionTest {
   void rejectsAddressPoolChange() {
     cluster =
         new DesiredCluster(
-            Map.of(), null, null, null, List.of("192.168.0.0/16"), null, null, null, null, null);
+            Map.of(),
+            null,
+            null,
+            null,
+            List.of("192.168.0.0/16"),
+            null,
+            null,
+            null,
+            null,
+            null,
+            null);
     assertThat(rejection(PROD, false).message())
         .startsWith("addressPools cannot be changed after the cluster is initialized");
   }

@@ -45,11 +45,25 @@ final class ApiVersionNegotiator {
     }
   }
 
+  private final boolean enabled;
   private volatile @Nullable Selection selection;
+
+  ApiVersionNegotiator() {
+    this(true);
+  }
+
+  private ApiVersionNegotiator(boolean enabled) {
+    this.enabled = enabled;
+  }
+
+  /** Returns a negotiator that sends all requests unchanged. */
+  static ApiVersionNegotiator disabled() {
+    return new ApiVersionNegotiator(false);
+  }
 
   /** Sends an unversioned request through a transport, with the negotiated version. */
   Response execute(Request request, Function<Request, Response> transport) {
-    if (request.path().equals(PING)) {
+    if (!enabled || request.path().equals(PING)) {
       return observe(transport.apply(request));
     }
     // A streamed body cannot be sent twice, so its version must be right the first time.

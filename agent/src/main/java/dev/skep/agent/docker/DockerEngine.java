@@ -69,7 +69,7 @@ public final class DockerEngine implements AutoCloseable {
   private final Timeouts timeouts;
   private volatile boolean closed;
   private final DockerHttpClient http;
-  private final ApiVersionNegotiator versions = new ApiVersionNegotiator();
+  private final ApiVersionNegotiator versions;
 
   /**
    * Timeouts for engine calls.
@@ -92,6 +92,19 @@ public final class DockerEngine implements AutoCloseable {
    *     tcp://127.0.0.1:2375}
    */
   public DockerEngine(String host, Timeouts timeouts) {
+    this(host, timeouts, new ApiVersionNegotiator());
+  }
+
+  /**
+   * Creates a client that adds no API version to its paths. It can download a log from a node's
+   * daemon, which uses the engine's formats for log streams and errors.
+   */
+  public static DockerEngine unversioned(String host) {
+    return new DockerEngine(host, Timeouts.defaults(), ApiVersionNegotiator.disabled());
+  }
+
+  private DockerEngine(String host, Timeouts timeouts, ApiVersionNegotiator versions) {
+    this.versions = versions;
     this.config = new EngineClientConfig(URI.create(host));
     this.timeouts = timeouts;
     this.http =
@@ -286,6 +299,11 @@ public final class DockerEngine implements AutoCloseable {
   public void download(String uri, Runnable onOpened, Consumer<byte[]> consumer)
       throws RuntimeFailure {
     call(NO_IDLE_TIMEOUT, exchange -> exchange.download(uri, onOpened, consumer));
+  }
+
+  /** Downloads a response body within a timeout, and returns its size in bytes. */
+  long download(String uri, Duration timeout, Consumer<byte[]> consumer) throws RuntimeFailure {
+    return call(timeout, exchange -> exchange.download(uri, () -> {}, consumer));
   }
 
   private static final class StreamCallback<T> implements ResultCallback<T> {

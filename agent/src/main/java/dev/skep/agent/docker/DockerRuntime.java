@@ -17,10 +17,12 @@ import dev.skep.agent.docker.EngineModel.CreateContainer;
 import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.files.TaskFiles;
 import dev.skep.agent.files.TaskFiles.TaskFile;
+import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.ImageStore;
+import dev.skep.agent.runtime.LogStore;
 import dev.skep.agent.runtime.NodeStorage;
 import dev.skep.agent.runtime.ProxyHost;
 import dev.skep.agent.runtime.RegistryCredentials;
@@ -76,6 +78,8 @@ public final class DockerRuntime implements ContainerRuntime {
   private final PreviousIdentityCleaner previousIdentities;
   private final LocalVolumes localVolumes;
   private final VolumeGuard guard;
+  private final DefaultLogLimit logLimit;
+  private final Optional<LogArchive> logs;
   private final String epoch;
   private volatile Node.@Nullable Description host;
 
@@ -109,12 +113,19 @@ public final class DockerRuntime implements ContainerRuntime {
       Path procRoot,
       TaskSocket taskSocket) {}
 
+  /** Creates a runtime that does not archive logs. */
+  public DockerRuntime(Settings settings, Bridges bridges) {
+    this(settings, bridges, Optional.empty());
+  }
+
   /**
    * Creates a runtime. The engine does not have to be running yet.
    *
+   * @param logs receives the log of each container before the container is removed
    * @throws java.io.UncheckedIOException if the directory cannot be used
    */
-  public DockerRuntime(Settings settings, Bridges bridges) {
+  public DockerRuntime(Settings settings, Bridges bridges, Optional<LogArchive> logs) {
+    this.logs = logs;
     this.settings = settings;
     this.engine = new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
     this.networks = new OverlayNetworks(engine, settings.node(), bridges, settings.procRoot());
@@ -123,6 +134,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.localVolumes = new LocalVolumes(engine);
     this.guard = new VolumeGuard(engine);
     this.directories = Map.of(Content.STATE, settings.directory());
+    this.logLimit = new DefaultLogLimit(engine);
     this.epoch = BootEpoch.of(settings.taskSocket().apiSocket());
   }
 
@@ -313,11 +325,17 @@ public final class DockerRuntime implements ContainerRuntime {
     validate(task);
     Endpoints endpoints = Endpoints.of(task, networks.ensureForTask(task), networks::nameOf);
     List<TaskFile> written = writeFiles(task, payloads, endpoints);
-    ContainerRequest request =
-        new ContainerRequest(
-            settings.taskSocket().redirect(task), settings.node(), host(), written, endpoints);
     int initialCount = canCreateWithAllNetworks(endpoints) ? endpoints.count() : 1;
-    ObservedContainer created = createContainer(task, request.command(initialCount));
+    AssignedTask limited = logLimit.apply(task);
+    ObservedContainer created =
+        createContainer(task, request(limited, written, endpoints).command(initialCount));
+    if (created instanceof ObservedContainer.Created && logLimit.isMissingFrom(limited)) {
+      removeContainer(task.name());
+      created =
+          createContainer(
+              task,
+              request(DefaultLogLimit.withLimit(task), written, endpoints).command(initialCount));
+    }
     for (Endpoint endpoint : endpoints.all().stream().skip(initialCount).toList()) {
       connect(task, endpoint.name(), new ContainerNetwork().withIpamConfig(endpoint.ipam()));
     }
@@ -325,6 +343,12 @@ public final class DockerRuntime implements ContainerRuntime {
       connect(task, Network.BRIDGE, new ContainerNetwork());
     }
     return created;
+  }
+
+  private ContainerRequest request(AssignedTask task, List<TaskFile> written, Endpoints endpoints)
+      throws RuntimeFailure {
+    return new ContainerRequest(
+        settings.taskSocket().redirect(task), settings.node(), host(), written, endpoints);
   }
 
   private ObservedContainer createContainer(AssignedTask task, CreateContainer command)
@@ -517,14 +541,30 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public void remove(ContainerHandle handle) throws RuntimeFailure {
-    if (inspect(handle).isEmpty()) {
+    remove(handle, "");
+  }
+
+  @Override
+  public void remove(ContainerHandle handle, String error) throws RuntimeFailure {
+    Optional<InspectContainerResponse> found = inspect(handle);
+    if (found.isEmpty()) {
       return;
     }
+    logs.ifPresent(archive -> ContainerLogs.archive(engine, found.get(), error, archive));
     // Scripts delete the volumes of a removed stack as soon as its containers are gone.
     guard.awaitChange();
+    removeContainer(handle.name());
+  }
+
+  @Override
+  public Optional<LogStore> archivedLogs() {
+    return logs.map(LogStore.class::cast);
+  }
+
+  private void removeContainer(String name) throws RuntimeFailure {
     // The container may already be deleted, or another client may be removing it.
     engine.run(
-        docker -> docker.removeContainerCmd(handle.name()).withRemoveVolumes(true).withForce(true),
+        docker -> docker.removeContainerCmd(name).withRemoveVolumes(true).withForce(true),
         HTTP_NOT_FOUND,
         HTTP_CONFLICT);
   }
@@ -547,6 +587,7 @@ public final class DockerRuntime implements ContainerRuntime {
         () -> {
           version = null;
           liveRestore = null;
+          logLimit.reset();
         },
         watcher);
   }

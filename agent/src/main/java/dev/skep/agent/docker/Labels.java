@@ -2,6 +2,7 @@ package dev.skep.agent.docker;
 
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.api.Id;
+import dev.skep.api.model.Stack;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
@@ -32,6 +33,11 @@ final class Labels {
   static final String LIVE_RESTORE = "dev.skep.live-restore";
 
   static final String TASK_NAME = SWARM + "task.name";
+  static final String SERVICE_ID = SWARM + "service.id";
+  static final String SERVICE_NAME = SWARM + "service.name";
+
+  /** The label that holds the service's stack. Unlike Swarm's label, a service cannot set it. */
+  static final String STACK = "dev.skep.stack";
 
   private Labels() {}
 
@@ -45,8 +51,10 @@ final class Labels {
     labels.put(TASK_ID, task.id().toString());
     labels.put(TASK_NAME, task.name());
     labels.put(SWARM + "node.id", task.node().toString());
-    labels.put(SWARM + "service.id", task.service().toString());
-    labels.put(SWARM + "service.name", task.serviceName());
+    labels.put(SERVICE_ID, task.service().toString());
+    labels.put(SERVICE_NAME, task.serviceName());
+    // Even an empty value is set, because the container would inherit the label of its image.
+    labels.put(STACK, Stack.nameIn(task.serviceLabels()));
     labels.put(NODE, node.toString());
     labels.put(STOP_GRACE, task.spec().container().effectiveStopGracePeriod().toString());
     return labels;

@@ -22,7 +22,8 @@ public record DesiredCluster(
     @Nullable Duration certificateExpiry,
     @Nullable Boolean encryptNetworks,
     @Nullable Boolean autoRebalance,
-    @Nullable Duration drainTimeout)
+    @Nullable Duration drainTimeout,
+    @Nullable Long logLimitBytes)
     implements DesiredObject {
   public DesiredCluster {
     labels = Map.copyOf(labels);

@@ -84,6 +84,8 @@ public record Cluster(
    * @param autoRebalance whether services are rebalanced after a node has joined or returned
    * @param drainTimeout how long one-time work can finish before it is evicted (see {@link
    *     #effectiveDrainTimeout}); null means {@link #DEFAULT_DRAIN_TIMEOUT}
+   * @param logLimitBytes the default size limit of a container's log; 0 means no limit, and null
+   *     means {@link #DEFAULT_LOG_LIMIT_BYTES}
    */
   @Withers
   public record Spec(
@@ -99,7 +101,8 @@ public record Cluster(
       Map<String, Long> swarmSettings,
       boolean encryptNetworks,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean autoRebalance,
-      @Nullable Duration drainTimeout)
+      @Nullable Duration drainTimeout,
+      @Nullable Long logLimitBytes)
       implements ClusterSpecBuilder.With {
     /**
      * Default data path port. It is the IANA port for VXLAN (RFC 7348) and also Swarm's default.
@@ -128,6 +131,9 @@ public record Cluster(
 
     /** Maximum drain timeout, so that a job that hangs cannot keep a node forever. */
     public static final Duration MAX_DRAIN_TIMEOUT = Duration.ofHours(24);
+
+    /** Default size limit of a container's log, which holds about 200,000 typical lines. */
+    public static final long DEFAULT_LOG_LIMIT_BYTES = 30L << 20;
 
     /** An attachable network is 2^3 times as large as other networks. */
     private static final int ATTACHABLE_EXTRA_BITS = 3;
@@ -160,7 +166,16 @@ public record Cluster(
           Map.of(),
           false,
           false,
+          null,
           null);
+    }
+
+    /**
+     * Returns the size limit in bytes for the log of a container if neither its service nor its
+     * engine sets one, or 0 for no limit.
+     */
+    public long effectiveLogLimitBytes() {
+      return logLimitBytes == null ? DEFAULT_LOG_LIMIT_BYTES : logLimitBytes;
     }
 
     /** Returns how long a task that performs one-time work can finish before it is evicted. */

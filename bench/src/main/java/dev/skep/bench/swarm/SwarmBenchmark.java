@@ -143,6 +143,12 @@ public final class SwarmBenchmark {
       }
       daemons.measureIdle(skep, swarm);
     }
+    // This runs last, so that its load does not affect the memory of the idle daemons.
+    if (options.parts().contains(Scenario.LOGS)) {
+      // A restarted daemon may still be reconnecting.
+      skep.awaitReady(bed.hosts().size());
+      new LogSearch(swarm, skep, options.distribution(), image).print();
+    }
   }
 
   private static void print(Measurements measurements, String title) {

@@ -26,6 +26,7 @@ record Workload(List<EngineSocket> engines, String image, Set<Scenario> parts) {
     DEPLOY,
     FLOOR,
     COMMANDS,
+    LOGS,
     IDLE
   }
 

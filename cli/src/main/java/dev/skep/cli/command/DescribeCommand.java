@@ -4,6 +4,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.DiskUsageView;
+import dev.skep.api.wire.rest.PastFailureView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
@@ -22,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -93,7 +95,15 @@ final class DescribeCommand extends ClientCommand {
       }
     }
     if (List.of("service", "stack", "task").contains(singular)) {
-      parts.put("failures", failures(Tree.of(parts)));
+      List<DescribeFormatter.Failure> failures = failures(Tree.of(parts));
+      parts.put("failures", RecordMapper.toTree(failures));
+      if (!singular.equals("task")) {
+        Stream<String> services =
+            singular.equals("service")
+                ? Stream.of(name)
+                : failures.stream().map(failure -> failure.task().serviceId());
+        parts.put("earlierFailures", RecordMapper.toTree(earlierFailures(services, failures)));
+      }
     }
     String ref = name.isEmpty() ? Cluster.NAME : name;
     parts.put("events", get("/events?kind=" + singular + "&ref=" + DaemonClient.encode(ref)));
@@ -105,7 +115,7 @@ final class DescribeCommand extends ClientCommand {
   /**
    * Fetches the cause of each service's most recent failure or pending health check, newest first.
    */
-  private Tree failures(Tree description) {
+  private List<DescribeFormatter.Failure> failures(Tree description) {
     List<TaskView> tasks =
         description.at("tasks").isPresent()
             ? RecordMapper.readAll(description.at("tasks"), TaskView.class)
@@ -120,7 +130,20 @@ final class DescribeCommand extends ClientCommand {
         failures.add(new DescribeFormatter.Failure(task, daemon().failureOf(task)));
       }
     }
-    return RecordMapper.toTree(failures);
+    return failures;
+  }
+
+  /** Fetches the past failures of services, except for those that are already shown. */
+  private List<PastFailureView> earlierFailures(
+      Stream<String> services, List<DescribeFormatter.Failure> shown) {
+    return services
+        .flatMap(service ->
+            RecordMapper.readAll(
+                daemon().get("/services/" + DaemonClient.encode(service) + "/failures"),
+                PastFailureView.class)
+                .stream())
+        .filter(past -> shown.stream().noneMatch(it -> it.task().id().equals(past.task())))
+        .toList();
   }
 
   private Tree diskUsage(String nodePath) {

@@ -14,6 +14,7 @@ import dev.skep.api.wire.rest.IngressView;
 import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.PastFailureView;
 import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
@@ -116,6 +117,11 @@ public final class DescribeFormatter {
       String title = failure.task().awaitsHealthCheck() ? "Pending health check" : "Last failure";
       out.add("\n" + title + " (" + HumanDuration.since(failure.task().since(), now) + "):");
       out.add(FailureFormatter.format(failure.task(), failure.cause()).indent(1).stripTrailing());
+    }
+    for (PastFailureView failure :
+        RecordMapper.readAll(description.at("earlierFailures"), PastFailureView.class)) {
+      out.add("\nEarlier failure (" + HumanDuration.since(failure.at(), now) + "):");
+      out.add(FailureFormatter.format(failure).indent(1).stripTrailing());
     }
     if (description.at("revisions").isPresent()) {
       out.add("\nRevisions:");
@@ -252,6 +258,7 @@ public final class DescribeFormatter {
             .formatted(cluster.heartbeatPeriod(), cluster.missedHeartbeats()));
     out.add("Task history:\t" + cluster.taskHistoryLimit());
     out.add("Drain timeout:\t" + cluster.drainTimeout());
+    out.add("Log limit:\t" + cluster.spec().at("logLimit").text());
     out.add("Auto rebalance:\t" + (cluster.autoRebalance() ? "on" : "off"));
     out.add(
         "Address pool:\t"

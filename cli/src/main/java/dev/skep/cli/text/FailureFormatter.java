@@ -1,6 +1,7 @@
 package dev.skep.cli.text;
 
 import dev.skep.api.value.ControlCharacters;
+import dev.skep.api.wire.rest.PastFailureView;
 import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
 import java.util.List;
@@ -26,6 +27,18 @@ public final class FailureFormatter {
     String status = task.awaitsHealthCheck() ? "is starting" : "failed";
     out.add("Task " + task.name() + " (" + task.id() + ") " + status + node + ":");
     out.addIf(task.awaitsHealthCheck(), "  " + task.waitingOn());
+    return addCause(out, error, failure);
+  }
+
+  /** Returns a heading and the indented details, without a final line break. */
+  public static String format(PastFailureView failure) {
+    LineBuilder out = new LineBuilder();
+    out.add(
+        "Task " + failure.name() + " (" + failure.task() + ") failed on " + failure.node() + ":");
+    return addCause(out, failure.cause().error(), failure.cause());
+  }
+
+  private static String addCause(LineBuilder out, String error, TaskFailureView failure) {
     out.addIf(!error.isEmpty(), "  " + ControlCharacters.escape(error));
     addBlock(out, "Health check output:", failure.healthOutput().lines().toList());
     addBlock(out, "Last log lines:", failure.logLines());

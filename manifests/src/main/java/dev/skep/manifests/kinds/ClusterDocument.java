@@ -46,7 +46,20 @@ final class ClusterDocument {
         duration(spec, "certificateExpiry", MIN_EXPIRY, MAX_EXPIRY),
         spec.flag("encryptNetworks").orElse(null),
         spec.flag("autoRebalance").orElse(null),
-        duration(spec, "drainTimeout", Duration.ZERO, Cluster.Spec.MAX_DRAIN_TIMEOUT));
+        duration(spec, "drainTimeout", Duration.ZERO, Cluster.Spec.MAX_DRAIN_TIMEOUT),
+        logLimit(spec));
+  }
+
+  /** Returns the limit in bytes. The schema allows only 0 and whole numbers of MiB or GiB. */
+  private static @Nullable Long logLimit(Fields spec) {
+    if (spec.mapping().get("logLimit").isEmpty()) {
+      return null;
+    }
+    String text = spec.text("logLimit");
+    if (!text.endsWith("m") && !text.endsWith("g")) {
+      return 0L;
+    }
+    return Long.parseLong(text.substring(0, text.length() - 1)) << (text.endsWith("g") ? 30 : 20);
   }
 
   private static @Nullable Duration duration(Fields spec, String key, Duration min, Duration max) {

@@ -103,6 +103,7 @@ class ApplySetReaderTest {
                   encryptNetworks: true
                   autoRebalance: true
                   drainTimeout: 30m
+                  logLimit: 0
                 """);
     assertThat(state.all(DesiredCluster.class).getFirst())
         .isEqualTo(
@@ -116,7 +117,8 @@ class ApplySetReaderTest {
                 Duration.ofDays(30),
                 true,
                 true,
-                Duration.ofMinutes(30)));
+                Duration.ofMinutes(30),
+                0L));
   }
 
   @Test

@@ -170,7 +170,7 @@ final class Daemon implements AutoCloseable {
               NodeTunnels::toDaemon);
       resources.push(daemons);
 
-      ClusterLogs logs = new ClusterLogs(vertx, engines, InstantSource.system());
+      ClusterLogs logs = new ClusterLogs(vertx, engines, daemons, InstantSource.system());
       this.endpoints = new NodeEndpoints(engines, daemons, runtime.engineAddress());
       Operations.Factory ops =
           Operations.factory(

@@ -5,6 +5,7 @@ import dev.skep.agent.docker.DockerImageResolver;
 import dev.skep.agent.docker.DockerRuntime;
 import dev.skep.agent.fencing.BootClock;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.agent.usage.CgroupUsageSource;
@@ -71,11 +72,15 @@ record HostRuntime(
     NodeAgent.Factory agents =
         (node, assignments, dataPath, reportsAvailable) -> {
           HostNetwork network = networks.open(dataPath.address());
+          // The archive is part of the membership data, so it is deleted when the node leaves.
+          Optional<LogArchive> logs =
+              Optional.of(
+                  new LogArchive(assignments.resolveSibling("logs"), InstantSource.system()));
           return new LocalAgent(
               Agent.Settings.defaults()
                   .withImageGcThreshold(settings.imageLimit())
                   .withDiskLimit(settings.diskLimit()),
-              dockerRuntime(settings, node, network),
+              dockerRuntime(settings, node, network, logs),
               true,
               new CgroupUsageSource(),
               assignments,
@@ -96,14 +101,15 @@ record HostRuntime(
 
   /** Returns a runtime for the Docker Engine that has a placeholder node ID. */
   static ContainerRuntime probeRuntime(Settings settings) {
-    return dockerRuntime(settings, PROBE_NODE_ID, HostNetwork.none());
+    return dockerRuntime(settings, PROBE_NODE_ID, HostNetwork.none(), Optional.empty());
   }
 
   static Path watchdogDirectory(Settings settings) {
     return settings.dataDir().resolve("watchdog");
   }
 
-  private static ContainerRuntime dockerRuntime(Settings settings, Id node, HostNetwork network) {
+  private static ContainerRuntime dockerRuntime(
+      Settings settings, Id node, HostNetwork network, Optional<LogArchive> logs) {
     return new DockerRuntime(
         new DockerRuntime.Settings(
             node,
@@ -112,7 +118,8 @@ record HostRuntime(
             SkepVersion.current(),
             Path.of("/proc"),
             settings.taskSocket()),
-        network.bridges());
+        network.bridges(),
+        logs);
   }
 
   /** Simulates containers in memory. They disappear when the process exits. */

@@ -6,6 +6,7 @@ import dev.skep.agent.EngineProbe;
 import dev.skep.agent.StatusOutbox;
 import dev.skep.agent.Timers;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyDataPlane;
 import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.proxy.ProxyTraffic;
@@ -56,6 +57,9 @@ final class LocalAgent implements NodeAgent {
    * Timeout for removing the cluster networks. The engine needs a fraction of a second per network.
    */
   private static final Duration NETWORK_REMOVAL_TIMEOUT = Duration.ofSeconds(15);
+
+  /** Interval at which expired logs are deleted. A request for logs also deletes them. */
+  private static final long LOG_EXPIRY_MINUTES = 60;
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalAgent.class);
 
@@ -161,6 +165,13 @@ final class LocalAgent implements NodeAgent {
     long period = UsageMeter.SAMPLE_INTERVAL.toMillis();
     timers.scheduleAtFixedRate(
         () -> executor.execute(usage::tick), 0, period, TimeUnit.MILLISECONDS);
+    logArchive()
+        .ifPresent(logs ->
+            timers.scheduleAtFixedRate(
+                () -> executor.execute(logs::deleteExpired),
+                1,
+                LOG_EXPIRY_MINUTES,
+                TimeUnit.MINUTES));
     executor.execute(dataPlane::probeUntilInterrupted);
     executor.execute(this::probeEngine);
   }
@@ -173,6 +184,11 @@ final class LocalAgent implements NodeAgent {
   @Override
   public CompletionStage<DiskUsageView> diskUsage() {
     return agent.diskUsage();
+  }
+
+  @Override
+  public Optional<LogArchive> logArchive() {
+    return runtime.archivedLogs().filter(LogArchive.class::isInstance).map(LogArchive.class::cast);
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.docker.ApiVersion;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.logs.LogListing;
 import dev.skep.server.ops.logs.LogQuery;
 import dev.skep.server.ops.logs.LogSession;
 import io.vertx.core.http.HttpServerResponse;
@@ -88,7 +89,8 @@ final class LogHandlers {
     }
     response.setChunked(true).writeHead();
     LogFrames frames = new LogFrames(response, query, !target.tty(), request.isSet("timestamps"));
-    LogSession session = request.reader().logs(target.tasks(), query, frames);
+    // The Docker CLI inspects the task of each line, and fails if that task no longer exists.
+    LogSession session = request.reader().logs(target.tasks(), LogListing.EMPTY, query, frames);
     response.drainHandler(_ -> session.drain());
     response.closeHandler(_ -> session.close());
   }

@@ -2,6 +2,7 @@ package dev.skep.server.ops;
 
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Policy;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
@@ -10,6 +11,7 @@ import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
 import dev.skep.api.util.Futures;
+import dev.skep.api.wire.rest.PastFailureView;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.StackView;
@@ -17,7 +19,9 @@ import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.logs.LogListing;
 import dev.skep.server.ops.logs.LogQuery;
+import dev.skep.server.ops.logs.LogSelector;
 import dev.skep.server.ops.logs.LogSession;
 import dev.skep.server.ops.logs.LogSink;
 import dev.skep.server.ops.view.ObjectViews;
@@ -25,6 +29,7 @@ import dev.skep.server.ops.view.Redaction;
 import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.watch.EventSink;
 import dev.skep.server.ops.watch.ObjectFeed;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -102,9 +107,10 @@ public final class ClusterReader {
    * Starts reading container logs, as described in {@link ClusterLogs#read}. Only administrators
    * receive the log driver's attributes, because its {@code env} option adds environment values.
    */
-  public LogSession logs(ClusterLogs.Selection tasks, LogQuery query, LogSink sink) {
+  public LogSession logs(
+      ClusterLogs.Selection tasks, LogListing listing, LogQuery query, LogSink sink) {
     LogQuery allowed = redaction.access().isAdmin() ? query : query.withoutDetails();
-    return logs.read(cluster.store(), tasks, allowed, sink);
+    return logs.read(cluster.store(), tasks, listing, allowed, sink);
   }
 
   /** Reads the cause of a task's failure, as described in {@link ClusterLogs#readFailure}. */
@@ -114,5 +120,19 @@ public final class ClusterReader {
         redaction.reveals(
             state.serviceRevision(task.revision()).map(it -> it.spec().labels()).orElse(Map.of()));
     return logs.readFailure(state, task).thenApply(view -> revealed ? view : Redaction.hide(view));
+  }
+
+  /** Lists logs on the nodes. Like the logs of existing tasks, they are visible to every role. */
+  public CompletionStage<LogListing> listLogs(ClusterState state, LogSelector selector) {
+    return logs.list(state, selector);
+  }
+
+  /** Reads a service's past failures, as described in {@link ClusterLogs#readPastFailures}. */
+  public CompletionStage<List<PastFailureView>> pastFailures(Service service) {
+    return logs.readPastFailures(
+        state(),
+        service,
+        this::failure,
+        (log, view) -> redaction.access().manages(log.stack()) ? view : Redaction.hide(view));
   }
 }

@@ -73,13 +73,13 @@ public record Operations(
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
       return new Operations(
-          new ReadOperations(authorizer, logs, objects),
+          new ReadOperations(authorizer, logs, objects, endpoints.localEngine()),
           new SwarmOperations(authorizer),
           new CaOperations(authorizer),
           new NodeOperations(authorizer),
           new ServiceOperations(authorizer, images, rollbackImages),
           new RebalanceOperations(authorizer),
-          new StackOperations(authorizer, images, rollbackImages),
+          new StackOperations(authorizer, images, rollbackImages, logs),
           new ResourceOperations(authorizer),
           new VolumeOperations(authorizer, endpoints.volumes()),
           new ImageOperations(authorizer, endpoints, uploads),

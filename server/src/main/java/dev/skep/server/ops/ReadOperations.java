@@ -1,9 +1,13 @@
 package dev.skep.server.ops;
 
+import dev.skep.agent.logs.LogArchive;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
 import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.logs.LocalLogs;
 import dev.skep.server.ops.watch.ObjectFeed;
 import java.util.Optional;
 
@@ -12,8 +16,14 @@ public final class ReadOperations {
   private final Authorizer authorizer;
   private final ClusterLogs logs;
   private final ObjectFeed objects;
+  private final Optional<EngineAddress> localEngine;
 
-  ReadOperations(Authorizer authorizer, ClusterLogs logs, ObjectFeed objects) {
+  ReadOperations(
+      Authorizer authorizer,
+      ClusterLogs logs,
+      ObjectFeed objects,
+      Optional<EngineAddress> localEngine) {
+    this.localEngine = localEngine;
     this.authorizer = authorizer;
     this.logs = logs;
     this.objects = objects;
@@ -32,5 +42,13 @@ public final class ReadOperations {
     } catch (LifecycleException | StoreException e) {
       return Optional.empty();
     }
+  }
+
+  /** Returns the logs of this node, which include those of any container on its engine. */
+  public LocalLogs localLogs() {
+    NodeLifecycle node = authorizer.node(Permission.NODE_ENGINE);
+    Optional<LogArchive> archive = node.logArchive();
+    return new LocalLogs(
+        node.info().node().orElseThrow(LifecycleException::notInCluster), localEngine, archive);
   }
 }

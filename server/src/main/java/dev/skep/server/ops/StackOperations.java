@@ -1,19 +1,27 @@
 package dev.skep.server.ops;
 
 import dev.skep.admission.applyset.ApplySetAdmission;
+import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.intent.ObjectName;
+import dev.skep.api.util.Futures;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.ApplySetDeleteRequest;
 import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.api.wire.rest.StackView;
+import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.ops.images.ImageLookup;
+import dev.skep.server.ops.logs.ClusterLogs;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Applies manifests to stacks and apply sets. A dry run only reports what would change. A change
@@ -24,8 +32,11 @@ public final class StackOperations {
   private final Authorizer authorizer;
   private final ImageLookup images;
   private final RollbackImageCheck imageCheck;
+  private final ClusterLogs logs;
 
-  StackOperations(Authorizer authorizer, ImageLookup images, RollbackImageCheck imageCheck) {
+  StackOperations(
+      Authorizer authorizer, ImageLookup images, RollbackImageCheck imageCheck, ClusterLogs logs) {
+    this.logs = logs;
     this.authorizer = authorizer;
     this.images = images;
     this.imageCheck = imageCheck;
@@ -60,15 +71,49 @@ public final class StackOperations {
   /**
    * Removes a stack and its objects.
    *
-   * @param purge whether to prevent the stack from being restored, even if it was removed earlier
+   * @param purge whether to prevent the stack from being restored and to delete its archived logs,
+   *     even if it was removed earlier
    */
   public CompletionStage<ChangeReport> remove(String stack, boolean purge) {
-    return authorizer
-        .changeStack(stack)
-        .commit((state, request) ->
-            purge
-                ? StackAdmission.purge(state, request, stack)
-                : StackAdmission.remove(state, request, stack));
+    ChangeRequest change = authorizer.changeStack(stack);
+    if (!purge) {
+      return change.commit((state, request) -> StackAdmission.remove(state, request, stack));
+    }
+    Supplier<CompletionStage<List<String>>> purgeLogs =
+        () -> logs.purge(change.cluster().store().state(), stack);
+    return change
+        .commit((state, request) -> StackAdmission.purge(state, request, stack))
+        // Logs can outlast the stack's copy, for example on a node that missed an earlier purge.
+        .exceptionallyCompose(failure ->
+            isNotFound(failure) && !stack.isEmpty()
+                ? purgeLogs
+                    .get()
+                    .thenCompose(warnings ->
+                        CompletableFuture.failedStage(
+                            warnings.isEmpty()
+                                ? failure
+                                : new UnreachableException(String.join("\n", warnings))))
+                : CompletableFuture.failedStage(failure))
+        .thenCompose(
+            report -> purgeLogs.get().thenApply(warnings -> withWarnings(report, warnings)));
+  }
+
+  private static boolean isNotFound(Throwable failure) {
+    return Futures.unwrap(failure) instanceof RejectedException
+        && OperationException.of(failure).reason() == OperationException.Reason.NOT_FOUND;
+  }
+
+  private static ChangeReport withWarnings(ChangeReport report, List<String> warnings) {
+    Stream<ManifestProblem> added =
+        warnings.stream().map(text -> new ManifestProblem("warning", "", 0, 0, text));
+    return new ChangeReport(
+        report.stack(),
+        report.set(),
+        report.revision(),
+        report.dryRun(),
+        report.changes(),
+        Stream.concat(report.warnings().stream(), added).toList(),
+        report.tasks());
   }
 
   /** Removes objects that were created from an apply set's manifests. */

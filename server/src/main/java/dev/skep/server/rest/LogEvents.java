@@ -1,19 +1,15 @@
 package dev.skep.server.rest;
 
-import dev.skep.admission.decision.ObjectLookup;
-import dev.skep.api.Id;
-import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.TaskLogLine;
 import dev.skep.server.http.EventStreams;
 import dev.skep.server.ops.ClusterReader;
-import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.LogGap;
 import dev.skep.server.ops.logs.LogLine;
+import dev.skep.server.ops.logs.LogPattern;
 import dev.skep.server.ops.logs.LogQuery;
 import dev.skep.server.ops.logs.LogSession;
 import dev.skep.server.ops.logs.LogSink;
 import dev.skep.server.ops.logs.LogTime;
-import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.watch.EventSink;
 import dev.skep.server.ops.watch.SseEncoder;
 import io.vertx.core.Future;
@@ -24,10 +20,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Streams container logs as server-sent events: one event per line, and one for each log that
@@ -53,27 +45,32 @@ final class LogEvents implements LogSink {
     }
     LogQuery query = query(context);
     ClusterReader reader = context.reader();
-    Future.fromCompletionStage(reader.latest(), request.vertx().getOrCreateContext())
-        .map(state -> selection(request, state))
-        .onSuccess(tasks -> stream(request, reader, tasks, query))
+    Future.fromCompletionStage(
+            reader
+                .latest()
+                .thenComposeAsync(state -> LogTargets.resolve(request, reader, state, query)),
+            request.vertx().getOrCreateContext())
+        .onSuccess(targets -> stream(request, reader, targets, query))
         .onFailure(request::fail);
   }
 
   private static void stream(
-      RoutingContext request, ClusterReader reader, ClusterLogs.Selection tasks, LogQuery query) {
+      RoutingContext request, ClusterReader reader, LogTargets targets, LogQuery query) {
     if (request.response().closed()) {
       return;
     }
     EventStreams.open(request.request(), Map.of())
         .onFailure(request::fail)
         .onSuccess(sink -> {
-          LogSession session = reader.logs(tasks, query, new LogEvents(sink));
+          LogSession session =
+              reader.logs(targets.tasks(), targets.listing(), query, new LogEvents(sink));
           sink.onDrain(session::drain);
           EventStreams.keepAlive(request.vertx(), sink, session::close);
         });
   }
 
-  private static LogQuery query(RequestContext request) {
+  /** Parses the options of a log request. */
+  static LogQuery query(RequestContext request) {
     String stream = request.queryParam("stream").orElse("");
     if (!List.of("", "stdout", "stderr").contains(stream)) {
       throw ApiException.invalid(
@@ -86,7 +83,8 @@ final class LogEvents implements LogSink {
         request.queryParam("since").map(text -> parseTime("since", text)),
         request.queryParam("until").map(text -> parseTime("until", text)),
         request.queryParam("tail").map(LogEvents::parseTail).orElse(OptionalLong.empty()),
-        request.isSet("details"));
+        request.isSet("details"),
+        request.queryParam("grep").map(LogEvents::parsePattern));
   }
 
   private static Instant parseTime(String name, String text) {
@@ -105,31 +103,12 @@ final class LogEvents implements LogSink {
     throw ApiException.invalid("invalid tail=" + text + ": must be a non-negative integer");
   }
 
-  /**
-   * Returns a selection of the tasks, services and stacks named in the request. Services that are
-   * later added to a selected stack are included.
-   */
-  private static ClusterLogs.Selection selection(RoutingContext request, ClusterState state) {
-    Set<Id> services = ids(request, "service", ref -> ObjectLookup.service(state, ref).id());
-    Set<Id> tasks = ids(request, "task", ref -> ServiceRoutes.task(state, ref).id());
-    List<String> stacks =
-        request.queryParam("stack").stream()
-            .map(ref -> ObjectLookup.stack(state, ref).meta().name())
-            .toList();
-    if (services.isEmpty() && tasks.isEmpty() && stacks.isEmpty()) {
-      throw ApiException.invalid("specify a service, task or stack, for example ?service=web");
+  private static LogPattern parsePattern(String text) {
+    try {
+      return LogPattern.of(text);
+    } catch (IllegalArgumentException e) {
+      throw ApiException.invalid(String.valueOf(e.getMessage()));
     }
-    return current ->
-        Stream.of(
-                services.stream().flatMap(current::tasksOfService),
-                tasks.stream().flatMap(task -> current.task(task).stream()),
-                stacks.stream().flatMap(stack -> StackViews.tasks(current, stack)))
-            .flatMap(Function.identity())
-            .distinct();
-  }
-
-  private static Set<Id> ids(RoutingContext request, String name, Function<String, Id> find) {
-    return request.queryParam(name).stream().map(find).collect(Collectors.toSet());
   }
 
   @Override

@@ -83,7 +83,7 @@ public final class NativeApi implements AutoCloseable {
     routes.addAll(NetworkCheckRoutes.all());
     routes.add(new Read("/events", EventViews::of));
     routes.add(new Stream(GET, "/watch", WatchStream::open));
-    routes.add(new Stream(GET, "/logs", LogEvents::open));
+    routes.addAll(LogRoutes.all());
     return List.copyOf(routes);
   }
 

@@ -23,4 +23,16 @@ export function Failure({ title, task, expanded = true }) {
   </details>`;
 }
 
+/** Shows the first failure with each error, except for the task `last`, whose failure is already on the page. */
+export function EarlierFailures({ service, last }) {
+  const { value = [] } = useRequest(() => get(path`/services/${service.id}/failures`), `${service.id} ${last}`);
+  return value.filter(({ task }) => task !== last).reverse().map(({ task, name, node, at, cause }) => html`<details key=${task} class="failure panel">
+    <summary>Earlier failure <span class="muted"><${Age} time=${at} /> ago</span></summary>
+    <p><${Link} kind="task" id=${task} name=${shortName(name, service.stack)} /> on ${node}: <span class="error">${cause.error}</span></p>
+    <${Output} title="Health check output" text=${cause.healthOutput} />
+    <${Output} title="Last log lines" text=${cause.logLines.join('\n')} />
+    ${cause.note && html`<p class="muted">${cause.note}</p>`}
+  </details>`);
+}
+
 const Output = ({ title, text }) => text && html`<figure><figcaption>${title}</figcaption><pre>${stripAnsi(text)}</pre></figure>`;

@@ -1,13 +1,19 @@
-import { follow, path, sleep } from './api.js';
-import { Component, html } from './preact.js';
+import { follow, path, PREFIX, sleep } from './api.js';
+import { Component, html, useState } from './preact.js';
 import { formatTime, shortName, stripAnsi } from './format.js';
 
 const INITIAL_LINES = 200;
 const MAX_LINES = 2000;
 const RETRY_DELAY_MS = 2000;
 
+/** Shows logs on request, because reading those of a stack or a removed object involves all nodes. */
+export function LogsOnRequest({ label, ...props }) {
+  const [shown, setShown] = useState(false);
+  return shown ? html`<${Logs} ...${props} />` : html`<p><button onClick=${() => setShown(true)}>${label}</button></p>`;
+}
+
 /**
- * Streams the logs of a task or service. For performance, lines are appended directly to the DOM, bypassing
+ * Streams or searches the logs of a task, service, or stack. For performance, lines are appended directly to the DOM, bypassing
  * Preact.
  */
 export class Logs extends Component {
@@ -19,13 +25,69 @@ export class Logs extends Component {
   /** Lines up to this timestamp were already received before the stream reconnected. */
   #since = '';
 
+  /** Incremented when a stream ends, so that its pending callbacks have no effect. */
+  #generation = 0;
+
   componentDidMount() {
-    this.#follow();
+    if (this.props.removed) this.#search('');
+    else this.#follow();
+  }
+
+  #stop() {
+    this.#generation++;
+    this.#unsubscribe?.();
+  }
+
+  #clear() {
+    this.#pending = [];
+    this.#latestTime = '';
+    this.#list.replaceChildren();
+  }
+
+  #submit = (event) => {
+    event.preventDefault();
+    const query = new URLSearchParams();
+    for (const [name, value] of new FormData(event.target)) {
+      if (value) query.set(name, name === 'grep' ? value : new Date(value).toISOString());
+    }
+    this.#stop();
+    this.#clear();
+    if (String(query) || this.props.removed) this.#search(String(query));
+    else this.#follow();
+  };
+
+  /** Reads the matching lines once, including those of archived logs. */
+  async #search(query) {
+    const { kind, objectId } = this.props;
+    const generation = this.#generation;
+    const searchPath = `${path`/logs?${kind}=${objectId}`}&${query}`;
+    // A browser does not reveal why a WebSocket was rejected, so an empty request checks the query first.
+    const problem = await fetch(`${PREFIX}${searchPath}&tail=0`)
+      .then(async (response) => (response.ok ? '' : (await response.json()).message))
+      .catch((error) => error.message);
+    if (generation !== this.#generation) return;
+    if (problem) return this.#add(problem);
+    let count = 0;
+    // The stream starts again when a hidden page becomes visible.
+    const restart = () => {
+      this.#clear();
+      count = 0;
+      return searchPath;
+    };
+    this.#unsubscribe = follow(restart, {
+      line: (line) => {
+        count++;
+        this.#add(stripAnsi(line.text), line);
+      },
+      missing: ({ message }) => this.#add(message),
+      error: () => this.#add(`Lines received: ${count}${count >= MAX_LINES ? '. Only the last ones are shown' : ''}.`),
+    });
   }
 
   /** Opens the log stream. After a disconnect, the stream resumes from the last received line. */
   #follow() {
     const { kind, objectId } = this.props;
+    const generation = this.#generation;
     const streamPath = () => {
       this.#since = this.#latestTime;
       return `${path`/logs?${kind}=${objectId}&follow=true`}&${this.#since ? `since=${this.#since}&tail=${MAX_LINES}` : `tail=${INITIAL_LINES}`}`;
@@ -39,14 +101,13 @@ export class Logs extends Component {
       missing: ({ message }) => this.#add(message),
       error: async () => {
         await sleep(RETRY_DELAY_MS);
-        if (this.#unsubscribe) this.#follow();
+        if (generation === this.#generation) this.#follow();
       },
     });
   }
 
   componentWillUnmount() {
-    this.#unsubscribe();
-    this.#unsubscribe = undefined;
+    this.#stop();
   }
 
   shouldComponentUpdate() {
@@ -100,6 +161,12 @@ export class Logs extends Component {
   render() {
     return html`<section class="logs" aria-label="Logs">
       <header><h2>Logs</h2><input type="search" placeholder="Filter logs" aria-label="Filter logs" onInput=${this.#filter} /></header>
+      <form class="search" onSubmit=${this.#submit}>
+        <label>Pattern <input name="grep" placeholder="error|refused" /></label>
+        <label>Since <input name="since" type="datetime-local" /></label>
+        <label>Until <input name="until" type="datetime-local" /></label>
+        <button>Search all logs</button>
+      </form>
       <div class="lines" role="log" tabindex="0" aria-label="Log lines" aria-live="off" ref=${(list) => list && (this.#list = list)}></div>
     </section>`;
   }

@@ -4,11 +4,11 @@ import { Autoscale } from './autoscale.js';
 import { Timeline } from './events.js';
 import { manages } from './identity.js';
 import { JobRuns, RunButton } from './job.js';
-import { Logs } from './logs.js';
+import { Logs, LogsOnRequest } from './logs.js';
 import { lastFailure } from './model.js';
 import { Age, Health, HealthNotice, Image, Link, NotFound, Ports, Properties } from './components.js';
 import { Configuration } from './configuration.js';
-import { Failure } from './failure.js';
+import { EarlierFailures, Failure } from './failure.js';
 import { html, useState } from './preact.js';
 import { Rollout } from './rollout.js';
 import { RouteLinks } from './routes.js';
@@ -24,7 +24,8 @@ const overlaps = (a, b) => a.includes(b) || b.includes(a);
 
 export function ServiceView({ feed, cluster, name }) {
   const service = [...cluster.services.values()].find((each) => each.name === name);
-  if (!service) return html`<${NotFound} resource=${`Service ${name}`} />`;
+  if (!service) return html`<${NotFound} resource=${`Service ${name}`} />
+    <${LogsOnRequest} key=${name} label="Show archived logs" kind="service" objectId=${name} removed />`;
   const tasks = [...(cluster.tasksByService.get(service.id)?.values() ?? [])];
   const triggered = service.mode === 'triggered-job';
   const failed = lastFailure(tasks);
@@ -51,6 +52,7 @@ export function ServiceView({ feed, cluster, name }) {
     ]} />
     <${RouteLinks} cluster=${cluster} kind="service" name=${service.id} version=${service.version} />
     ${failed && html`<${Failure} key=${failed.id} title="Last failure" task=${failed} expanded=${isRelevant(failed, service.health)} />`}
+    <${EarlierFailures} key=${`failures ${service.id}`} service=${service} last=${failed?.id} />
     ${triggered ? html`<${JobRuns} key=${service.id} service=${service} />` : html`<${Rollout} service=${service} tasks=${tasks} />`}
     ${service.mode === 'replicated' && html`<${Autoscale} key=${service.id} service=${service} />`}
     <${Configuration} service=${service} />

@@ -3,6 +3,7 @@ import { ActionButtons, command, DialogButton, ErrorMessage } from './actions.js
 import { Diff } from './diff.js';
 import { Timeline } from './events.js';
 import { manages } from './identity.js';
+import { LogsOnRequest } from './logs.js';
 import { hue, severity, statusClass, tasksOf } from './model.js';
 import { Age, Health, HealthNotice, NotFound, Outcome, Ports, usePolling, useRequest } from './components.js';
 import { html } from './preact.js';
@@ -11,7 +12,8 @@ import { shortName } from './format.js';
 
 export function StackView({ feed, cluster, name }) {
   const stack = [...cluster.stacks.values()].find((each) => each.name === name);
-  if (!stack) return html`<${NotFound} resource=${`Stack ${name}`} />`;
+  if (!stack) return html`<${NotFound} resource=${`Stack ${name}`} />
+    <${LogsOnRequest} key=${`removed ${name}`} label="Show archived logs" kind="stack" objectId=${name} stack=${name} removed />`;
   const services = [...cluster.services.values()].filter((each) => each.stack === name).sort((a, b) => a.name.localeCompare(b.name));
   const editable = manages(feed.identity, name);
   return html`
@@ -26,6 +28,7 @@ export function StackView({ feed, cluster, name }) {
     <${Topology} key=${stack.revision} cluster=${cluster} services=${services} />
     <${Revisions} name=${name} revision=${stack.revision} health=${stack.health} editable=${editable} />
     ${editable && html`<${Manifest} name=${name} revision=${stack.revision} />`}
+    <${LogsOnRequest} key=${name} label="Show logs" kind="stack" objectId=${name} stack=${name} />
     <${Timeline} feed=${feed} kind="stack" objectRef=${name} names=${[name, ...services.map((service) => service.name)]} />
   `;
 }

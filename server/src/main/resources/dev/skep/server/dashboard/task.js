@@ -1,7 +1,7 @@
 import { command } from './actions.js';
 import { Timeline } from './events.js';
 import { manages } from './identity.js';
-import { Logs } from './logs.js';
+import { Logs, LogsOnRequest } from './logs.js';
 import { Failure } from './failure.js';
 import { awaitsHealthCheck, displayState, hasFailed, isTerminated } from './model.js';
 import { Age, Image, Link, NotFound, Ports, Properties, statusMessage, TaskState } from './components.js';
@@ -24,7 +24,8 @@ function useTerminal() {
 export function TaskView({ feed, cluster, name }) {
   const task = cluster.tasks.get(name);
   const [Terminal, toggle] = useTerminal();
-  if (!task) return html`<${NotFound} resource="Task" />`;
+  if (!task) return html`<${NotFound} resource="Task" />
+    <${LogsOnRequest} key=${name} label="Show archived logs" kind="task" objectId=${name} removed />`;
   return html`
     <div class="title">
       <h1>${shortName(task.name)} <${TaskState} task=${task} /></h1>

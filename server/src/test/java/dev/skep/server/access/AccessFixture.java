@@ -128,7 +128,7 @@ final class AccessFixture implements AutoCloseable {
         };
     ops =
         manager.operations(
-            vertx, images, new ClusterLogs(vertx, toPeer, InstantSource.system()), toPeer);
+            vertx, images, new ClusterLogs(vertx, toPeer, toPeer, InstantSource.system()), toPeer);
     router = new NativeApi(vertx, ops).router();
     ScrapeTargets targets = ScrapeTargets.of(vertx, ops.forPrincipal(Principal.METRICS));
     new MetricsHandler(vertx, new PrometheusRegistry(), targets).addTo(router);

@@ -93,7 +93,10 @@ final class DashboardFixture implements AutoCloseable {
     EngineAddress address = EngineAddress.parse("unix://" + engine);
     ClusterLogs logs =
         new ClusterLogs(
-            vertx, _ -> CompletableFuture.completedStage(address), InstantSource.system());
+            vertx,
+            _ -> CompletableFuture.completedStage(address),
+            _ -> CompletableFuture.completedStage(EngineAddress.parse("unix://" + socket)),
+            InstantSource.system());
     EngineAddress shell = EngineAddress.parse(shells.address());
     EngineAddress localAddress = EngineAddress.parse("unix://" + socket);
     NodeEndpoints endpoints =

@@ -210,6 +210,21 @@ class DashboardIT {
         .isEqualTo(Tree.of(0));
   }
 
+  @Test
+  void searchesLogsOnTheNodes() {
+    String container = runningTask();
+    bed.containers().write(container, 1, 1, "a needle");
+    bed.containers().write(container, 1, 2, "some hay");
+    show("task/" + container);
+    browser.awaitText("some hay");
+
+    browser.fill(".logs input[name=grep]", "ne+dle");
+    browser.evaluate("document.querySelector('.logs form').requestSubmit()");
+
+    browser.awaitText("Lines received: 1.");
+    browser.awaitText("a needle");
+  }
+
   /** Browsers open at most six HTTP connections per host, shared by all windows. */
   @Test
   void manyOpenLogStreamsDoNotBlockApiRequests() {

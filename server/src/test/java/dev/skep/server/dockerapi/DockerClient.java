@@ -94,6 +94,7 @@ final class DockerClient implements AutoCloseable {
                     ? CompletableFuture.completedStage(address)
                     : CompletableFuture.failedStage(
                         new IllegalStateException("node is unreachable")),
+            _ -> CompletableFuture.completedStage(address),
             InstantSource.system());
     EngineAddressResolver local =
         _ ->

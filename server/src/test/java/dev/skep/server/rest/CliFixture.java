@@ -2,6 +2,7 @@ package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.agent.logs.LogArchive;
 import dev.skep.api.Id;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.membership.InitRequest;
@@ -54,10 +55,15 @@ final class CliFixture implements AutoCloseable {
     containers.addTo(engine);
     Path address = directory.resolve("engine.sock");
     UnixListener.listen(vertx, address, engine).await();
+    manager.serveLogs(
+        EngineAddress.parse("unix://" + address),
+        new LogArchive(directory.resolve("archived-logs"), InstantSource.system()));
     ClusterLogs logs =
         new ClusterLogs(
             vertx,
             _ -> CompletableFuture.completedStage(EngineAddress.parse("unix://" + address)),
+            // This daemon serves the logs of all nodes.
+            _ -> daemon(InMemoryManager.SELF),
             InstantSource.system());
     router = new NativeApi(vertx, manager.operations(vertx, images, logs, this::daemon)).router();
     UnixListener.listen(vertx, socket(), router).await();

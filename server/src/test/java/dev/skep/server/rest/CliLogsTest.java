@@ -90,6 +90,18 @@ class CliLogsTest {
   }
 
   @Test
+  void searchHandlesLongLinesAndOtherStreams() {
+    write("shop_db", 1, 2, 4, "x".repeat(300_000) + " needle");
+    write("shop_db", 1, 1, 5, "a&b=c+d %41");
+
+    CliResult result =
+        cli.skep("service", "logs", "--raw", "--grep", "ne+dle$|a&b=c\\+d %41", "shop_db");
+
+    assertThat(result.err()).isEqualTo("x".repeat(300_000) + " needle\n");
+    assertThat(result.out()).isEqualTo("a&b=c+d %41\n");
+  }
+
+  @Test
   void followStopsAtUntilTime() {
     assertThat(cli.runOk("logs", "-f", "--until=1s", "--raw", "shop_db")).isEqualTo("ready\n");
     String soon = Instant.now().plusSeconds(1).toString();

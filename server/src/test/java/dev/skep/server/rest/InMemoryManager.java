@@ -2,6 +2,7 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
+import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
@@ -50,6 +51,7 @@ import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.volume.FakeVolumeStore;
@@ -121,6 +123,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final Set<String> brokenImages = new CopyOnWriteArraySet<>(Set.of(BROKEN_IMAGE));
   private final AuditLog auditLog = new InMemoryAuditLog();
   private final NodeTunnels tunnels;
+  private volatile Optional<EngineAddress> localEngine = Optional.empty();
+  private volatile Optional<LogArchive> logArchive = Optional.empty();
   private final String selfHostname;
   private final String otherHostname;
 
@@ -172,7 +176,10 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   /** Returns a log source that fails on any attempt to reach an engine. */
   public static ClusterLogs noLogs(Vertx vertx) {
     return new ClusterLogs(
-        vertx, _ -> CompletableFuture.failedStage(new AssertionError()), InstantSource.system());
+        vertx,
+        _ -> CompletableFuture.failedStage(new AssertionError()),
+        UNREACHABLE,
+        InstantSource.system());
   }
 
   /** Returns the operations of this manager, which cannot reach any engine or other daemon. */
@@ -189,8 +196,19 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         images,
         new GitClient(),
         logs,
-        new NodeEndpoints(UNREACHABLE, daemons, Optional.empty(), this::volumes),
+        new NodeEndpoints(UNREACHABLE, daemons, localEngine, this::volumes),
         clock);
+  }
+
+  /** Sets the sources of this node's logs. Call it before {@link #operations}. */
+  public void serveLogs(EngineAddress engine, LogArchive archive) {
+    localEngine = Optional.of(engine);
+    logArchive = Optional.of(archive);
+  }
+
+  @Override
+  public Optional<LogArchive> logArchive() {
+    return logArchive;
   }
 
   @Override

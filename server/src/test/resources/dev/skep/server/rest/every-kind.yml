@@ -13,6 +13,7 @@ spec:
   encryptNetworks: true
   autoRebalance: true
   drainTimeout: 30m
+  logLimit: 2g
 ---
 apiVersion: skep.dev/v1
 kind: Node

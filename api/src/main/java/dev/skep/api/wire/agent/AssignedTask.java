@@ -32,6 +32,8 @@ import java.util.Map;
  *     manager
  * @param started whether the managers count the task as running. They ignore reports of earlier
  *     states, so a node that has no running container for it must end the task.
+ * @param logLimitBytes the size limit of the container's log if neither the spec nor the engine
+ *     sets one, or 0 for no limit
  */
 @Withers
 public record AssignedTask(
@@ -48,13 +50,48 @@ public record AssignedTask(
     List<Login> logins,
     boolean oneTime,
     boolean pinned,
-    boolean started)
+    boolean started,
+    long logLimitBytes)
     implements AssignedTaskBuilder.With {
   public AssignedTask {
     serviceLabels = Map.copyOf(serviceLabels);
     hostPorts = List.copyOf(hostPorts);
     addresses = List.copyOf(addresses);
     logins = Immutable.list(logins);
+  }
+
+  /** Creates an assignment without a default log limit. */
+  public AssignedTask(
+      Id id,
+      Id service,
+      String serviceName,
+      Map<String, String> serviceLabels,
+      int slot,
+      Id node,
+      TaskState desired,
+      TaskSpec spec,
+      List<ServiceSpec.PublishedPort> hostPorts,
+      List<NetworkAddress> addresses,
+      List<Login> logins,
+      boolean oneTime,
+      boolean pinned,
+      boolean started) {
+    this(
+        id,
+        service,
+        serviceName,
+        serviceLabels,
+        slot,
+        node,
+        desired,
+        spec,
+        hostPorts,
+        addresses,
+        logins,
+        oneTime,
+        pinned,
+        started,
+        0);
   }
 
   /**

@@ -81,7 +81,8 @@ public final class ComposeValues {
     return "digest " + digest.substring(0, Math.min(SHORT_DIGEST_LENGTH, digest.length()));
   }
 
-  private static String bytes(long bytes) {
+  /** Formats a size in manifest syntax, for example {@code 30m}. */
+  public static String bytes(long bytes) {
     String units = "bkmg";
     int unit = 0;
     long amount = bytes;

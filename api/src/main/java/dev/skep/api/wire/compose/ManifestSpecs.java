@@ -85,6 +85,7 @@ public final class ManifestSpecs {
         .put("encryptNetworks", Tree.of(spec.encryptNetworks()))
         .put("autoRebalance", Tree.of(spec.autoRebalance()))
         .put("drainTimeout", Tree.of(ComposeValues.duration(spec.effectiveDrainTimeout())))
+        .put("logLimit", Tree.of(ComposeValues.bytes(spec.effectiveLogLimitBytes())))
         .build();
   }
 

@@ -10,8 +10,6 @@ import dev.skep.cli.command.base.ClientCommand;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -60,7 +58,7 @@ abstract class LogCommand extends ClientCommand {
       names = "--grep",
       paramLabel = "REGEX",
       description =
-          "Only show lines that match a regular expression (matches are highlighted on a terminal)")
+          "Only show lines that match a regular expression in RE2 syntax (matches are highlighted on a terminal)")
   private @Nullable String grep;
 
   private final boolean separateStderr;
@@ -83,26 +81,27 @@ abstract class LogCommand extends ClientCommand {
 
   /** Resolves an argument to an object and returns the query parameter that selects it. */
   private String selector(DaemonClient daemon, String reference) {
+    String name = DaemonClient.encode(reference);
     for (String kind : kinds) {
-      String name = DaemonClient.encode(reference);
-      try {
-        daemon.get("/" + kind + "s/" + name);
+      if (exists(() -> daemon.get("/" + kind + "s/" + name))) {
         return kind + "=" + name;
-      } catch (DaemonException e) {
-        if (!e.hasCode(ErrorResponse.NOT_FOUND)) {
-          throw e;
-        }
+      }
+    }
+    // The nodes can still have the logs of an object that has been removed.
+    for (String kind : kinds) {
+      if (exists(() -> daemon.events("/logs?tail=0&" + kind + "=" + name).close())) {
+        return kind + "=" + name;
       }
     }
     String others = String.join(", ", kinds.subList(0, kinds.size() - 1));
-    String conjunction = kinds.size() > 2 ? ", or " : " or ";
+    String conjunction = kinds.size() > 2 ? ", or " : others.isEmpty() ? "" : " or ";
     throw CliException.failed(
         "no such " + others + conjunction + kinds.getLast() + ": " + reference);
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    Optional<Pattern> filter = Optional.ofNullable(grep).map(LogCommand::pattern);
+    Optional<String> filter = Optional.ofNullable(grep).filter(text -> !text.isEmpty());
     Optional<Instant> end = LogTimeParser.parse("--until", until, now());
 
     DaemonClient daemon = follow ? clusterClient() : daemon();
@@ -114,10 +113,16 @@ abstract class LogCommand extends ClientCommand {
             + references().stream().map(name -> selector(daemon, name)).collect(joining("&"))
             + (follow ? "&follow=true" : "")
             + (details ? "&details=true" : "")
+            + filter.map(text -> "&grep=" + DaemonClient.encode(text)).orElse("")
             + end.map(time -> "&until=" + time).orElse("");
     try (var _ = invocation().interrupts().register(this::exitOnInterrupt)) {
       new LogFollower(invocation(), daemon, formatter, separateStderr)
           .read(path, since(), tail(), () -> !follow || end.filter(now()::isAfter).isPresent());
+    } catch (DaemonException e) {
+      if (filter.isPresent() && e.hasCode(ErrorResponse.INVALID)) {
+        throw CliException.usage("--grep: " + e.error().message());
+      }
+      throw e;
     }
     return ok();
   }
@@ -130,11 +135,15 @@ abstract class LogCommand extends ClientCommand {
     Runtime.getRuntime().halt(ok());
   }
 
-  private static Pattern pattern(String text) {
+  private static boolean exists(Runnable request) {
     try {
-      return Pattern.compile(text);
-    } catch (PatternSyntaxException e) {
-      throw CliException.usage("--grep: " + e.getDescription() + " in '" + text + "'");
+      request.run();
+      return true;
+    } catch (DaemonException e) {
+      if (e.hasCode(ErrorResponse.NOT_FOUND)) {
+        return false;
+      }
+      throw e;
     }
   }
 

@@ -160,10 +160,7 @@ final class LogFollower {
     }
     lastLineTimes.put(line.task(), time);
     PrintStream out = separateStderr && line.isError() ? invocation.err() : invocation.out();
-    formatter
-        .format(line)
-        .ifPresent(
-            formatted -> out.writeBytes(forDisplay(formatted, line.partial()).getBytes(UTF_8)));
+    out.writeBytes(forDisplay(formatter.format(line), line.partial()).getBytes(UTF_8));
     if (out.equals(invocation.err())) {
       out.flush();
     }

@@ -1,10 +1,11 @@
 package dev.skep.cli.command.logs;
 
+import com.google.re2j.Pattern;
 import dev.skep.api.wire.rest.TaskLogLine;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Formats log lines for display. Each line is prefixed with its task and node, in a different color
@@ -20,7 +21,11 @@ final class LogFormatter {
   private final boolean showTimestamps;
   private final boolean showDetails;
   private final boolean colored;
-  private final Optional<Pattern> filter;
+  private final Optional<String> filter;
+
+  /** Compiled for the first line, when the daemon has accepted the pattern. */
+  private @Nullable Pattern highlighted;
+
   private final Map<String, String> colors = new HashMap<>();
   private int width;
 
@@ -29,14 +34,14 @@ final class LogFormatter {
    *
    * @param prefixed whether to prefix lines with the task and node names
    * @param colored whether to use terminal colors
-   * @param filter a pattern that lines must contain to be shown
+   * @param filter the pattern whose matches are highlighted
    */
   LogFormatter(
       boolean prefixed,
       boolean showTimestamps,
       boolean showDetails,
       boolean colored,
-      Optional<Pattern> filter) {
+      Optional<String> filter) {
     this.prefixed = prefixed;
     this.showTimestamps = showTimestamps;
     this.showDetails = showDetails;
@@ -44,11 +49,8 @@ final class LogFormatter {
     this.filter = filter;
   }
 
-  /** Returns the formatted line without a line terminator, or empty if the filter excludes it. */
-  Optional<String> format(TaskLogLine line) {
-    if (filter.isPresent() && !filter.get().matcher(line.text()).find()) {
-      return Optional.empty();
-    }
+  /** Returns the formatted line without a line terminator. */
+  String format(TaskLogLine line) {
     StringBuilder text = new StringBuilder();
     if (showTimestamps) {
       text.append(line.time()).append(' ');
@@ -59,12 +61,17 @@ final class LogFormatter {
     if (showDetails && !line.details().isEmpty()) {
       text.append(line.details()).append(' ');
     }
-    return Optional.of(
-        text.append(
-                colored && filter.isPresent()
-                    ? filter.get().matcher(line.text()).replaceAll(HIGHLIGHT)
-                    : line.text())
-            .toString());
+    return text.append(highlight(line.text())).toString();
+  }
+
+  private String highlight(String text) {
+    if (!colored || filter.isEmpty()) {
+      return text;
+    }
+    if (highlighted == null) {
+      highlighted = Pattern.compile(filter.get());
+    }
+    return highlighted.matcher(text).replaceAll(HIGHLIGHT);
   }
 
   /** Returns the line prefix, padded to the longest name seen so far. */

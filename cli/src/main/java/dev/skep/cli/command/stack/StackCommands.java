@@ -127,7 +127,7 @@ public final class StackCommands extends CommandGroup {
     @Option(
         names = "--purge",
         description =
-            "Keep no copy of the stack and its secrets, or delete the copy of a removed stack")
+            "Keep no copy of the stack, its secrets, or its logs, or delete those of a removed stack")
     private boolean purge;
 
     @Parameters(paramLabel = "STACK", arity = "1..*", description = "Stack name")

@@ -83,7 +83,8 @@ final class AssignmentView {
               loginReferences(state, task.service(), revision.spec().task()),
               OneTimeWork.isPerformedBy(state, task.service()),
               VolumeUse.isPinned(state, task),
-              task.state() == TaskState.RUNNING);
+              task.state() == TaskState.RUNNING,
+              state.settings().effectiveLogLimitBytes());
         });
   }
 

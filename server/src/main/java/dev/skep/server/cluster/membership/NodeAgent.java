@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
@@ -44,6 +45,11 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
   /** Measures what uses this node's disks. The stage completes within about eight seconds. */
   default CompletionStage<DiskUsageView> diskUsage() {
     return CompletableFuture.completedStage(DiskUsageView.unavailable(""));
+  }
+
+  /** Returns the logs of removed containers, or empty if the runtime archives none. */
+  default Optional<LogArchive> logArchive() {
+    return Optional.empty();
   }
 
   /** Returns the traffic of this node's proxy, or empty if it has none. */

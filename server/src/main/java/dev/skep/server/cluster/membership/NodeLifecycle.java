@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
@@ -117,6 +118,14 @@ public interface NodeLifecycle {
 
   /** Measures what uses this node's disks. The stage completes within about eight seconds. */
   CompletionStage<DiskUsageView> diskUsage();
+
+  /**
+   * Returns the logs of this node's removed containers, or empty if its runtime archives none.
+   *
+   * @throws LifecycleException {@link LifecycleException#notInCluster} if the node is not part of a
+   *     cluster
+   */
+  Optional<LogArchive> logArchive();
 
   /** Returns the traffic of this node's proxy, or empty if it has none. */
   Optional<ProxyTraffic> traffic();

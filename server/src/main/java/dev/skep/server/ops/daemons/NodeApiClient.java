@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Reads from the native API of any node. Thread-safe and non-blocking. */
+/** Sends requests to the native API of any node. Thread-safe and non-blocking. */
 public final class NodeApiClient {
   /** Idle timeout for connections, which cleans up after requests that have timed out. */
   private static final int IDLE_TIMEOUT_SECONDS = 15;
@@ -28,7 +28,7 @@ public final class NodeApiClient {
   private final EngineAddressResolver daemons;
 
   /**
-   * A GET request.
+   * A request without a body.
    *
    * @param path the path relative to the API's prefix
    * @param subject the requested data as named in error messages, such as {@code resource usage}
@@ -52,9 +52,19 @@ public final class NodeApiClient {
    * cannot be reached, does not respond in time, or responds with an error.
    */
   public <T extends Record> CompletionStage<T> get(Id node, Query<T> query) {
+    return request(HttpMethod.GET, node, query);
+  }
+
+  /** Sends a DELETE request to a node. The stage fails like that of {@link #get}. */
+  public <T extends Record> CompletionStage<T> delete(Id node, Query<T> query) {
+    return request(HttpMethod.DELETE, node, query);
+  }
+
+  private <T extends Record> CompletionStage<T> request(
+      HttpMethod method, Id node, Query<T> query) {
     return daemons
         .addressOf(node)
-        .thenCompose(daemon -> send(daemon, query))
+        .thenCompose(daemon -> send(method, daemon, query))
         .thenApply(reply -> decode(reply, query.type()))
         .toCompletableFuture()
         .orTimeout(query.timeout().toMillis(), TimeUnit.MILLISECONDS)
@@ -67,12 +77,10 @@ public final class NodeApiClient {
                     : failure));
   }
 
-  private CompletionStage<BufferedResponse> send(EngineAddress daemon, Query<?> query) {
+  private CompletionStage<BufferedResponse> send(
+      HttpMethod method, EngineAddress daemon, Query<?> query) {
     return BufferedResponse.send(
-            vertx,
-            client,
-            daemon.request(HttpMethod.GET, "/skep/v1" + query.path()),
-            Buffer.buffer())
+            vertx, client, daemon.request(method, "/skep/v1" + query.path()), Buffer.buffer())
         .recover(failure -> {
           throw new UnreachableException(
               "cannot get %s from %s: %s"

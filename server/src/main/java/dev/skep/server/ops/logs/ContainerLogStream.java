@@ -10,6 +10,7 @@ import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,12 @@ final class ContainerLogStream {
 
     /** Called when the stream has ended. Lines that were already received can still be read. */
     void onEnd(Optional<ReadFailure> readFailure);
+
+    /**
+     * Called from {@link #next} when the stream contains an error or invalid data, which can be
+     * after {@link #onEnd}. No more lines follow.
+     */
+    void onInvalid(String message);
   }
 
   /**
@@ -70,13 +77,21 @@ final class ContainerLogStream {
 
   /** Sends the log request to the engine. */
   void open(EngineAddress engine, String path) {
-    reader = Thread.ofVirtual().name("skep-logs").start(() -> read(engine, path));
+    start(() -> new DockerEngine(engine.toUri(), DockerEngine.Timeouts.defaults()), path);
+  }
+
+  /** Sends the log request to a node's daemon. */
+  void openOnDaemon(EngineAddress daemon, String path) {
+    start(() -> DockerEngine.unversioned(daemon.toUri()), path);
+  }
+
+  private void start(Supplier<DockerEngine> client, String path) {
+    reader = Thread.ofVirtual().name("skep-logs").start(() -> read(client, path));
   }
 
   /** Each log has its own client, so followed logs cannot exhaust a shared connection pool. */
-  private void read(EngineAddress address, String path) {
-    try (DockerEngine engine =
-        new DockerEngine(address.toUri(), DockerEngine.Timeouts.defaults())) {
+  private void read(Supplier<DockerEngine> client, String path) {
+    try (DockerEngine engine = client.get()) {
       engine.download(path, () -> loop.runOnContext(_ -> onChunk(Buffer.buffer())), this::passOn);
       loop.runOnContext(_ -> end(null));
     } catch (RuntimeFailure e) {
@@ -130,8 +145,9 @@ final class ContainerLogStream {
       return line;
     } catch (LogDecoder.InvalidLogStreamException e) {
       corrupt = true;
+      listener.onInvalid(String.valueOf(e.getMessage()));
       loop.runOnContext(_ -> {
-        end(new ReadFailure(0, true, String.valueOf(e.getMessage())));
+        end(null);
         close();
       });
       return Optional.empty();

@@ -34,8 +34,14 @@ final class LogDecoder {
   private static final int MAX_FRAME_BYTES = 4 * 1024 * 1024;
 
   private static final int HEADER_BYTES = 8;
-  private static final int STDERR = 2;
-  private static final int ENGINE_ERROR = 3;
+
+  /** A node's daemon sends empty frames of this type while a search finds nothing. */
+  static final int KEEP_ALIVE = 0;
+
+  static final int STDOUT = 1;
+  static final int STDERR = 2;
+  static final int ENGINE_ERROR = 3;
+
   private static final byte[] EMPTY = {};
 
   private final LoggedTask task;
@@ -148,6 +154,9 @@ final class LogDecoder {
       return false;
     }
     readIndex += HEADER_BYTES;
+    if (stream == KEEP_ALIVE && length == 0) {
+      return true;
+    }
     if (stream == ENGINE_ERROR) {
       throw new InvalidLogStreamException(
           new String(data, readIndex, length, StandardCharsets.UTF_8).strip());

@@ -62,6 +62,23 @@ public sealed interface LogGap {
     }
   }
 
+  /** A node did not list its archived logs, so it is unknown whether any are missing. */
+  record Unlisted(String host, String reason) implements LogGap {
+    @Override
+    public String message() {
+      return "archived logs on " + host + " may be missing: " + reason;
+    }
+  }
+
+  /** A log was too large to be archived completely. */
+  record Truncated(LoggedTask task) implements LogGap {
+    @Override
+    public String message() {
+      return "only the last lines of %s (%s) were archived on %s, because its log was too large"
+          .formatted(task.name(), task.id(), task.host());
+    }
+  }
+
   /** The request selects more task logs than can be read concurrently. */
   record TooManyLogs(int limit) implements LogGap {
     @Override

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.logs;
 
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -110,6 +111,12 @@ final class LogMerger {
     Input input = new Input(lines, deadline);
     input.advance();
     return input;
+  }
+
+  /** Returns whether a line can be released, and its timestamp is not before the given time. */
+  boolean hasReached(Instant time, long now) {
+    Input input = ready.peek();
+    return input != null && !isHeld(input, now) && !LogTime.toInstant(input.nanos()).isBefore(time);
   }
 
   /** Returns the next line in order, or empty if none can be released yet. */

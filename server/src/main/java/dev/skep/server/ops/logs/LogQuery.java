@@ -15,6 +15,7 @@ import java.util.OptionalLong;
  * @param until the latest timestamp to include
  * @param tail the maximum number of lines per task; empty for all lines
  * @param details whether to include the attributes that the log driver adds to each line
+ * @param grep the pattern that a line must contain; it applies after {@code tail}
  */
 public record LogQuery(
     boolean stdout,
@@ -23,12 +24,43 @@ public record LogQuery(
     Optional<Instant> since,
     Optional<Instant> until,
     OptionalLong tail,
-    boolean details) {
+    boolean details,
+    Optional<LogPattern> grep) {
+
+  /** Creates a query without a search pattern. */
+  public LogQuery(
+      boolean stdout,
+      boolean stderr,
+      boolean follow,
+      Optional<Instant> since,
+      Optional<Instant> until,
+      OptionalLong tail,
+      boolean details) {
+    this(stdout, stderr, follow, since, until, tail, details, Optional.empty());
+  }
+
+  /** Returns whether the query asks for nothing but the last lines of each task. */
+  public boolean isPlainTail() {
+    return tail.isPresent()
+        && (tail.getAsLong() == 0 || (since.isEmpty() && until.isEmpty() && grep.isEmpty()));
+  }
+
+  /** Returns a copy for a log that does not grow. */
+  LogQuery withoutFollow() {
+    return new LogQuery(stdout, stderr, false, since, until, tail, details, grep);
+  }
 
   /** Returns a copy that resumes after the given timestamp, in nanoseconds since the epoch. */
   LogQuery resumingAfter(long nanos) {
     return new LogQuery(
-        stdout, stderr, follow, Optional.of(LogTime.toInstant(nanos + 1)), until, NO_TAIL, details);
+        stdout,
+        stderr,
+        follow,
+        Optional.of(LogTime.toInstant(nanos + 1)),
+        until,
+        NO_TAIL,
+        details,
+        grep);
   }
 
   /**
@@ -45,7 +77,8 @@ public record LogQuery(
    * disabled if the requested time range has already ended.
    */
   LogQuery startingAt(long now) {
-    return new LogQuery(stdout, stderr, follow && !hasEnded(now), since, until, tail, details);
+    return new LogQuery(
+        stdout, stderr, follow && !hasEnded(now), since, until, tail, details, grep);
   }
 
   private static final OptionalLong NO_TAIL = OptionalLong.empty();
@@ -54,12 +87,12 @@ public record LogQuery(
    * Returns a copy without the tail limit, for a task that started while logs were being followed.
    */
   LogQuery withoutTail() {
-    return new LogQuery(stdout, stderr, follow, since, until, NO_TAIL, details);
+    return new LogQuery(stdout, stderr, follow, since, until, NO_TAIL, details, grep);
   }
 
   /** Returns a copy that omits the attributes that the log driver adds. */
   public LogQuery withoutDetails() {
-    return new LogQuery(stdout, stderr, follow, since, until, tail, false);
+    return new LogQuery(stdout, stderr, follow, since, until, tail, false, grep);
   }
 
   /** Returns the Docker Engine API path for this query. Timestamps are always requested. */
@@ -73,6 +106,25 @@ public record LogQuery(
     since.ifPresent(time -> path.append("&since=").append(seconds(time)));
     until.ifPresent(time -> path.append("&until=").append(seconds(time)));
     tail.ifPresent(lines -> path.append("&tail=").append(lines));
+    return path.toString();
+  }
+
+  /** Returns the path at which a node's daemon serves this query. */
+  String nodePath(String container) {
+    StringBuilder path =
+        new StringBuilder("/skep/v1/node/logs/")
+            .append(LogSelector.encode(container))
+            .append("?follow=")
+            .append(follow)
+            .append("&details=")
+            .append(details);
+    if (stdout != stderr) {
+      path.append("&stream=").append(stdout ? "stdout" : "stderr");
+    }
+    since.ifPresent(time -> path.append("&since=").append(LogSelector.encode(time.toString())));
+    until.ifPresent(time -> path.append("&until=").append(LogSelector.encode(time.toString())));
+    tail.ifPresent(lines -> path.append("&tail=").append(lines));
+    grep.ifPresent(pattern -> path.append("&grep=").append(LogSelector.encode(pattern.toString())));
     return path.toString();
   }
 

@@ -10,7 +10,10 @@ import dev.skep.server.engineproxy.EngineAddressResolver;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -18,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Streams the logs of a set of tasks to one client. In follow mode, the session checks the cluster
@@ -41,10 +45,10 @@ public final class LogSession implements AutoCloseable {
   private static final long INITIAL_WAIT_MILLIS = 2_000;
 
   /**
-   * Idle timeout for requests without follow mode. An engine can take a long time to find the first
-   * matching line in a log of several gigabytes.
+   * Number of listed logs that are opened ahead of time, which hides the latency of a connection.
+   * The others are opened when the output reaches the creation time of their containers.
    */
-  private static final long IDLE_TIMEOUT_MILLIS = 60_000;
+  private static final int READ_AHEAD_LOGS = 8;
 
   private static final long RECONCILE_INTERVAL_MILLIS = 1_000;
 
@@ -54,6 +58,7 @@ public final class LogSession implements AutoCloseable {
   private final Vertx vertx;
   private final Context loop;
   private final EngineAddressResolver engines;
+  private final EngineAddressResolver daemons;
   private final Store store;
   private final ClusterLogs.Selection selection;
   private final LogQuery query;
@@ -61,6 +66,12 @@ public final class LogSession implements AutoCloseable {
   private final InstantSource clock;
   private final LogMerger merger;
   private final Map<Id, TaskLog> logs = new HashMap<>();
+
+  /** The listed logs that belong to no selected task and are not open yet, oldest first. */
+  private final Deque<LogListing.Entry> unopened = new ArrayDeque<>();
+
+  /** The listed logs that have been opened, until their lines are consumed. */
+  private final List<TaskLog> listedLogs = new ArrayList<>();
 
   /** Nodes that have already been reported as unreachable. */
   private final Set<Id> unreachableNodes = new HashSet<>();
@@ -84,6 +95,7 @@ public final class LogSession implements AutoCloseable {
   LogSession(
       Vertx vertx,
       EngineAddressResolver engines,
+      EngineAddressResolver daemons,
       Store store,
       ClusterLogs.Selection selection,
       LogQuery query,
@@ -96,18 +108,35 @@ public final class LogSession implements AutoCloseable {
         new CoalescingTask(
             run -> vertx.setTimer(REORDER_WINDOW_MILLIS / 4, _ -> run.run()), this::drain);
     this.engines = engines;
+    this.daemons = daemons;
     this.store = store;
     this.selection = selection;
     this.query = query;
     this.sink = sink;
     this.clock = clock;
-    this.merger = new LogMerger(query.follow() ? REORDER_WINDOW_MILLIS : IDLE_TIMEOUT_MILLIS);
+    this.merger =
+        new LogMerger(query.follow() ? REORDER_WINDOW_MILLIS : TaskLog.IDLE_TIMEOUT_MILLIS);
   }
 
-  void start() {
-    reconcileTimerId = vertx.setPeriodic(RECONCILE_INTERVAL_MILLIS, _ -> reconcile());
-    reconcile();
+  /** Starts reading the logs of the selected tasks, and the other logs in a listing. */
+  void start(LogListing listing) {
+    reconcileTimerId = vertx.setPeriodic(RECONCILE_INTERVAL_MILLIS, _ -> reconcile(store.state()));
+    ClusterState state = store.state();
+    reconcile(state);
     firstPass = false;
+    List<Task> tasks = selection.select(state).toList();
+    Set<Id> taskIds = tasks.stream().map(Task::id).collect(Collectors.toSet());
+    Set<String> containers =
+        tasks.stream()
+            .flatMap(task -> Stream.ofNullable(task.status().container()))
+            .map(container -> container.id().toString())
+            .collect(Collectors.toSet());
+    listing.entries().stream()
+        .filter(entry -> !containers.contains(entry.log().container()))
+        // A task that has not reported its container yet is picked up in follow mode.
+        .filter(entry -> entry.log().archived() || !taskIds.contains(entry.task().id()))
+        .forEach(unopened::add);
+    listing.gaps().forEach(sink::gap);
     drainTask.request();
   }
 
@@ -116,10 +145,12 @@ public final class LogSession implements AutoCloseable {
   }
 
   /** Reconciles the open logs with the selected tasks. */
-  private void reconcile() {
-    ClusterState state = store.state();
+  private void reconcile(ClusterState state) {
     long now = now();
-    logs.values().forEach(log -> log.check(state, now));
+    // A check that ends a log can replace it.
+    Stream.concat(logs.values().stream(), listedLogs.stream())
+        .toList()
+        .forEach(log -> log.check(state, now));
     logs.values().stream()
         .filter(TaskLog::isStreaming)
         .forEach(log -> unreachableNodes.remove(log.task().node()));
@@ -170,23 +201,57 @@ public final class LogSession implements AutoCloseable {
         existing != null
             ? existing.remainingQuery()
             : initialTasks.contains(task.id()) ? query : query.withoutTail();
+    if (query.grep().isPresent()) {
+      openOnDaemon(loggedTask, taskQuery, container);
+      return;
+    }
+    TaskLog log = newLog(loggedTask, !terminal, taskQuery, firstPass);
+    logs.put(task.id(), log);
+    // A node can remove a container before its task is deleted, for example to free disk space.
+    log.open(loop, engines, container, () -> openOnDaemon(loggedTask, taskQuery, container));
+  }
+
+  private void openOnDaemon(LoggedTask task, LogQuery taskQuery, ContainerId container) {
+    TaskLog log = newLog(task, true, taskQuery, firstPass);
+    logs.put(task.id(), log);
+    log.openOnDaemon(loop, daemons, container.toString());
+  }
+
+  /**
+   * Adds a log to the merge.
+   *
+   * @param initial whether the log has lines from before the session started
+   */
+  private TaskLog newLog(LoggedTask task, boolean framed, LogQuery taskQuery, boolean initial) {
     long timeout =
         query.follow()
-            ? firstPass ? INITIAL_WAIT_MILLIS : REORDER_WINDOW_MILLIS
+            ? initial ? INITIAL_WAIT_MILLIS : REORDER_WINDOW_MILLIS
             : TaskLog.RESPONSE_TIMEOUT_MILLIS;
-    TaskLog log =
-        new TaskLog(
-            loop,
-            loggedTask,
-            !terminal,
-            taskQuery,
-            merger,
-            timeout,
-            this::gap,
-            drainTask::request,
-            clock);
-    logs.put(task.id(), log);
-    log.open(loop, engines, container);
+    return new TaskLog(
+        loop, task, framed, taskQuery, merger, timeout, this::gap, drainTask::request, clock);
+  }
+
+  /** Opens the listed logs that are read ahead, or that may have a line before the next one. */
+  private void openListedLogs(long now) {
+    listedLogs.removeIf(TaskLog::isDrained);
+    while (!unopened.isEmpty() && (listedLogs.size() < READ_AHEAD_LOGS || isListedLogDue(now))) {
+      LogListing.Entry entry = unopened.remove();
+      // Each further attempt to reach the node could wait for a timeout.
+      if (!unreachableNodes.contains(entry.task().node())) {
+        if (entry.log().truncated()) {
+          sink.gap(new LogGap.Truncated(entry.task()));
+        }
+        TaskLog log = newLog(entry.task(), true, query.withoutFollow(), true);
+        listedLogs.add(log);
+        log.openOnDaemon(loop, daemons, entry.log().container());
+      }
+    }
+  }
+
+  private boolean isListedLogDue(long now) {
+    return !unopened.isEmpty()
+        && listedLogs.size() < MAX_OPEN_LOGS
+        && merger.hasReached(unopened.element().log().createdAt(), now);
   }
 
   /**
@@ -207,12 +272,16 @@ public final class LogSession implements AutoCloseable {
     }
     long now = now();
     while (!sink.isFull()) {
+      if (isListedLogDue(now)) {
+        openListedLogs(now);
+      }
       Optional<LogLine> line = merger.next(now);
       if (line.isEmpty()) {
         break;
       }
       sink.line(line.get());
     }
+    openListedLogs(now);
     sink.flush();
     if ((!query.follow() || query.hasEnded(now)) && merger.isEmpty()) {
       close();
@@ -228,6 +297,7 @@ public final class LogSession implements AutoCloseable {
       closed = true;
       vertx.cancelTimer(reconcileTimerId);
       logs.values().forEach(TaskLog::close);
+      listedLogs.forEach(TaskLog::close);
     }
   }
 }

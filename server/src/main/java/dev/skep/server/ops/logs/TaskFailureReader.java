@@ -1,8 +1,10 @@
 package dev.skep.server.ops.logs;
 
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+
 import com.github.dockerjava.api.command.HealthState;
-import com.github.dockerjava.api.command.HealthStateLog;
 import com.github.dockerjava.api.command.InspectContainerResponse;
+import dev.skep.agent.docker.ContainerLogs;
 import dev.skep.agent.docker.DockerEngine;
 import dev.skep.agent.docker.EngineApiException;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -16,7 +18,6 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -28,8 +29,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the cause of one task's failure from the Docker Engine of its node. A node keeps the
- * container of a terminated task until the task is deleted.
+ * Reads the cause of one task's failure from the Docker Engine of its node, or from the node's
+ * archive if the container has been removed.
  */
 final class TaskFailureReader {
   /** Timeout for all requests to the node. The task's error is returned even if it expires. */
@@ -55,7 +56,7 @@ final class TaskFailureReader {
 
   /** Returns the cause of a task's failure. Problems with the node are reported in the note. */
   static CompletionStage<TaskFailureView> read(
-      EngineAddressResolver engines, ClusterState state, Task task) {
+      EngineAddressResolver engines, EngineAddressResolver daemons, ClusterState state, Task task) {
     TaskFailureReader reader = new TaskFailureReader(task.status().error());
     @Nullable Id node = task.node();
     Task.@Nullable ContainerStatus container = task.status().container();
@@ -72,40 +73,79 @@ final class TaskFailureReader {
             .serviceRevision(task.revision())
             .filter(revision -> revision.spec().task().container().tty())
             .isPresent();
+    return reader.run(logged, () -> reader.fetch(engines, daemons, logged, container.id(), tty));
+  }
+
+  /** Returns the cause of the failure that is recorded with an archived log. */
+  static CompletionStage<TaskFailureView> readArchived(
+      EngineAddressResolver daemons, LogListing.Entry entry) {
+    TaskFailureReader reader = new TaskFailureReader(OutputExcerpt.of(entry.log().error()));
+    reader.healthOutput = OutputExcerpt.of(entry.log().healthOutput());
+    return reader.run(
+        entry.task(), () -> reader.fetchArchived(daemons, entry.task(), entry.log().container()));
+  }
+
+  /** Fetches the details. Returns the reason why some are missing, or an empty string. */
+  @FunctionalInterface
+  private interface Fetch {
+    String run() throws RuntimeFailure, ExecutionException, InterruptedException;
+  }
+
+  private CompletionStage<TaskFailureView> run(LoggedTask logged, Fetch fetch) {
     CompletableFuture<String> note = new CompletableFuture<>();
-    Thread thread =
-        Thread.startVirtualThread(
-            () -> note.complete(reader.fetch(engines, logged, container.id(), tty)));
+    Thread thread = Thread.startVirtualThread(() -> note.complete(noteOf(logged, fetch)));
     return note.completeOnTimeout(
             unreadable(logged, "the engine is not responding"),
             TIMEOUT.toMillis(),
             TimeUnit.MILLISECONDS)
         .thenApply(text -> {
           thread.interrupt();
-          return reader.result(text);
+          return result(text);
         });
   }
 
-  /** Fetches the details. Returns the reason why some are missing, or an empty string. */
   private String fetch(
-      EngineAddressResolver engines, LoggedTask task, ContainerId container, boolean tty) {
-    try {
-      EngineAddress address = engines.addressOf(task.node()).toCompletableFuture().get();
-      try (DockerEngine engine =
-          new DockerEngine(address.toUri(), DockerEngine.Timeouts.defaults())) {
-        Optional<InspectContainerResponse> inspection =
-            engine.find(docker -> docker.inspectContainerCmd(container.toString()));
-        if (inspection.isEmpty()) {
-          return "the container has been removed from " + task.host();
-        }
-        @Nullable HealthState health = inspection.get().getState().getHealth();
-        healthOutput = healthOutput(health);
-        readLog(engine, container, new LogDecoder(task, !tty, false));
-        return health != null && "starting".equals(health.getStatus()) && healthOutput.isEmpty()
-            ? "the health check's output is available after the Docker Engine's first check;"
-                + " set a shorter 'interval' to see it sooner"
-            : "";
+      EngineAddressResolver engines,
+      EngineAddressResolver daemons,
+      LoggedTask task,
+      ContainerId container,
+      boolean tty)
+      throws RuntimeFailure, ExecutionException, InterruptedException {
+    EngineAddress address = engines.addressOf(task.node()).toCompletableFuture().get();
+    try (DockerEngine engine =
+        new DockerEngine(address.toUri(), DockerEngine.Timeouts.defaults())) {
+      Optional<InspectContainerResponse> inspection =
+          engine.find(docker -> docker.inspectContainerCmd(container.toString()));
+      if (inspection.isEmpty()) {
+        return fetchArchived(daemons, task, container.toString());
       }
+      @Nullable HealthState health = inspection.get().getState().getHealth();
+      healthOutput = OutputExcerpt.of(ContainerLogs.healthOutput(health));
+      readLog(engine, LAST_LINES.path(container), new LogDecoder(task, !tty, false));
+      return health != null && "starting".equals(health.getStatus()) && healthOutput.isEmpty()
+          ? "the health check's output is available after the Docker Engine's first check;"
+              + " set a shorter 'interval' to see it sooner"
+          : "";
+    }
+  }
+
+  private String fetchArchived(EngineAddressResolver daemons, LoggedTask task, String container)
+      throws RuntimeFailure, ExecutionException, InterruptedException {
+    EngineAddress address = daemons.addressOf(task.node()).toCompletableFuture().get();
+    try (DockerEngine daemon = DockerEngine.unversioned(address.toUri())) {
+      readLog(daemon, LAST_LINES.nodePath(container), new LogDecoder(task, true, false));
+      return "";
+    } catch (RuntimeFailure.Rejected e) {
+      if (EngineApiException.statusOf(e) == HTTP_NOT_FOUND) {
+        return "the container has been removed from " + task.host();
+      }
+      throw e;
+    }
+  }
+
+  private static String noteOf(LoggedTask task, Fetch fetch) {
+    try {
+      return fetch.run();
     } catch (RuntimeFailure e) {
       return unreadable(task, EngineApiException.messageOf(e));
     } catch (ExecutionException e) {
@@ -115,10 +155,9 @@ final class TaskFailureReader {
     }
   }
 
-  private void readLog(DockerEngine engine, ContainerId container, LogDecoder decoder)
-      throws RuntimeFailure {
+  private void readLog(DockerEngine engine, String path, LogDecoder decoder) throws RuntimeFailure {
     engine.download(
-        LAST_LINES.path(container),
+        path,
         () -> {},
         chunk -> {
           decoder.feed(Buffer.buffer(chunk));
@@ -133,27 +172,6 @@ final class TaskFailureReader {
         .flatMap(Optional::stream)
         .filter(line -> !line.continued())
         .forEach(line -> log.add(line.text().toString()));
-  }
-
-  /**
-   * Returns the output of the most recent of the trailing failed checks that printed something. The
-   * very last check can be silent because it was killed together with the container.
-   */
-  private static String healthOutput(@Nullable HealthState health) {
-    List<HealthStateLog> checks =
-        health == null || health.getLog() == null ? List.of() : health.getLog();
-    List<HealthStateLog> failed =
-        checks.reversed().stream()
-            .takeWhile(check -> check.getExitCodeLong() != null && check.getExitCodeLong() != 0)
-            .toList();
-    return failed.stream()
-        .map(check -> check.getOutput() == null ? "" : OutputExcerpt.of(check.getOutput()))
-        .filter(output -> !output.isEmpty())
-        .findFirst()
-        .orElse(
-            failed.isEmpty()
-                ? ""
-                : "(no output, exit code " + failed.getLast().getExitCodeLong() + ")");
   }
 
   private static String unreadable(LoggedTask task, String reason) {

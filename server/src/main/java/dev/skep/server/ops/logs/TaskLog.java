@@ -8,6 +8,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
 import dev.skep.api.value.ContainerId;
+import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import io.vertx.core.Context;
 import java.time.InstantSource;
@@ -18,6 +19,12 @@ import java.util.function.Consumer;
 final class TaskLog implements ContainerLogStream.Listener {
   /** Timeout for the engine's response, long enough for a busy node. */
   static final long RESPONSE_TIMEOUT_MILLIS = 10_000;
+
+  /**
+   * Idle timeout for requests without follow mode. An engine can take a long time to find the first
+   * matching line in a log of several gigabytes.
+   */
+  static final long IDLE_TIMEOUT_MILLIS = 60_000;
 
   /**
    * Delay before reopening a log that has ended. If the task has terminated, this leaves time for
@@ -37,6 +44,9 @@ final class TaskLog implements ContainerLogStream.Listener {
   private final Runnable onProgress;
   private final InstantSource clock;
   private final long openedAt;
+  private Runnable onRemoved = () -> {};
+  private boolean fromDaemon;
+  private long lastDataAt;
   private boolean responded;
   private boolean open = true;
   private boolean permanentlyFailed;
@@ -74,17 +84,34 @@ final class TaskLog implements ContainerLogStream.Listener {
     return clock.millis();
   }
 
-  /** Requests the log from the engine. The request is sent on the event loop. */
-  void open(Context loop, EngineAddressResolver engines, ContainerId container) {
-    engines
+  /**
+   * Requests the log from the engine. The request is sent on the event loop.
+   *
+   * @param onRemoved called before this log ends if the container no longer exists
+   */
+  void open(
+      Context loop, EngineAddressResolver engines, ContainerId container, Runnable onRemoved) {
+    this.onRemoved = onRemoved;
+    connect(loop, engines, engine -> log.open(engine, query.path(container)));
+  }
+
+  /** Requests the log from the node's daemon, which searches it and can read its archive. */
+  void openOnDaemon(Context loop, EngineAddressResolver daemons, String container) {
+    fromDaemon = true;
+    connect(loop, daemons, daemon -> log.openOnDaemon(daemon, query.nodePath(container)));
+  }
+
+  private void connect(
+      Context loop, EngineAddressResolver resolver, Consumer<EngineAddress> request) {
+    resolver
         .addressOf(task.node())
-        .whenComplete((engine, failure) ->
+        .whenComplete((address, failure) ->
             loop.runOnContext(_ -> {
               if (failure != null) {
                 String message = String.valueOf(Futures.unwrap(failure).getMessage());
                 onEnd(Optional.of(new ContainerLogStream.ReadFailure(0, false, message)));
               } else if (open) {
-                log.open(engine, query.path(container));
+                request.accept(address);
               }
             }));
   }
@@ -110,13 +137,31 @@ final class TaskLog implements ContainerLogStream.Listener {
   @Override
   public void onData() {
     responded = true;
+    lastDataAt = now();
     mergeInput.onData(now());
     onProgress.run();
   }
 
   @Override
   public void onResume() {
+    lastDataAt = now();
     mergeInput.onResume(now());
+  }
+
+  @Override
+  public void onInvalid(String message) {
+    String reason = OutputExcerpt.of(message);
+    if (fromDaemon) {
+      permanentlyFailed = true;
+      gaps.accept(new LogGap.Unreadable(task, reason));
+    } else {
+      toGap(new ContainerLogStream.ReadFailure(0, true, reason)).ifPresent(gaps);
+    }
+  }
+
+  /** Returns whether the log has ended and all of its lines have been consumed. */
+  boolean isDrained() {
+    return mergeInput.isDrained();
   }
 
   @Override
@@ -141,8 +186,11 @@ final class TaskLog implements ContainerLogStream.Listener {
                   ? new LogGap.Interrupted(task, failure.message())
                   : new LogGap.NodeUnreachable(task, failure.message()));
       case HTTP_UNAVAILABLE -> Optional.of(new LogGap.NodeUnreachable(task, failure.message()));
-      // The container has been removed or is being removed, along with its log.
-      case HTTP_NOT_FOUND, HTTP_CONFLICT -> Optional.empty();
+      // The container has been removed or is being removed.
+      case HTTP_NOT_FOUND, HTTP_CONFLICT -> {
+        onRemoved.run();
+        yield Optional.empty();
+      }
       default -> Optional.of(new LogGap.Unreadable(task, failure.message()));
     };
   }
@@ -154,7 +202,9 @@ final class TaskLog implements ContainerLogStream.Listener {
     boolean timedOut =
         open
             && (responded
-                ? !query.follow() && mergeInput.isOverdue(now)
+                ? !query.follow()
+                    && mergeInput.isOverdue(now)
+                    && now >= lastDataAt + IDLE_TIMEOUT_MILLIS
                 : now > openedAt + RESPONSE_TIMEOUT_MILLIS);
     if (unreachableReason.isPresent() || timedOut) {
       log.close();
@@ -167,6 +217,7 @@ final class TaskLog implements ContainerLogStream.Listener {
                       "the engine is not responding, or a file copy is blocking the container"))));
     } else if (open
         && responded
+        && query.follow()
         && query.hasEnded(now - GRACE_PERIOD_MILLIS)
         && mergeInput.isOverdue(now)) {
       // Close the stream here, because the engine does not close it at the end of the time range

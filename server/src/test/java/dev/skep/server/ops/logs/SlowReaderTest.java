@@ -86,6 +86,9 @@ class SlowReaderTest {
               public void onResume() {}
 
               @Override
+              public void onInvalid(String message) {}
+
+              @Override
               public void onEnd(Optional<ContainerLogStream.ReadFailure> rejection) {}
             });
     loop.runOnContext(_ -> log.open(EngineAddress.parse("unix://" + socket), "/containers/a/logs"));

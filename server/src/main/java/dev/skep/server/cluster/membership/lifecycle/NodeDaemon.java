@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
@@ -448,6 +449,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public CompletionStage<DiskUsageView> diskUsage() {
     return currentMember().agent().diskUsage();
+  }
+
+  @Override
+  public Optional<LogArchive> logArchive() {
+    return currentMember().agent().logArchive();
   }
 
   @Override
