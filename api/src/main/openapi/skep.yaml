@@ -3714,7 +3714,8 @@ components:
           type: object
           description: >-
             The client's rights: `role` (`VIEWER`, `DEPLOYER` or `ADMIN`), the patterns of the `stacks` that a deployer
-            manages, its `grants`, such as `BIND_MOUNTS`, and the `domains` to which its routes are limited.
+            manages, its `grants`, such as `BIND_MOUNTS`, the `domains` to which its routes are limited, and its
+            `quota` if one is set.
     SwarmReconnectRequest:
       description: A request to connect this node to a manager whose address it does not know.
       type: object
@@ -4019,7 +4020,7 @@ components:
     StackViewDetail:
       description: A stack together with its manifest.
       type: object
-      required: [stack, manifest, drift]
+      required: [stack, manifest, drift, usage]
       properties:
         stack:
           $ref: "#/components/schemas/StackView"
@@ -4034,6 +4035,10 @@ components:
           type: array
           items: { $ref: "#/components/schemas/StackViewDrift" }
           description: The services that differ from the manifest, if the client may read it.
+        usage:
+          type: array
+          items: { $ref: "#/components/schemas/QuotaView" }
+          description: The use of the stack, followed by up to 20 quotas that it counts toward.
     StackViewDrift:
       description: A service that was changed or removed after its stack was last applied.
       type: object
@@ -4687,6 +4692,40 @@ components:
           description: A message for each node whose records are missing.
           type: array
           items: { type: string }
+    QuotaViewAmounts:
+      description: Amounts of everything that a quota limits.
+      type: object
+      properties:
+        tasks:
+          type: integer
+          format: int64
+          description: The number of tasks.
+        nanoCpus:
+          type: integer
+          format: int64
+          description: The reserved CPU, in billionths of a CPU.
+        memoryBytes:
+          type: integer
+          format: int64
+          description: The reserved memory.
+        storedBytes:
+          type: integer
+          format: int64
+          description: The size in the cluster state.
+    QuotaView:
+      description: The amounts that count toward a quota or toward the cluster's limits.
+      type: object
+      required: [owner, used, limit]
+      properties:
+        owner:
+          type: string
+          description: The subject, such as `token shop-ci`, `stack shop` or `cluster`.
+        used:
+          $ref: "#/components/schemas/QuotaViewAmounts"
+          description: The amounts in use.
+        limit:
+          $ref: "#/components/schemas/QuotaViewAmounts"
+          description: The limits, including defaults. 0 means no limit.
     TokenView:
       description: An access token, without its credentials.
       type: object
@@ -4711,6 +4750,9 @@ components:
           type: array
           items: { type: string }
           description: The hosts to which a deployer's routes are limited, such as `*.example.com`. Empty for no limit.
+        quota:
+          $ref: "#/components/schemas/QuotaView"
+          description: A deployer's quota and its use. Absent for other roles.
         certificate:
           type: boolean
           description: Whether the token has a client certificate.
@@ -4745,6 +4787,9 @@ components:
           type: array
           items: { type: string }
           description: The hosts to which a deployer's routes are limited, such as `*.example.com`. Empty for no limit.
+        quota:
+          $ref: "#/components/schemas/QuotaViewAmounts"
+          description: A deployer's quota. A limit that is 0 or absent has its default.
         ttlSeconds:
           type: integer
           format: int64
@@ -5905,6 +5950,9 @@ components:
           type: array
           items: { $ref: "#/components/schemas/GitSourceViewDifference" }
           description: The manual changes since the latest sync.
+        quota:
+          $ref: "#/components/schemas/QuotaView"
+          description: The quota of a source with the deployer role, and its use.
         createdAt:
           type: string
           format: date-time
@@ -6279,6 +6327,9 @@ components:
         rootRotationInProgress:
           type: boolean
           description: Whether the root CA is being rotated.
+        usage:
+          $ref: "#/components/schemas/QuotaView"
+          description: The cluster's limits and their use. Only `GET /cluster` includes them.
         version:
           type: integer
           format: int64

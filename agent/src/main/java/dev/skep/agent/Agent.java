@@ -95,9 +95,10 @@ public final class Agent implements AutoCloseable {
    * @param resyncInterval the interval between full resyncs, which run even if no event arrived
    * @param restoreDelay how long to wait for a manager after startup before using the cached
    *     assignments
-   * @param parallelTasks the maximum number of tasks processed concurrently; values above the
-   *     engine's CPU count gain little
-   * @param parallelPulls the maximum number of concurrent image pulls
+   * @param parallelTasks the maximum number of one stack's tasks that are processed concurrently;
+   *     values above the engine's CPU count gain little. All stacks together can use twice as many.
+   * @param parallelPulls the maximum number of one stack's concurrent image pulls. All stacks
+   *     together can use twice as many.
    * @param imageGcThreshold the image disk usage, in percent, above which unused images are
    *     removed; 0 disables removal
    * @param diskLimit the usage of a disk, in percent, at which disk pressure begins; 0 disables it

@@ -12,11 +12,11 @@ import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task.StatusCause;
+import dev.skep.api.util.FairSemaphore;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes task actions on the container runtime and supplies the secrets, configs and networks
- * that containers need. A semaphore limits how many tasks are processed concurrently. An image pull
- * can take minutes, so it releases its task permit and uses a separate semaphore.
+ * that containers need. Callers must hold a {@link TaskPermit}, which limits how many tasks are
+ * processed concurrently.
  */
 final class TaskExecutor {
   private static final Logger LOG = LoggerFactory.getLogger(TaskExecutor.class);
@@ -44,11 +44,11 @@ final class TaskExecutor {
   private final ImageFetcher fetcher;
   private final Optional<DiskReclaimer> reclaimer;
   private final RuntimeReachability reachability = new RuntimeReachability();
-  private final Semaphore taskPermits;
-  private final Semaphore pullPermits;
+  private final FairSemaphore taskPermits;
+  private final FairSemaphore pullPermits;
 
   /** Limits pulls of images that are present, which must not wait for other images to download. */
-  private final Semaphore refreshPermits;
+  private final FairSemaphore refreshPermits;
 
   private volatile Node.@Nullable Description lastDescription;
 
@@ -85,9 +85,9 @@ final class TaskExecutor {
     this.reclaimer = reclaimer;
     this.onImagePulled = onImagePulled;
     this.pulledForUpdate = pulledForUpdate;
-    this.taskPermits = new Semaphore(settings.parallelTasks());
-    this.pullPermits = new Semaphore(settings.parallelPulls());
-    this.refreshPermits = new Semaphore(settings.parallelPulls());
+    this.taskPermits = new FairSemaphore(settings.parallelTasks());
+    this.pullPermits = new FairSemaphore(settings.parallelPulls());
+    this.refreshPermits = new FairSemaphore(settings.parallelPulls());
   }
 
   /**
@@ -130,14 +130,9 @@ final class TaskExecutor {
     return containers;
   }
 
-  /** Blocks until a task permit is available. Callers must hold a permit to run task operations. */
-  void acquirePermit() {
-    taskPermits.acquireUninterruptibly();
-  }
-
-  /** Releases the task permit. */
-  void releasePermit() {
-    taskPermits.release();
+  /** Blocks until a task permit is available. See {@link TaskPermit#acquire}. */
+  TaskPermit acquirePermit(String stack, Consumer<String> onWait) {
+    return TaskPermit.acquire(taskPermits, stack, onWait);
   }
 
   ObservedContainer observe(ContainerHandle handle) throws RuntimeFailure {
@@ -181,37 +176,35 @@ final class TaskExecutor {
   }
 
   /** Pulls the task's image. Returns the error message, or an empty string on success. */
-  String pullImage(AssignedTask task) throws RuntimeFailure, InterruptedException {
+  String pullImage(AssignedTask task, TaskPermit permit)
+      throws RuntimeFailure, InterruptedException {
     boolean wasPresent = runtime.hasImage(task);
     if (wasPresent && pulledForUpdate.test(task)) {
       // The old task might already have stopped, so do not wait for the registry again.
       return "";
     }
-    Semaphore permits = wasPresent ? refreshPermits : pullPermits;
-    taskPermits.release();
+    return permit.whilePulling(
+        wasPresent ? refreshPermits : pullPermits, () -> pull(task, wasPresent));
+  }
+
+  private String pull(AssignedTask task, boolean wasPresent)
+      throws RuntimeFailure, InterruptedException {
     try {
-      permits.acquire();
-      try {
-        String image = task.spec().container().image();
-        if (PushedImage.matches(image)) {
-          download(() -> fetcher.fetch(image));
-          return "";
-        }
-        download(() -> runtime.pullImage(task, payloads.credentialsFor(task)));
-        if (!wasPresent) {
-          onImagePulled.accept(image);
-        }
+      String image = task.spec().container().image();
+      if (PushedImage.matches(image)) {
+        download(() -> fetcher.fetch(image));
         return "";
-      } catch (RuntimeFailure.Rejected e) {
-        // As in Swarm, a failed pull does not fail the task. The task fails only if its container
-        // cannot be created.
-        LOG.warn("task {}: {}", task.name(), e.message());
-        return e.message();
-      } finally {
-        permits.release();
       }
-    } finally {
-      taskPermits.acquireUninterruptibly();
+      download(() -> runtime.pullImage(task, payloads.credentialsFor(task)));
+      if (!wasPresent) {
+        onImagePulled.accept(image);
+      }
+      return "";
+    } catch (RuntimeFailure.Rejected e) {
+      // As in Swarm, a failed pull does not fail the task. The task fails only if its container
+      // cannot be created.
+      LOG.warn("task {}: {}", task.name(), e.message());
+      return e.message();
     }
   }
 

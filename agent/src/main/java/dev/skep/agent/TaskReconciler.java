@@ -11,6 +11,7 @@ import dev.skep.agent.task.TaskContext;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.util.Backoff;
@@ -70,6 +71,9 @@ final class TaskReconciler {
   /** The status that has not been reported yet. Guarded by {@link #reportLock}. */
   private Task.@Nullable Status pendingStatus;
 
+  /** The task's stack, or empty if it has none. It is kept for the removal of the container. */
+  private volatile String stack = "";
+
   // The following fields are guarded by this object's monitor.
   private @Nullable Instant nextWakeup;
   private @Nullable Thread pullThread;
@@ -116,6 +120,9 @@ final class TaskReconciler {
   /** Sets the task's assignment. Null means that the task is no longer assigned. */
   synchronized void assign(@Nullable AssignedTask task) {
     record.assign(task);
+    if (task != null) {
+      stack = Stack.nameIn(task.serviceLabels());
+    }
     // Cancel a running pull, which could otherwise delay the task's shutdown by minutes.
     if (pullThread != null && !record.needsImage()) {
       pullThread.interrupt();
@@ -167,9 +174,8 @@ final class TaskReconciler {
   }
 
   private void reconcile() {
-    taskExecutor.acquirePermit();
-    try {
-      advance();
+    try (TaskPermit permit = taskExecutor.acquirePermit(stack, this::reportWait)) {
+      advance(permit);
       synchronized (this) {
         failedAttempts = 0;
       }
@@ -181,9 +187,35 @@ final class TaskReconciler {
         scheduleRetry();
       }
     } finally {
-      taskExecutor.releasePermit();
       flushStatus();
     }
+  }
+
+  /**
+   * Reports why a task that has not started is waiting for a permit. The record keeps its status,
+   * so the state machine is not affected.
+   *
+   * @param reason the reason, or an empty string to withdraw it
+   */
+  private void reportWait(String reason) {
+    @Nullable AssignedTask task = record.assigned();
+    Task.Status last = record.lastStatus();
+    if (task == null
+        || task.started()
+        || scheduler.isStopped()
+        || last.state().isAfter(TaskState.READY)
+        || (!reason.isEmpty() && !(record.shouldRun() && task.desired().isAfter(last.state())))) {
+      return;
+    }
+    Task.Status current =
+        TaskState.PREPARING.isAfter(last.state())
+            ? last.withState(TaskState.PREPARING).withMessage("preparing")
+            : last;
+    updateStatus(
+        reason.isEmpty()
+            ? current
+            : current.withMessage(reason).withCause(StatusCause.START_DELAYED));
+    flushStatus();
   }
 
   /**
@@ -220,7 +252,7 @@ final class TaskReconciler {
     }
   }
 
-  private void advance() throws RuntimeFailure {
+  private void advance(TaskPermit permit) throws RuntimeFailure {
     boolean killed = false;
     for (int step = 0; step < MAX_STEPS; step++) {
       if (scheduler.isStopped()) {
@@ -252,7 +284,7 @@ final class TaskReconciler {
         return;
       }
       killed = action instanceof TaskAction.Kill;
-      execute(action);
+      execute(action, permit);
     }
     throw new IllegalStateException(
         "task did not reach a stable state after " + MAX_STEPS + " steps: " + buildContext());
@@ -289,7 +321,7 @@ final class TaskReconciler {
     return LeaseStatus.unrestricted();
   }
 
-  private void execute(TaskAction action) throws RuntimeFailure {
+  private void execute(TaskAction action, TaskPermit permit) throws RuntimeFailure {
     record.beginAction(action);
     switch (action) {
       case TaskAction.Report report -> {
@@ -298,7 +330,7 @@ final class TaskReconciler {
         updateStatus(report.status());
       }
       case TaskAction.Create ignored -> {
-        if (!create()) {
+        if (!create(permit)) {
           return;
         }
       }
@@ -338,7 +370,7 @@ final class TaskReconciler {
    * Attempts to create the container. Returns false if no attempt was made because the task was
    * canceled or must wait for a volume.
    */
-  private boolean create() throws RuntimeFailure {
+  private boolean create(TaskPermit permit) throws RuntimeFailure {
     AssignedTask task = record.assigned();
     // The engine would create a missing volume.
     if (task == null || !taskExecutor.hasBoundVolumes(id)) {
@@ -346,14 +378,14 @@ final class TaskReconciler {
     }
     PullDecision pull = PullDecision.of(task.spec().container());
     if (pull == PullDecision.BEFORE_CREATE) {
-      return createAfterPull(task);
+      return createAfterPull(task, permit);
     }
     // The image is usually present, so try to create the container first and pull only if that
     // fails.
     Optional<Failure> failure = taskExecutor.create(task, "", record::recordCreated);
     if (failure.isPresent() && !taskExecutor.hasImage(task)) {
       if (pull == PullDecision.IF_MISSING) {
-        return createAfterPull(task);
+        return createAfterPull(task, permit);
       }
       // The note is part of the error, because `service ps` shows only the error.
       String note = PullDecision.missingImageNote(task.spec().container());
@@ -364,8 +396,8 @@ final class TaskReconciler {
     return true;
   }
 
-  private boolean createAfterPull(AssignedTask task) throws RuntimeFailure {
-    Optional<String> pullError = pullImage(task);
+  private boolean createAfterPull(AssignedTask task, TaskPermit permit) throws RuntimeFailure {
+    Optional<String> pullError = pullImage(task, permit);
     if (pullError.isEmpty() || !record.needsImage()) {
       return false;
     }
@@ -379,7 +411,7 @@ final class TaskReconciler {
    * Pulls the task's image. Returns the error message, an empty string on success, or an empty
    * optional if the task was canceled.
    */
-  private Optional<String> pullImage(AssignedTask task) throws RuntimeFailure {
+  private Optional<String> pullImage(AssignedTask task, TaskPermit permit) throws RuntimeFailure {
     synchronized (this) {
       if (!record.needsImage()) {
         return Optional.empty();
@@ -388,7 +420,7 @@ final class TaskReconciler {
     }
     flushStatus();
     try {
-      return Optional.of(taskExecutor.pullImage(task));
+      return Optional.of(taskExecutor.pullImage(task, permit));
     } catch (InterruptedException e) {
       return Optional.empty();
     } finally {

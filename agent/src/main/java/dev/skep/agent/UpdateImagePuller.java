@@ -4,6 +4,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.PullDecision;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Stack;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.PullReport;
@@ -117,9 +118,10 @@ final class UpdateImagePuller {
       }
       pull.thread = Thread.currentThread();
     }
-    executor.acquirePermit();
-    try {
-      finish(pull, provideImage(pull.template));
+    // The update's status already names the nodes that are pulling.
+    try (TaskPermit permit =
+        executor.acquirePermit(Stack.nameIn(pull.template.serviceLabels()), _ -> {})) {
+      finish(pull, provideImage(pull.template, permit));
     } catch (RuntimeFailure.Rejected e) {
       finish(pull, e.message());
     } catch (RuntimeFailure | InterruptedException e) {
@@ -134,7 +136,6 @@ final class UpdateImagePuller {
         finish(pull, "internal agent error (" + type + "); see the node's daemon log");
       }
     } finally {
-      executor.releasePermit();
       synchronized (this) {
         pull.thread = null;
         // Clear the interrupt flag, which was only intended to cancel the pull.
@@ -146,7 +147,8 @@ final class UpdateImagePuller {
   /**
    * Pulls the image as a task would. Returns why it is missing, or an empty string if it is not.
    */
-  private String provideImage(AssignedTask template) throws RuntimeFailure, InterruptedException {
+  private String provideImage(AssignedTask template, TaskPermit permit)
+      throws RuntimeFailure, InterruptedException {
     ContainerSpec container = template.spec().container();
     boolean mustPull =
         switch (PullDecision.of(container)) {
@@ -154,7 +156,7 @@ final class UpdateImagePuller {
           case IF_MISSING -> !executor.hasImage(template);
           case NEVER -> false;
         };
-    String error = mustPull ? executor.pullImage(template) : "";
+    String error = mustPull ? executor.pullImage(template, permit) : "";
     if (executor.hasImage(template)) {
       return "";
     }

@@ -9,6 +9,8 @@ import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.EngineOptions.PullPolicy;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
@@ -18,7 +20,9 @@ import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
@@ -101,6 +105,51 @@ class UpdateImagePullerTest {
 
     assertThat(reportedErrors()).containsExactly("No such image: web:2 (check 'pull_policy')");
     assertThat(node.runtime.pulls).isEmpty();
+  }
+
+  @Test
+  void endlessPullsOfOneStackDoNotDelayAnotherAndAreNamedByTheTasksThatWait() {
+    Behavior endlessPull = new Behavior("", "", false, false, true);
+    Map<String, String> slow = Map.of(Stack.NAMESPACE_LABEL, "slow");
+    FaultyRuntime runtime =
+        new FaultyRuntime(
+            pulled -> pulled.serviceLabels().equals(slow) ? endlessPull : Behavior.DEFAULT);
+    runtime.missingImages.addAll(List.of("web:2", "web:3"));
+    AssignedTask other = Tasks.task(2, container -> container.image("web:3"));
+    AssignedTask waiting = task.withServiceLabels(slow);
+    InstantSource clock = InstantSource.system();
+    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    StatusOutbox outbox = new StatusOutbox(() -> {});
+    Map<Id, Task.Status> reported = new ConcurrentHashMap<>();
+    try (Agent agent =
+        new Agent(
+            new Agent.Settings(Duration.ofMinutes(1), Duration.ofMinutes(1), 1, 1, 0, 0),
+            runtime,
+            AssignmentCache.none(),
+            outbox,
+            new Agent.ExecutionContext(clock, (_, _) -> {}, threads),
+            LeaseManager.withoutWatchdog(clock::millis),
+            new FakeDataPlane())) {
+      agent.onRequestedPulls(
+          new RequestedPulls(List.of(template.withServiceLabels(slow)), List.of()));
+      await().atMost(Duration.ofMinutes(1)).until(() -> runtime.pulls.size() == 1);
+
+      agent.assign(Tasks.fullAssignment(waiting, other));
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() -> {
+            outbox.poll().stream()
+                .flatMap(batch -> batch.tasks().stream())
+                .forEach(report -> reported.put(report.task(), report.status()));
+            assertThat(reported.values())
+                .map(status -> status.waitReason().map(Reason::message).orElse(status.message()))
+                .containsExactlyInAnyOrder(
+                    "started", "waiting for the node's image pulls for stack slow");
+          });
+    } finally {
+      threads.shutdownNow();
+    }
   }
 
   @Test

@@ -105,7 +105,8 @@ final class SyntheticCluster {
             false,
             null,
             FeatureLevel.supported(),
-            null);
+            null,
+            0);
     return new Node(
         Metadata.of(nodeId(number), name, labels),
         Node.Role.WORKER,

@@ -127,7 +127,8 @@ final class SimWorld {
         true,
         null,
         FeatureLevel.supported(),
-        null);
+        null,
+        0);
   }
 
   private void initialize() {

@@ -27,6 +27,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.CapacityLimits;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
@@ -60,11 +61,25 @@ public final class AccessReview {
   /**
    * Returns the request if the requester may make every change in it. A deployer's rights are
    * recorded in the revisions that it writes, so that they also limit later automatic actions.
+   *
+   * <p>This method also applies {@link CapacityLimits}, which limit administrators too, and cause
+   * {@link Rejection.FailedPrecondition}.
    */
   public static AdmittedRequest of(ClusterState state, Access access, AdmittedRequest admitted) {
     if (!access.isAdmin()) {
       new AccessReview(state, access).check(admitted);
-      return withDeployer(admitted, access);
+      return withDeployer(withinCapacity(state, access, admitted), access);
+    }
+    return withinCapacity(state, access, admitted);
+  }
+
+  /** Returns the request if it exceeds neither the requester's quota nor the cluster's limits. */
+  public static AdmittedRequest withinCapacity(
+      ClusterState state, Access access, AdmittedRequest admitted) {
+    Optional<String> problem =
+        CapacityLimits.findProblem(state, access, admitted.transaction().mutations());
+    if (problem.isPresent()) {
+      throw Rejection.failedPrecondition(problem.get());
     }
     return admitted;
   }

@@ -14,10 +14,12 @@ import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -26,6 +28,8 @@ import java.util.stream.Stream;
  * A request that does not increase the number of required addresses is always admitted.
  */
 public final class IpCapacityCheck {
+  private static final int MAX_NAMED_SERVICES = 3;
+
   private final ClusterState state;
   private final TransactionBuilder tx;
   private final long nodes;
@@ -97,8 +101,29 @@ public final class IpCapacityCheck {
                 + Network.LARGER_INGRESS_HINT
             : "reduce the number of replicas or use a network with a larger subnet";
     throw Rejection.failedPrecondition(
-        "network %s has %s IP addresses, but its services would need %s (%s); %s"
-            .formatted(network, available, demand.total(), demand.describe(), hint));
+        "network %s has %s IP addresses, but its services would need %s (%s); %s%s"
+            .formatted(
+                network,
+                available,
+                demand.total(),
+                demand.describe(),
+                describeLargestUsers(network, after),
+                hint));
+  }
+
+  /** Names the services with the most tasks, unless the network has only one service. */
+  private String describeLargestUsers(String network, Collection<ServiceSpec> services) {
+    List<ServiceSpec> attached =
+        services.stream().filter(spec -> spec.addressedNetworks().contains(network)).toList();
+    return attached.size() < 2
+        ? ""
+        : attached.stream()
+            .sorted(
+                Comparator.comparingLong((ServiceSpec spec) -> -tasks(spec))
+                    .thenComparing(ServiceSpec::name))
+            .limit(MAX_NAMED_SERVICES)
+            .map(spec -> spec.name() + " (" + tasks(spec) + ")")
+            .collect(Collectors.joining(", ", "the services with the most tasks are ", "; "));
   }
 
   private AddressDemand demand(String network, Stream<ServiceSpec> services) {

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Metadata;
@@ -34,8 +35,15 @@ public final class PayloadAdmission {
    * operation that emits no event, because it merely prepares for a later request.
    */
   public static AdmittedRequest stageBlob(Request request, SealedValue content) {
+    return stageBlob(request, Access.ADMIN, content);
+  }
+
+  /** Stages content that counts toward the requester's quota until its blob is deleted. */
+  public static AdmittedRequest stageBlob(Request request, Access access, SealedValue content) {
     TransactionBuilder tx = new TransactionBuilder(request, "stage");
-    tx.create(new Blob(Metadata.of(blobId(request.transaction()), "", Map.of()), content));
+    Map<String, String> labels =
+        access.stacks().isEmpty() ? Map.of() : Map.of(Blob.OWNER_LABEL, access.stacks().getFirst());
+    tx.create(new Blob(Metadata.of(blobId(request.transaction()), "", labels), content));
     return tx.build();
   }
 

@@ -55,7 +55,8 @@ final class EngineInfo {
         true,
         null,
         FeatureLevel.supported(),
-        null);
+        null,
+        Runtime.getRuntime().maxMemory());
   }
 
   /** Rejects a container that uses a feature that the engine would silently ignore. */

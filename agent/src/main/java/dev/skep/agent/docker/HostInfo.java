@@ -27,7 +27,8 @@ final class HostInfo {
         .withMemoryBytes(memoryBytes())
         .withRuntime("docker")
         .withSkepVersion(skepVersion)
-        .withFeatureLevel(FeatureLevel.supported());
+        .withFeatureLevel(FeatureLevel.supported())
+        .withHeapBytes(Runtime.getRuntime().maxMemory());
   }
 
   /**

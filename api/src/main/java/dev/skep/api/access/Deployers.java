@@ -1,11 +1,15 @@
 package dev.skep.api.access;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Token;
+import dev.skep.api.state.CapacityLimits;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +67,18 @@ public record Deployers(ClusterState state, Service service, List<Access> rights
           Set<String> existing = Set.copyOf(limits.problems(current));
           return limits.problems(earlier).stream().filter(problem -> !existing.contains(problem));
         })
+        .findFirst();
+  }
+
+  /** Returns the quota or share of a deployer that restoring a spec would exceed, if any. */
+  public Optional<String> findExceededQuota(ServiceSpec earlier) {
+    ServiceRevision revision =
+        ServiceRevision.of(
+            Id.derive(service.revision(), "rollback"), service.id(), service.number() + 1, earlier);
+    List<Mutation> rollback =
+        List.of(new Mutation.Put(revision), new Mutation.Put(service.startRollout(revision)));
+    return rights.stream()
+        .flatMap(access -> CapacityLimits.findProblem(state, access, rollback).stream())
         .findFirst();
   }
 }

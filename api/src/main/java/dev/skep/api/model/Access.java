@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The rights of a client (docs/guides/access-control.md).
@@ -22,8 +23,14 @@ import java.util.stream.Collectors;
  * @param grants the exceptions to a deployer's limits
  * @param domains the hosts to which a deployer's routes are limited, in which {@code *} matches any
  *     characters, or empty for no limit
+ * @param quota the limits on the sum of a deployer's stacks, or null if it has only the defaults
  */
-public record Access(Role role, List<String> stacks, Set<Grant> grants, List<String> domains) {
+public record Access(
+    Role role,
+    List<String> stacks,
+    Set<Grant> grants,
+    List<String> domains,
+    @Nullable Quota quota) {
   /** The rights of a client that presented no valid credentials. */
   public static final Access NONE = new Access(Role.NONE, List.of(), Set.of());
 
@@ -50,6 +57,12 @@ public record Access(Role role, List<String> stacks, Set<Grant> grants, List<Str
             ? Set.of()
             : Collections.unmodifiableSet(EnumSet.copyOf(grants));
     domains = Immutable.list(domains);
+    quota = Quota.DEFAULT.equals(quota) ? null : quota;
+  }
+
+  /** Creates rights with the default quota. */
+  public Access(Role role, List<String> stacks, Set<Grant> grants, List<String> domains) {
+    this(role, stacks, grants, domains, null);
   }
 
   /** Creates rights that are not limited to domains. */
@@ -67,7 +80,19 @@ public record Access(Role role, List<String> stacks, Set<Grant> grants, List<Str
     if (role == Role.NONE) {
       return Optional.of("a role is required: viewer, deployer or admin");
     }
-    return findStackProblem().or(this::findDomainProblem);
+    return findStackProblem().or(this::findDomainProblem).or(this::findQuotaProblem);
+  }
+
+  /** Returns why the quota is invalid, or empty if it is valid. */
+  public Optional<String> findQuotaProblem() {
+    return role != Role.DEPLOYER && quota != null
+        ? Optional.of("a quota applies only to the deployer role")
+        : quotaOrDefault().findProblem();
+  }
+
+  /** Returns the quota, or {@link Quota#DEFAULT} if none is set. */
+  public Quota quotaOrDefault() {
+    return quota == null ? Quota.DEFAULT : quota;
   }
 
   private Optional<String> findStackProblem() {

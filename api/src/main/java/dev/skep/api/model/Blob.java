@@ -12,4 +12,10 @@ import dev.skep.api.value.SealedValue;
  * @param content the encrypted content
  */
 @Withers
-public record Blob(Metadata meta, SealedValue content) implements Resource, BlobBuilder.With {}
+public record Blob(Metadata meta, SealedValue content) implements Resource, BlobBuilder.With {
+  /**
+   * The label with the first stack pattern of the deployer that staged the blob. A pattern matches
+   * itself, so the blob counts toward that deployer's quota like a stack with this name.
+   */
+  public static final String OWNER_LABEL = "dev.skep.staged-for";
+}

@@ -335,6 +335,7 @@ public record Node(
    * @param featureLevel the highest feature level that the agent's version supports, or 0 if it is
    *     unknown
    * @param diskPressure the node's nearly full disk, or null if it has none
+   * @param heapBytes the maximum heap size of the node's daemon, or 0 if it is unknown
    */
   @Withers
   public record Description(
@@ -356,7 +357,8 @@ public record Node(
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean pullsBeforeUpdates,
       @Nullable Tls tls,
       int featureLevel,
-      @Nullable DiskPressure diskPressure)
+      @Nullable DiskPressure diskPressure,
+      long heapBytes)
       implements NodeDescriptionBuilder.With {
     public Description {
       genericResources = Immutable.map(genericResources);
@@ -370,7 +372,7 @@ public record Node(
     public static Description unknown(String hostname) {
       return new Description(
           hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null,
-          null, false, null, 0, null);
+          null, false, null, 0, null, 0);
     }
 
     /**

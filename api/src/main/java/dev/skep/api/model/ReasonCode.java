@@ -411,8 +411,9 @@ public enum ReasonCode {
       "{status}"),
   START_DELAYED(
       "The task's node has waited for more than two seconds for something that the container "
-          + "needs, such as a network, a secret, a lease, or the fencing watchdog. `status` is "
-          + "the node's report.",
+          + "needs, such as a network, a secret, a lease, or the fencing watchdog, or for more "
+          + "than five seconds for the container operations or image pulls of other tasks. "
+          + "`status` is the node's report.",
       "status",
       "{status}"),
   RESTART_BACKOFF(

@@ -490,6 +490,15 @@ public record ServiceSpec(
   public record PublishedPort(
       Protocol protocol, int target, int published, PublishMode mode, boolean preserveClientIp)
       implements ServiceSpecPublishedPortBuilder.With {
+    /**
+     * First port of the dynamic range, which is the same as in Swarm. Users can also publish ports
+     * in this range explicitly.
+     */
+    public static final int FIRST_DYNAMIC_PORT = 30_000;
+
+    /** Last port of the dynamic range. */
+    public static final int LAST_DYNAMIC_PORT = 32_767;
+
     /** Creates a port that does not preserve the client's address in the routing mesh. */
     public PublishedPort(Protocol protocol, int target, int published, PublishMode mode) {
       this(protocol, target, published, mode, false);
@@ -501,6 +510,11 @@ public record ServiceSpec(
      */
     public boolean isDynamic() {
       return published == 0 && mode == PublishMode.INGRESS;
+    }
+
+    /** Returns whether this port takes a number from the dynamic range. */
+    public boolean usesDynamicRange() {
+      return isDynamic() || (published >= FIRST_DYNAMIC_PORT && published <= LAST_DYNAMIC_PORT);
     }
 
     /**

@@ -88,6 +88,17 @@ public record TaskSpec(
    */
   public record RestartPolicy(
       Condition condition, Duration delay, int maxAttempts, Duration window) {
+    /** The highest limit on attempts that has an effect. Each attempt is a stored task. */
+    public static final int MAX_COUNTED_ATTEMPTS = 1_000;
+
+    /**
+     * Returns the number of tasks that a slot must keep to count its attempts, or 0 if they are not
+     * counted.
+     */
+    public int requiredHistory() {
+      return maxAttempts > 0 && maxAttempts <= MAX_COUNTED_ATTEMPTS ? maxAttempts + 1 : 0;
+    }
+
     /** Returns Swarm's defaults: always restart after 5 seconds, with no limit on attempts. */
     public static RestartPolicy defaults() {
       return new RestartPolicy(Condition.ANY, Duration.ofSeconds(5), 0, Duration.ZERO);
@@ -99,6 +110,11 @@ public record TaskSpec(
      * the delays never contains the maximum number of attempts.
      */
     public Optional<String> findWarning() {
+      if (condition != Condition.NONE && maxAttempts > MAX_COUNTED_ATTEMPTS) {
+        return Optional.of(
+            "tasks will restart forever: at most %s attempts are counted; set a lower limit"
+                .formatted(MAX_COUNTED_ATTEMPTS));
+      }
       if (condition == Condition.NONE || maxAttempts <= 0 || !window.isPositive()) {
         return Optional.empty();
       }

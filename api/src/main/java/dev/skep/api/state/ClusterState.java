@@ -28,6 +28,7 @@ import dev.skep.api.state.index.Indexes;
 import dev.skep.api.state.index.NetworkUsage;
 import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.state.index.PersistentIterators;
+import dev.skep.api.state.index.UsageIndex;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.SlotKey;
@@ -281,6 +282,11 @@ public final class ClusterState {
    */
   public boolean isHostPortPublished(Protocol protocol, int port) {
     return indexes.ports().host().containsKey(new Node.Port(protocol, port));
+  }
+
+  /** Returns the amounts that count toward quotas and the cluster's limits. */
+  public UsageIndex usage() {
+    return indexes.usage();
   }
 
   /** Returns the resources and host ports that a node's tasks have reserved. */

@@ -1,6 +1,11 @@
 package dev.skep.api.store;
 
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Change;
 import dev.skep.api.state.Revision;
+import dev.skep.api.state.index.ObjectSize;
 import dev.skep.api.util.CoalescingTask;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,6 +56,12 @@ public final class WatchHub {
    */
   static final Duration OLD_COMMIT_AGE = Duration.ofMinutes(10);
 
+  /**
+   * Maximum size in bytes of the deleted and replaced objects that the history keeps in memory. No
+   * quota covers them, because they are no longer in the state.
+   */
+  static final long MAX_RELEASED_BYTES = 16L << 20;
+
   private final Executor executor;
 
   /**
@@ -63,6 +74,9 @@ public final class WatchHub {
   private Revision oldest;
   private Revision newest;
   private long changes;
+
+  /** The sum of {@link #releasedBytes(CommitResult)} over the history. */
+  private long releasedBytes;
 
   /**
    * Creates an instance with the default history capacity.
@@ -97,7 +111,8 @@ public final class WatchHub {
       }
       ring[indexOf(newest)] = committed;
       changes += committed.changes().size();
-      while ((changes > MAX_HISTORY_CHANGES && size() > 1)
+      releasedBytes += releasedBytes(committed);
+      while (((changes > MAX_HISTORY_CHANGES || releasedBytes > MAX_RELEASED_BYTES) && size() > 1)
           || exceedsOldCommitLimits(committed.at())) {
         evictOldest();
       }
@@ -113,6 +128,27 @@ public final class WatchHub {
         && first.at().plus(OLD_COMMIT_AGE).isBefore(now);
   }
 
+  /** Returns the size of the large values that a commit removed from the state. */
+  private static long releasedBytes(CommitResult commit) {
+    long bytes = 0;
+    for (Change change : commit.changes()) {
+      bytes +=
+          switch (change) {
+            case Change.Deleted(Task _) -> 0;
+            case Change.Deleted(Resource before) -> ObjectSize.of(before);
+            // Each manifest moves to the stack's history, which later drops it.
+            case Change.Updated(Stack before, Stack after) ->
+                before.manifest().equals(after.manifest()) ? 0 : ObjectSize.of(before.manifest());
+            case Change.Updated(Resource before, Resource after) ->
+                before.meta().labels().equals(after.meta().labels())
+                    ? 0
+                    : ObjectSize.of(before.meta().labels());
+            default -> 0;
+          };
+    }
+    return bytes;
+  }
+
   private long size() {
     return newest.value() - oldest.value();
   }
@@ -122,6 +158,7 @@ public final class WatchHub {
     CommitResult evicted = ring[indexOf(oldest)];
     if (evicted != null) {
       changes -= evicted.changes().size();
+      releasedBytes -= releasedBytes(evicted);
       ring[indexOf(oldest)] = null;
     }
   }
@@ -135,6 +172,7 @@ public final class WatchHub {
     synchronized (this) {
       Arrays.fill(ring, null);
       changes = 0;
+      releasedBytes = 0;
       oldest = start;
       newest = start;
       terminated = List.copyOf(watches);

@@ -63,7 +63,8 @@ public final class Samples {
             false,
             null,
             0,
-            null);
+            null,
+            0);
     return new Node(
         Metadata.of(id(name), name, Map.of()),
         Node.Role.MANAGER,

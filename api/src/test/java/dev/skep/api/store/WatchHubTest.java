@@ -3,6 +3,8 @@ package dev.skep.api.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Stack;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
@@ -11,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class WatchHubTest {
@@ -52,6 +55,31 @@ class WatchHubTest {
     assertThat(seen).isEmpty();
     assertThatThrownBy(() -> slow.completion().toCompletableFuture().join())
         .hasCauseInstanceOf(StoreException.Compacted.class);
+  }
+
+  @Test
+  void evictsCommitsThatKeepLargeDeletedObjectsInMemory() {
+    String manifest = "x".repeat((int) WatchHub.MAX_RELEASED_BYTES / 2);
+    Stack stack = Stack.of(Metadata.of(Samples.id("s"), "s", Map.of()), manifest, List.of());
+    for (int revision = 1; revision <= 2; revision++) {
+      List<Change> changes = List.of(new Change.Deleted(stack));
+      watches
+          .add(
+              new CommitResult(
+                  new Revision(revision),
+                  Samples.id("t"),
+                  Instant.EPOCH,
+                  changes,
+                  ClusterState.EMPTY))
+          .run();
+    }
+
+    Subscription before = watches.watch(Revision.ZERO, _ -> {});
+    Subscription after = watches.watch(new Revision(1), _ -> {});
+    runQueued();
+
+    assertThat(before.completion()).isCompletedExceptionally();
+    assertThat(after.completion()).isNotDone();
   }
 
   @Test

@@ -16,6 +16,7 @@ import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.PastFailureView;
 import dev.skep.api.wire.rest.PolicyView;
+import dev.skep.api.wire.rest.QuotaView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.api.wire.rest.TaskFailureView;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Formats the output of {@code skep describe}: an object's details, its pending reasons and its
@@ -100,6 +102,9 @@ public final class DescribeFormatter {
       }
     }
     health(object.at(description.at("kind").text()).at("health"));
+    if (description.at("kind").text().equals("stack")) {
+      QuotaTable.describe(RecordMapper.readAll(object.at("usage"), QuotaView.class), out);
+    }
     if (description.at("autoscale").isPresent()) {
       autoscale(RecordMapper.read(description.at("autoscale"), AutoscaleView.class));
     }
@@ -270,6 +275,7 @@ public final class DescribeFormatter {
     out.add("Encryption:\t" + (cluster.encryptNetworks() ? "all networks" : "per network"));
     out.add("Cert expiry:\t" + cluster.certificateExpiry());
     out.add("Created:\t" + HumanDuration.since(cluster.createdAt(), now));
+    QuotaTable.describe(Stream.ofNullable(cluster.usage()).toList(), out);
   }
 
   private void task(TaskView task) {

@@ -64,6 +64,7 @@ public final class GitSourceFormatter {
   }
 
   static void describeStatus(GitSourceView source, Instant now, LineBuilder out) {
+    QuotaTable.describe(Stream.ofNullable(source.quota()).toList(), out);
     if (!source.drift().isEmpty()) {
       TextTable drift = TextTable.of("OBJECT", "FIELD", "CHANGE", "BY");
       source

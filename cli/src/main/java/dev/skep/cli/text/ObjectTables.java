@@ -80,7 +80,8 @@ public final class ObjectTables {
   /** Builds the table of access tokens. */
   public static TextTable tokens(List<TokenView> tokens, Instant now) {
     TextTable table =
-        TextTable.of("NAME", "ROLE", "STACKS", "GRANTS", "DOMAINS", "CREATED", "BY", "EXPIRES");
+        TextTable.of(
+            "NAME", "ROLE", "STACKS", "GRANTS", "DOMAINS", "QUOTA", "CREATED", "BY", "EXPIRES");
     tokens.forEach(token ->
         table.addRow(
             token.name(),
@@ -88,6 +89,7 @@ public final class ObjectTables {
             String.join(",", token.stacks()),
             String.join(",", token.grants()),
             String.join(",", token.domains()),
+            token.quota() == null ? "" : QuotaTable.summary(token.quota()),
             HumanDuration.since(token.createdAt(), now),
             token.createdBy(),
             expiry(token.expiresAt(), now)));

@@ -1,5 +1,6 @@
 package dev.skep.controllers.gc;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -15,7 +16,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -86,12 +89,28 @@ public final class RemovedStackGcController
         : Optional.of(new View(copies, state.activeStackNames()));
   }
 
+  /**
+   * Sorts copies so that the oldest ones of the user who occupies the most are deleted first. One
+   * user's removals then cannot displace the few copies of another.
+   */
+  private static List<RemovedStack> byPriority(List<RemovedStack> newestFirst) {
+    Map<String, Long> used = new HashMap<>();
+    Map<Id, Long> rank = new HashMap<>();
+    for (RemovedStack copy : newestFirst) {
+      long share = Math.max(copy.sizeBytes(), MAX_BYTES / MAX_COUNT);
+      rank.put(copy.id(), used.merge(copy.removedBy(), share, Long::sum));
+    }
+    return newestFirst.stream()
+        .sorted(Comparator.comparingLong(copy -> rank.getOrDefault(copy.id(), 0L)))
+        .toList();
+  }
+
   @Override
   public Plan plan(View view, Instant now) {
     List<Mutation> mutations = new ArrayList<>();
     List<Instant> deadlines = new ArrayList<>();
     long bytes = 0;
-    for (RemovedStack copy : view.copies()) {
+    for (RemovedStack copy : byPriority(view.copies())) {
       boolean active = view.activeStacks().contains(copy.meta().name());
       boolean restorable = !active && !copy.services().isEmpty();
       Instant deadline =

@@ -101,9 +101,8 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
                         .map(ServiceRevision::spec)
                     : Optional.of(spec))
             .map(spec -> spec.task().restart())
-            .map(RestartPolicy::maxAttempts)
-            .filter(attempts -> attempts > 0)
-            .map(attempts -> attempts + 1)
+            .map(RestartPolicy::requiredHistory)
+            .filter(required -> required > 0)
             .orElse(configured);
     return Optional.of(
         new View(tasks, limit, SingletonFence.forService(slot.service(), state, observations)));

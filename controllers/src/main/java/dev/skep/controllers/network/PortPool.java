@@ -19,14 +19,6 @@ import java.util.Set;
  * protocol.
  */
 final class PortPool {
-  /**
-   * First port of the dynamic range, which is the same as in Swarm. Users can also publish ports in
-   * this range explicitly.
-   */
-  static final int FIRST_DYNAMIC_PORT = 30_000;
-
-  static final int LAST_DYNAMIC_PORT = 32_767;
-
   private final ClusterState state;
   private final Map<Protocol, Set<Integer>> allocated = new EnumMap<>(Protocol.class);
 
@@ -67,7 +59,9 @@ final class PortPool {
 
   private Optional<PublishedPort> lowestFree(
       PublishedPort port, Endpoint desired, Set<PublishedPort> taken) {
-    for (int portNumber = FIRST_DYNAMIC_PORT; portNumber <= LAST_DYNAMIC_PORT; portNumber++) {
+    for (int portNumber = PublishedPort.FIRST_DYNAMIC_PORT;
+        portNumber <= PublishedPort.LAST_DYNAMIC_PORT;
+        portNumber++) {
       PublishedPort candidate = port.withPublished(portNumber);
       if (isFree(candidate, desired) && taken.stream().noneMatch(t -> isSamePort(t, candidate))) {
         return Optional.of(candidate);
@@ -94,6 +88,7 @@ final class PortPool {
 
   /** Returns the wait reason for an exhausted port range. */
   static Reason exhausted() {
-    return ReasonCode.PORTS_EXHAUSTED.of(FIRST_DYNAMIC_PORT, LAST_DYNAMIC_PORT);
+    return ReasonCode.PORTS_EXHAUSTED.of(
+        PublishedPort.FIRST_DYNAMIC_PORT, PublishedPort.LAST_DYNAMIC_PORT);
   }
 }

@@ -40,13 +40,15 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
    */
   static Optional<String> findObstacle(ClusterState state, Service service, ServiceSpec spec) {
     ReservedEndpoints reserved = new ReservedEndpoints(state);
+    Deployers deployers = Deployers.of(state, service);
     return findPortConflict(state, service, spec)
         .or(() -> findRouteConflict(state, service, spec))
         .or(() -> reserved.findPortProblem(spec))
         .or(() -> reserved.findHostProblem(spec))
         .or(() ->
-            Deployers.of(state, service)
+            deployers
                 .findExceededLimit(spec)
+                .or(() -> deployers.findExceededQuota(spec))
                 .map(problem -> "a deployer of the stack could not request it: " + problem));
   }
 

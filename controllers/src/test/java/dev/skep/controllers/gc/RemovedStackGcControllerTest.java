@@ -79,6 +79,15 @@ class RemovedStackGcControllerTest {
   }
 
   @Test
+  void removalsOfOneUserDoNotDisplaceTheCopyOfAnother() {
+    long half = RemovedStackGcController.MAX_BYTES / 2;
+    cluster.put(copy("other", 1).withRemovedBy("alice"));
+    cluster.put(copy("first", half)).put(copy("second", half));
+
+    assertThat(collect()).containsExactlyInAnyOrder("other", "second");
+  }
+
+  @Test
   void oldestCopyIsDeletedWhenTheCountLimitIsExceeded() {
     cluster.put(copy("oldest", 1));
     cluster.apply(

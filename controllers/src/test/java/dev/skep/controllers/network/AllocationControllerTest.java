@@ -493,7 +493,7 @@ class AllocationControllerTest {
   void setsTaskWaitReasonWhenDynamicPortsAreExhausted() {
     ClusterFixture fixture = fixture();
     PublishedPort[] all =
-        IntStream.rangeClosed(PortPool.FIRST_DYNAMIC_PORT, PortPool.LAST_DYNAMIC_PORT)
+        IntStream.rangeClosed(PublishedPort.FIRST_DYNAMIC_PORT, PublishedPort.LAST_DYNAMIC_PORT)
             .mapToObj(port -> ingressPort(1, port))
             .toArray(PublishedPort[]::new);
     fixture.service("greedy", 1, ports(all)).service("web", 1, ports(ingressPort(80, 0)));

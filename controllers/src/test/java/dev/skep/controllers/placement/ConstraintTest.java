@@ -44,7 +44,8 @@ class ConstraintTest {
                 false,
                 null,
                 current.featureLevel(),
-                null));
+                null,
+                0));
   }
 
   @ParameterizedTest(name = "{0}: {1}")

@@ -290,7 +290,8 @@ class NodeFilterTest {
             false,
             null,
             current.featureLevel(),
-            null));
+            null,
+            0));
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")

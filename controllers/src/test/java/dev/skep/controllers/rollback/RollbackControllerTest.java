@@ -236,6 +236,12 @@ class RollbackControllerTest {
   }
 
   @Test
+  void doesNotRestoreReplicasBeyondTheQuota() {
+    SpecModifier many = spec -> spec.withMode(new ServiceSpec.Mode.Replicated(5_001));
+    assertPauses(withToken(afterRemoving(many), DEPLOYER), "5001 tasks, and the quota is 5000");
+  }
+
+  @Test
   void ignoresTheDeployersOfOtherStacks() {
     ClusterFixture cluster = withToken(afterRemoving(BIND), Access.deployer(List.of("blog")));
     assertThat(failAndReconcile(cluster).state()).isEqualTo(State.ROLLBACK_STARTED);

@@ -238,7 +238,8 @@ class ConstraintEnforcementControllerTest {
         false,
         null,
         current.featureLevel(),
-        null);
+        null,
+        0);
   }
 
   @Test

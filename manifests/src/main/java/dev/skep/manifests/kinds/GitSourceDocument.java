@@ -3,13 +3,17 @@ package dev.skep.manifests.kinds;
 import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.Quota;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.tree.Fields;
+import dev.skep.manifests.values.InvalidValueException;
+import dev.skep.manifests.values.QuotaSyntax;
 import java.net.URL;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -128,7 +132,13 @@ record GitSourceDocument(Fields spec) {
               Access.Role.parse(role),
               spec.texts("stacks"),
               spec.texts("grants").stream().map(Access.Grant::parse).collect(Collectors.toSet()),
-              spec.texts("domains"));
+              spec.texts("domains"),
+              quota());
+      Optional<String> quotaProblem = access.findQuotaProblem();
+      if (quotaProblem.isPresent()) {
+        spec.reject("quota", quotaProblem.get());
+        return access;
+      }
       access
           .findDomainProblem()
           .ifPresentOrElse(
@@ -138,6 +148,15 @@ record GitSourceDocument(Fields spec) {
     } catch (IllegalArgumentException e) {
       spec.reject("grants", String.valueOf(e.getMessage()));
       return Access.NONE;
+    }
+  }
+
+  private Quota quota() {
+    try {
+      return QuotaSyntax.parse(spec.pairs("quota"));
+    } catch (InvalidValueException e) {
+      spec.reject("quota", String.valueOf(e.getMessage()));
+      return Quota.DEFAULT;
     }
   }
 

@@ -163,7 +163,8 @@ record HostRuntime(
         false,
         null,
         FeatureLevel.supported(),
-        null);
+        null,
+        jvm.maxMemory());
   }
 
   /**
@@ -172,7 +173,8 @@ record HostRuntime(
   static Node.Description unknownHost() {
     return Node.Description.unknown(hostname())
         .withSkepVersion(SkepVersion.current())
-        .withFeatureLevel(FeatureLevel.supported());
+        .withFeatureLevel(FeatureLevel.supported())
+        .withHeapBytes(Runtime.getRuntime().maxMemory());
   }
 
   private static String architecture() {

@@ -8,6 +8,7 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.engineproxy.EngineRelay;
 import dev.skep.server.http.Authentication;
+import dev.skep.server.http.LargeBodyQueue;
 import dev.skep.server.http.RequestAuditor;
 import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.ops.Authorizer;
@@ -81,9 +82,11 @@ public final class DockerApi implements AutoCloseable {
     router.routeWithRegex("(?:/v[0-9.]+)?/_ping").handler(this::ping);
     router.routeWithRegex(HttpMethod.GET, "(?:/v[0-9.]+)?/events").handler(this::events);
     router.routeWithRegex(HttpMethod.GET, LogHandlers.PATH).handler(this::logs);
+    LargeBodyQueue largeBodies = new LargeBodyQueue();
     for (DockerRoute route : routes()) {
       router
           .routeWithRegex(route.method(), route.pattern())
+          .handler(largeBodies)
           .handler(BodyHandler.create(false).setBodyLimit(DockerRoute.MAX_BODY_BYTES))
           .handler(context -> handle(context, route));
     }

@@ -144,7 +144,7 @@ record ApplyOperation(
   /** Returns the changes that prepared manifests would make, without resolving image tags. */
   List<ObjectChange> compare(ClusterState state, ReadResult.Accepted accepted) {
     StagedPayloads contents =
-        new PayloadStaging(change.cluster(), change.actor())
+        new PayloadStaging(change)
             .contents(accepted.state(), true)
             .toCompletableFuture()
             .join()
@@ -217,7 +217,7 @@ record ApplyOperation(
         change
             .withLocator(violation -> accepted.positionOf(violation.service(), violation.path()))
             .withBookkeeping(bookkeeping.apply(warnings));
-    return new PayloadStaging(change.cluster(), change.actor())
+    return new PayloadStaging(change)
         .contents(accepted.state(), dryRun)
         .thenCombine(
             stageLogins(),
@@ -245,7 +245,7 @@ record ApplyOperation(
    */
   private CompletionStage<StagedLogins> stageLogins() {
     RequestLogins toStage = dryRun ? RequestLogins.empty() : logins;
-    return toStage.stage(change.cluster(), change.actor());
+    return toStage.stage(change.cluster(), change.actor(), change.principal().access());
   }
 
   /**

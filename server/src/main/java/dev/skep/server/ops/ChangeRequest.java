@@ -136,7 +136,9 @@ record ChangeRequest(
 
   /** Runs an admission operation and commits the result, without building a report. */
   CompletionStage<SubmitResult> submit(AdmissionFunction admission) {
-    return cluster.submit(actor(), authorized(admission)).thenApply(this::noted);
+    return cluster
+        .submit(actor(), principal.access(), authorized(admission))
+        .thenApply(this::noted);
   }
 
   /**
@@ -145,7 +147,7 @@ record ChangeRequest(
   CompletionStage<SubmitResult> submitConfirmed(AdmissionFunction admission) {
     AdmissionFunction checked = authorized(admission);
     return cluster
-        .submit(actor(), force ? checked : ImpactReview.rejectingHarm(checked))
+        .submit(actor(), principal.access(), force ? checked : ImpactReview.rejectingHarm(checked))
         .thenApply(this::noted);
   }
 
@@ -177,7 +179,10 @@ record ChangeRequest(
       AdmissionFunction admission, Function<SubmitResult, List<Problem>> warnings) {
     AdmissionFunction checked = ImpactReview.withEligibilityCheck(authorized(admission));
     return cluster
-        .submit(actor(), bookkeeping.apply(force ? checked : ImpactReview.rejectingHarm(checked)))
+        .submit(
+            actor(),
+            principal.access(),
+            bookkeeping.apply(force ? checked : ImpactReview.rejectingHarm(checked)))
         .thenApply(this::noted)
         .thenApply(result ->
             toReport(

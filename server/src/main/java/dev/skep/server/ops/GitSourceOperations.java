@@ -156,7 +156,7 @@ public final class GitSourceOperations {
   private static ClusterState commit(
       ChangeRequest change, DesiredGitSource source, Map<String, String> secrets)
       throws InterruptedException {
-    PayloadStaging staging = new PayloadStaging(change.cluster(), change.actor());
+    PayloadStaging staging = new PayloadStaging(change);
     Map<String, PayloadVersion> versions = new HashMap<>();
     for (Map.Entry<String, String> secret : secrets.entrySet()) {
       versions.put(

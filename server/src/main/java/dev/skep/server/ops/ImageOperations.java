@@ -1,6 +1,7 @@
 package dev.skep.server.ops;
 
 import dev.skep.admission.decision.Rejection;
+import dev.skep.api.util.FairSemaphore;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.PushedImageView;
 import dev.skep.server.leader.image.ClusterImages;
@@ -9,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -17,7 +17,10 @@ import java.util.concurrent.TimeUnit;
  * another image and has no effect until a service refers to it.
  */
 public final class ImageOperations {
-  /** Maximum number of concurrent uploads to one manager, which limits the memory for them. */
+  /**
+   * Maximum number of one client's concurrent uploads to a manager. All clients together can have
+   * twice as many, which limits the memory for them.
+   */
   static final int MAX_UPLOADS = 4;
 
   /** Time after which an upload is confirmed although its spare copy is still being created. */
@@ -25,9 +28,9 @@ public final class ImageOperations {
 
   private final Authorizer authorizer;
   private final NodeEndpoints endpoints;
-  private final Semaphore uploads;
+  private final FairSemaphore uploads;
 
-  ImageOperations(Authorizer authorizer, NodeEndpoints endpoints, Semaphore uploads) {
+  ImageOperations(Authorizer authorizer, NodeEndpoints endpoints, FairSemaphore uploads) {
     this.authorizer = authorizer;
     this.endpoints = endpoints;
     this.uploads = uploads;
@@ -50,9 +53,11 @@ public final class ImageOperations {
   public CompletionStage<PushedImageView> push(String reference, InputStream archive) {
     ClusterImages images = images();
     PushedImage image = parse(reference);
-    if (!uploads.tryAcquire()) {
+    String client = authorizer.principal().name();
+    if (!uploads.tryAcquire(client)) {
       throw Rejection.temporary(
-          "this manager is already receiving " + MAX_UPLOADS + " images; try again later");
+          "this manager is already receiving images from %s, and has no free upload for you; try again later"
+              .formatted(String.join(", ", uploads.holders())));
     }
     CompletableFuture<List<String>> nodes = new CompletableFuture<>();
     Thread.ofVirtual()
@@ -65,7 +70,7 @@ public final class ImageOperations {
           } catch (RuntimeException | InterruptedException e) {
             nodes.completeExceptionally(e);
           } finally {
-            uploads.release();
+            uploads.release(client);
           }
         });
     return nodes.thenApply(names -> new PushedImageView(reference, names));

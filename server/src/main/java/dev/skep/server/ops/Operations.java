@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.api.util.FairSemaphore;
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.ops.containers.TerminalHangup;
@@ -13,7 +14,6 @@ import dev.skep.server.ops.usage.ClusterUsage;
 import dev.skep.server.ops.watch.ObjectFeed;
 import io.vertx.core.Vertx;
 import java.time.InstantSource;
-import java.util.concurrent.Semaphore;
 
 /**
  * All use cases of the daemon for one principal, grouped by the kind of object that they act on.
@@ -69,7 +69,7 @@ public record Operations(
     NodeChecker nodeChecker = new NodeChecker(daemons, clock);
     LostImageChecker lostImages = new LostImageChecker(endpoints::images, clock);
     RollbackImageCheck rollbackImages = new RollbackImageCheck(endpoints::images);
-    Semaphore uploads = new Semaphore(ImageOperations.MAX_UPLOADS);
+    FairSemaphore uploads = new FairSemaphore(ImageOperations.MAX_UPLOADS);
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
       return new Operations(

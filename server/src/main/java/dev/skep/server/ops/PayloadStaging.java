@@ -22,7 +22,11 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Stores the content of secrets and configs as blobs so that a transaction can reference it. */
-record PayloadStaging(ClusterAccess cluster, String actor) {
+record PayloadStaging(ClusterAccess cluster, Principal principal) {
+  PayloadStaging(ChangeRequest change) {
+    this(change.cluster(), change.principal());
+  }
+
   /**
    * Stages the content of all secrets and configs in the manifests. Admission calls the resulting
    * function with a cluster state to obtain the staged versions.
@@ -107,7 +111,7 @@ record PayloadStaging(ClusterAccess cluster, String actor) {
   /** Stores the content of one secret or config. */
   CompletionStage<PayloadVersion> stage(Kind kind, String name, Bytes content) {
     return cluster
-        .stage(actor, content)
+        .stage(principal.name(), principal.access(), content)
         .thenApply(staged ->
             new PayloadVersion(digest(kind, name, content), staged.blob(), staged.sizeBytes()));
   }

@@ -54,7 +54,7 @@ public final class ResourceOperations {
                     request,
                     new NewPayload(
                         kind, body.name(), body.labels(), body.templateDriver(), version));
-    PayloadStaging staging = new PayloadStaging(change.cluster(), change.actor());
+    PayloadStaging staging = new PayloadStaging(change);
     PayloadVersion unstaged =
         new PayloadVersion(
             staging.digest(kind, body.name(), content), new Id(0, 0), content.length());
@@ -78,7 +78,7 @@ public final class ResourceOperations {
       Optional<Bytes> content,
       Map<String, String> labels) {
     ChangeRequest change = authorizer.changeStacks();
-    PayloadStaging staging = new PayloadStaging(change.cluster(), change.actor());
+    PayloadStaging staging = new PayloadStaging(change);
     Optional<String> digest = content.map(bytes -> staging.digest(kind, name, bytes));
     return change.submit((state, request) -> {
       Payload payload = ObjectLookup.named(state, kind, Payload.class, ref);
@@ -122,7 +122,7 @@ public final class ResourceOperations {
     ChangeRequest change = authorizer.change();
     RegistryName registry = registry(login.registry());
     return RequestLogins.of(List.of(login))
-        .stage(change.cluster(), change.actor())
+        .stage(change.cluster(), change.actor(), change.principal().access())
         .thenCompose(staged ->
             change.commit(
                 (state, request) -> RegistryAdmission.login(state, request, registry, staged)));

@@ -323,7 +323,7 @@ public final class ServiceOperations {
   private static CompletionStage<AdmissionFunction> withLogins(
       ChangeRequest change, RequestLogins logins, AdmissionFunction admission) {
     return logins
-        .stage(change.cluster(), change.actor())
+        .stage(change.cluster(), change.actor(), change.principal().access())
         .thenApply(staged ->
             (state, request) ->
                 staged.applyToSingleService(state, admission.evaluate(state, request)));

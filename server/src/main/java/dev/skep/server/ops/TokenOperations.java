@@ -15,6 +15,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.TokenView;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.UserCertificate;
+import dev.skep.server.ops.view.QuotaViews;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Comparator;
@@ -37,7 +38,7 @@ public final class TokenOperations {
     Authorizer.require(authorizer.principal(), Permission.CLUSTER_CREDENTIALS);
     return state
         .resources(Kind.TOKEN)
-        .map(token -> view((Token) token))
+        .map(token -> view(state, (Token) token))
         .sorted(Comparator.comparing(TokenView::name))
         .toList();
   }
@@ -80,6 +81,9 @@ public final class TokenOperations {
     access.stacks().forEach(stack -> authorizer.notes().add("stack " + stack));
     access.grants().forEach(grant -> authorizer.notes().add("grant " + grant.wireName()));
     access.domains().forEach(domain -> authorizer.notes().add("domain " + domain));
+    if (access.quota() != null) {
+      authorizer.notes().add("quota " + access.quota().describe());
+    }
   }
 
   /** Revokes the token with the given name, including its client certificate. */
@@ -96,7 +100,8 @@ public final class TokenOperations {
           Access.Role.parse(body.role()),
           body.stacks(),
           body.grants().stream().map(Access.Grant::parse).collect(Collectors.toSet()),
-          body.domains());
+          body.domains(),
+          body.quota() == null ? null : body.quota().toQuota());
     } catch (IllegalArgumentException e) {
       throw Rejection.invalid(String.valueOf(e.getMessage()));
     }
@@ -112,7 +117,7 @@ public final class TokenOperations {
         .toList();
   }
 
-  private static TokenView view(Token token) {
+  private static TokenView view(ClusterState state, Token token) {
     Access access = token.access();
     return new TokenView(
         token.id().toString(),
@@ -121,6 +126,7 @@ public final class TokenOperations {
         access.stacks(),
         access.grants().stream().map(Access.Grant::wireName).toList(),
         access.domains(),
+        QuotaViews.of(state, token).orElse(null),
         !token.certificateHash().isEmpty(),
         token.createdBy(),
         token.meta().createdAt(),

@@ -3,6 +3,7 @@ package dev.skep.server.rest;
 import static io.vertx.core.http.HttpMethod.GET;
 
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Quantities;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
@@ -10,6 +11,7 @@ import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.http.Authentication;
 import dev.skep.server.http.HttpExchanges;
+import dev.skep.server.http.LargeBodyQueue;
 import dev.skep.server.http.RequestAuditor;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
@@ -94,14 +96,16 @@ public final class NativeApi implements AutoCloseable {
   public Router router() {
     Router api = Router.router(vertx);
     api.route().handler(Authentication::requireAccess);
+    LargeBodyQueue largeBodies = new LargeBodyQueue();
     for (ApiRoute route : routes()) {
       var mounted =
           api.route(route.method(), route.path().replaceAll("\\{(\\w+)}", ":$1"))
-              .failureHandler(this::handleFailure);
+              .failureHandler(context -> handleFailure(context, route));
       switch (route) {
         case Read read -> mounted.handler(context -> read(context, read.view()));
         case Command command ->
             mounted
+                .handler(largeBodies)
                 .handler(BodyHandler.create(false).setBodyLimit(command.maxBodyBytes()))
                 .handler(context -> execute(context, command.action()));
         case Stream stream -> {
@@ -207,10 +211,14 @@ public final class NativeApi implements AutoCloseable {
    * Sends the error response for a failed request. A request rejected by the router itself has a
    * status code but no exception.
    */
-  private void handleFailure(RoutingContext context) {
+  private void handleFailure(RoutingContext context, ApiRoute route) {
     Throwable failure = context.failure();
     if (context.statusCode() == HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE.code()) {
-      String message = "request body is too large for this route";
+      String message =
+          "request body is too large for this route"
+              + (route instanceof Command command
+                  ? "; the limit is " + Quantities.bytes(command.maxBodyBytes())
+                  : "");
       fail(context, new ApiException(context.statusCode(), ErrorResponse.TOO_LARGE, message));
     } else if (failure == null) {
       fail(context, ApiException.invalid("request rejected with status " + context.statusCode()));

@@ -35,7 +35,7 @@ final class ObjectRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        new Read("/cluster", (state, context) -> ObjectViews.of(cluster(state))),
+        new Read("/cluster", (state, context) -> ObjectViews.of(state, cluster(state))),
         new Read(
             "/networks",
             (state, context) ->

@@ -23,9 +23,10 @@ final class StackRoutes {
   /**
    * Maximum body size of an apply request, which limits the memory that a client can consume in the
    * daemon. It fits a JSON-encoded manifest of the maximum size plus a dozen base64-encoded configs
-   * of the maximum size.
+   * of the maximum size. Parsing needs several times as much, so a small heap lowers it.
    */
-  static final long MAX_APPLY_BYTES = 32 * 1024 * 1024;
+  static final long MAX_APPLY_BYTES =
+      Math.min(32 * 1024 * 1024, Runtime.getRuntime().maxMemory() / 16);
 
   private StackRoutes() {}
 

@@ -8,6 +8,7 @@ import dev.skep.api.value.ImageName;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.AuditRecord;
+import dev.skep.api.wire.rest.QuotaView;
 import dev.skep.api.wire.rest.TokenView;
 import dev.skep.server.audit.AuditQuery;
 import dev.skep.server.cluster.membership.InitRequest;
@@ -230,6 +231,7 @@ final class AccessFixture implements AutoCloseable {
             as.stacks(),
             grants,
             as.domains(),
+            QuotaView.Amounts.of(as.quotaOrDefault()),
             0,
             false);
     Operations admin = ops.forPrincipal(new Principal("test", Access.ADMIN, ""));

@@ -107,7 +107,7 @@ class TokenAccessIT {
     return new DaemonClient(leader.settings().socket())
         .post(
             "/tokens",
-            new TokenView.CreateRequest(name, role, List.of(), List.of(), List.of(), 0, true),
+            new TokenView.CreateRequest(name, role, List.of(), List.of(), List.of(), null, 0, true),
             TokenView.Credentials.class);
   }
 

@@ -158,6 +158,23 @@ class CliRouteManifestTest {
   }
 
   @Test
+  void describeShowsTheUseOfQuotas() throws Exception {
+    String create = "token create limited --role deployer --stack quota --quota ";
+    assertThat(cli.skep((create + "disk=1g").split(" ", -1)).err()).contains("must be one of");
+    assertThat(cli.skep((create + "tasks=0").split(" ", -1)).err()).contains("greater than 0");
+    assertThat(cli.skep("token", "create", "v", "--role", "viewer", "--quota", "tasks=1").err())
+        .contains("a quota applies only to the deployer role");
+    cli.runOk((create + "tasks=50,memory=2g").split(" ", -1));
+    cli.write("quota.yml", "services: {web: {image: 'a:1', deploy: {replicas: 2}}}");
+    cli.runOk("stack", "deploy", "-c", "quota.yml", "quota");
+
+    assertThat(cli.runOk("describe", "stack", "quota"))
+        .containsPattern("token limited +2/50 +0 +0B/2GiB +[0-9.]+KiB/32MiB");
+    assertThat(cli.runOk("token", "ls")).contains("tasks=2/50,memory=0B/2GiB,stored=");
+    assertThat(cli.runOk("describe", "cluster")).containsPattern("cluster +\\d+/367001 ");
+  }
+
+  @Test
   void tokenKeepsItsDomains() {
     String create = "token create ci --role deployer --stack shop --domain ";
 

@@ -297,7 +297,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         false,
         null,
         FeatureLevel.supported(),
-        null);
+        null,
+        0);
   }
 
   @Override

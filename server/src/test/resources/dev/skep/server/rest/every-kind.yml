@@ -118,6 +118,7 @@ spec:
   stacks: ["blog*"]
   grants: [bind-mounts]
   domains: ["*.example.com"]
+  quota: {tasks: 50, cpus: "2.5", memory: 8g, stored: 16m}
   credentials: {username: bot, token: text, ca: "@CA@"}
   allowedSigners: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA ops]
   webhookSecret: binary

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param ports the index of published ports
  * @param networks the index of subnets and VNIs
  * @param allocations the address usage of each network
+ * @param usage the amounts that count toward quotas and the cluster's limits
  */
 @Withers
 public record Indexes(
@@ -41,7 +42,8 @@ public record Indexes(
     IdMultimap<String> routes,
     PortIndex ports,
     NetworkIndex networks,
-    NetworkAllocations allocations)
+    NetworkAllocations allocations,
+    UsageIndex usage)
     implements IndexesBuilder.With {
 
   public static final Indexes EMPTY =
@@ -53,7 +55,8 @@ public record Indexes(
           IdMultimap.empty(),
           PortIndex.EMPTY,
           NetworkIndex.EMPTY,
-          NetworkAllocations.EMPTY);
+          NetworkAllocations.EMPTY,
+          UsageIndex.EMPTY);
 
   public record NameKey(Kind kind, String name) {}
 
@@ -73,6 +76,10 @@ public record Indexes(
   }
 
   public Indexes added(Resource resource, Function<Id, ServiceSpec> specOfRevision) {
+    return addEntries(resource, specOfRevision).with(usage.added(resource, specOfRevision));
+  }
+
+  private Indexes addEntries(Resource resource, Function<Id, ServiceSpec> specOfRevision) {
     @Nullable NameKey key = nameOf(resource);
     Indexes base = key == null ? this : withNames(names.put(key, resource.id()));
     return switch (resource) {
@@ -98,6 +105,10 @@ public record Indexes(
   }
 
   public Indexes removed(Resource resource, Function<Id, ServiceSpec> specOfRevision) {
+    return removeEntries(resource, specOfRevision).with(usage.removed(resource, specOfRevision));
+  }
+
+  private Indexes removeEntries(Resource resource, Function<Id, ServiceSpec> specOfRevision) {
     @Nullable NameKey key = nameOf(resource);
     Indexes base = key == null ? this : withNames(names.remove(key));
     return switch (resource) {
@@ -128,6 +139,12 @@ public record Indexes(
    */
   public Indexes replaced(
       Resource old, Resource changed, Function<Id, ServiceSpec> specOfRevision) {
+    return replaceEntries(old, changed, specOfRevision)
+        .with(usage.replaced(old, changed, specOfRevision));
+  }
+
+  private Indexes replaceEntries(
+      Resource old, Resource changed, Function<Id, ServiceSpec> specOfRevision) {
     return switch (old) {
       case Task before
           when changed instanceof Task after && TaskIndex.hasSameSlotAndRevision(before, after) ->
@@ -139,7 +156,7 @@ public record Indexes(
               .withAllocations(allocations.withNetwork(before, after));
       // The indexes depend only on a node's ID, which does not change.
       case Node ignored -> this;
-      default -> removed(old, specOfRevision).added(changed, specOfRevision);
+      default -> removeEntries(old, specOfRevision).addEntries(changed, specOfRevision);
     };
   }
 
@@ -152,7 +169,12 @@ public record Indexes(
 
   private Indexes with(TaskIndex changed, NetworkAllocations newAllocations) {
     return new Indexes(
-        names, changed, revisions, dependents, routes, ports, networks, newAllocations);
+        names, changed, revisions, dependents, routes, ports, networks, newAllocations, usage);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Identity is a fast path.
+  private Indexes with(UsageIndex changed) {
+    return changed == usage ? this : withUsage(changed);
   }
 
   private static Stream<String> hosts(Service service, ServiceSpec spec) {

@@ -2,6 +2,7 @@ package dev.skep.api.wire.compose;
 
 import dev.skep.api.model.Access;
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.Quota;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.RecordMapper;
@@ -34,10 +35,24 @@ public final class GitSourceSpecs {
         .putIfNotEmpty(
             "grants", Tree.ofStrings(access.grants().stream().map(Access.Grant::wireName).toList()))
         .putIfNotEmpty("domains", Tree.ofStrings(access.domains()))
+        .putIfNotEmpty("quota", quota(access.quotaOrDefault()))
         .putIfNotEmpty("credentials", RecordMapper.writeSparse(spec.credentials()))
         .putIfNotEmpty("allowedSigners", Tree.ofStrings(spec.allowedSigners()))
         .putIfNotEmpty("webhookSecret", Tree.of(spec.webhookSecret()))
         .build();
+  }
+
+  private static Tree quota(Quota quota) {
+    return new JsonObjectBuilder()
+        .putIfNotEmpty("tasks", quota.tasks() == 0 ? Tree.of("") : Tree.of(quota.tasks()))
+        .putIfNotEmpty("cpus", limit("nanoCpus", quota.nanoCpus()))
+        .putIfNotEmpty("memory", limit("memoryBytes", quota.memoryBytes()))
+        .putIfNotEmpty("stored", limit("memoryBytes", quota.storedBytes()))
+        .build();
+  }
+
+  private static Tree limit(String unit, long amount) {
+    return Tree.of(amount == 0 ? "" : ComposeValues.of(unit, amount));
   }
 
   private static Tree duration(Duration duration) {

@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's settings.
@@ -27,6 +28,7 @@ import java.util.Map;
  * @param autolock whether a manager needs the unlock key after a restart
  * @param certificateExpiry the validity period of node certificates, for example {@code 2160h}
  * @param rootRotationInProgress whether the root CA is being rotated
+ * @param usage the cluster's limits and their use, or null in a response about something else
  * @param version the revision at which the settings were last written
  * @param createdAt the time at which the cluster was created
  * @param updatedAt the commit time of the last update
@@ -49,6 +51,7 @@ public record ClusterView(
     boolean autolock,
     String certificateExpiry,
     boolean rootRotationInProgress,
+    @Nullable QuotaView usage,
     long version,
     Instant createdAt,
     Instant updatedAt) {

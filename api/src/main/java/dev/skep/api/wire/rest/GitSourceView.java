@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The API representation of a Git source and its status. Secrets appear only by name.
@@ -18,6 +19,7 @@ import java.util.Map;
  * @param observedGeneration the generation of the latest sync or failed poll, or 0 if there is none
  * @param syncs the most recent syncs, newest first
  * @param drift the manual changes since the latest sync
+ * @param quota the quota of a source with the deployer role and its use, otherwise null
  * @param createdAt the commit time of the source's creation
  * @param updatedAt the commit time of the last change to its spec or status
  */
@@ -31,6 +33,7 @@ public record GitSourceView(
     long observedGeneration,
     List<Sync> syncs,
     List<Difference> drift,
+    @Nullable QuotaView quota,
     Instant createdAt,
     Instant updatedAt) {
   public GitSourceView {

@@ -33,9 +33,16 @@ public record StackView(
    * @param spec the same manifest as an object, or null if the client may not read it
    * @param drift the services that differ from the manifest, sorted by name; empty if the client
    *     may not read the manifest
+   * @param usage the use of the stack, followed by up to 20 quotas that it counts toward
    */
-  public record Detail(StackView stack, String manifest, @Nullable Tree spec, List<Drift> drift) {
+  public record Detail(
+      StackView stack,
+      String manifest,
+      @Nullable Tree spec,
+      List<Drift> drift,
+      List<QuotaView> usage) {
     public Detail {
+      usage = Immutable.list(usage);
       drift = Immutable.list(drift);
     }
   }

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param stacks the patterns of the stacks that a deployer manages
  * @param grants the exceptions to a deployer's limits
  * @param domains the patterns of the hosts to which a deployer's routes are limited
+ * @param quota a deployer's quota and its use, or null for another role
  * @param certificate whether the token has a client certificate
  * @param createdBy the name of the principal that created the token
  * @param createdAt the commit time of the token's creation
@@ -26,6 +27,7 @@ public record TokenView(
     List<String> stacks,
     List<String> grants,
     List<String> domains,
+    @Nullable QuotaView quota,
     boolean certificate,
     String createdBy,
     Instant createdAt,
@@ -40,6 +42,7 @@ public record TokenView(
   /**
    * A request to create a token.
    *
+   * @param quota a deployer's quota, or null for the defaults
    * @param ttlSeconds the token's lifetime, or 0 if it does not expire
    * @param certificate whether to also create a client certificate
    */
@@ -49,6 +52,7 @@ public record TokenView(
       List<String> stacks,
       List<String> grants,
       List<String> domains,
+      QuotaView.@Nullable Amounts quota,
       long ttlSeconds,
       boolean certificate) {
 

@@ -102,6 +102,14 @@ final class GitAddCommand extends ClientCommand {
   private List<String> domains = new ArrayList<>();
 
   @Option(
+      names = "--quota",
+      paramLabel = "NAME=LIMIT",
+      split = ",",
+      description =
+          "Limit a deployer's tasks, cpus, memory or stored data, as in memory=8g (repeatable)")
+  private List<String> quota = new ArrayList<>();
+
+  @Option(
       names = "--username",
       paramLabel = "NAME",
       description = "HTTP user name to send with the token (default: git)")
@@ -203,6 +211,7 @@ final class GitAddCommand extends ClientCommand {
         .putIfNotEmpty("stacks", Tree.ofStrings(stacks))
         .putIfNotEmpty("grants", Tree.ofStrings(grants))
         .putIfNotEmpty("domains", Tree.ofStrings(domains))
+        .putIfNotEmpty("quota", Tree.ofStringMap(KeyValues.parse(quota)))
         .putIfNotEmpty("credentials", credentials)
         .putIfNotEmpty("allowedSigners", Tree.ofStrings(signers))
         .build()

@@ -1,12 +1,17 @@
 package dev.skep.cli.command.token;
 
+import dev.skep.api.model.Quota;
+import dev.skep.api.wire.rest.QuotaView;
 import dev.skep.api.wire.rest.TokenView;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.DurationConverter;
+import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.platform.PrivateFiles;
+import dev.skep.manifests.values.InvalidValueException;
+import dev.skep.manifests.values.QuotaSyntax;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -55,6 +60,14 @@ final class TokenCreateCommand extends ClientCommand {
       description =
           "Limit a deployer's routes to these hosts, such as '*.example.com' (repeatable)")
   private List<String> domains = new ArrayList<>();
+
+  @Option(
+      names = "--quota",
+      paramLabel = "NAME=LIMIT",
+      split = ",",
+      description =
+          "Limit a deployer's tasks, cpus, memory or stored data, as in memory=8g (repeatable)")
+  private List<String> quota = new ArrayList<>();
 
   @Option(
       names = "--ttl",
@@ -111,8 +124,23 @@ final class TokenCreateCommand extends ClientCommand {
   private TokenView.Credentials create(boolean certificate) {
     TokenView.CreateRequest request =
         new TokenView.CreateRequest(
-            name, role, stacks, grants, domains, ttl.toSeconds(), certificate);
+            name,
+            role,
+            stacks,
+            grants,
+            domains,
+            QuotaView.Amounts.of(parseQuota()),
+            ttl.toSeconds(),
+            certificate);
     return daemon().post("/tokens", request, TokenView.Credentials.class);
+  }
+
+  private Quota parseQuota() {
+    try {
+      return QuotaSyntax.parse(KeyValues.parse(quota));
+    } catch (InvalidValueException e) {
+      throw CliException.usage("--quota: " + e.getMessage());
+    }
   }
 
   /** Creates the file first, so that an unusable path does not leave a token behind. */

@@ -1,16 +1,20 @@
 package dev.skep.server.cluster.store;
 
+import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.policy.PolicyReview;
 import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.Bytes;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.util.SerialQueue;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.SealedValue;
@@ -20,6 +24,7 @@ import dev.skep.server.cluster.policy.PolicySchemas;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
 
@@ -28,6 +33,10 @@ import java.util.random.RandomGenerator;
  * non-blocking.
  */
 public final class ClusterAccess implements Decryptor {
+  /** Maximum number of one deployer's waiting changes, which equals its connection limit. */
+  private static final int MAX_QUEUED_CHANGES = 1_024;
+
+  private final SerialQueue<Access> deployers;
   private final Store store;
   private final EnvelopeCipher cipher;
   private final InstantSource clock;
@@ -43,7 +52,14 @@ public final class ClusterAccess implements Decryptor {
    */
   public ClusterAccess(
       Store store, EnvelopeCipher cipher, InstantSource clock, RandomGenerator random) {
-    this(store, cipher, clock, random, new PolicySchemas(), OptionalLong.empty());
+    this(
+        store,
+        cipher,
+        clock,
+        random,
+        new PolicySchemas(),
+        new SerialQueue<>(MAX_QUEUED_CHANGES),
+        OptionalLong.empty());
   }
 
   private ClusterAccess(
@@ -52,7 +68,9 @@ public final class ClusterAccess implements Decryptor {
       InstantSource clock,
       RandomGenerator random,
       SchemaValidator schemaValidator,
+      SerialQueue<Access> deployers,
       OptionalLong boundTerm) {
+    this.deployers = deployers;
     this.schemaValidator = schemaValidator;
     this.boundTerm = boundTerm;
     this.store = store;
@@ -98,11 +116,28 @@ public final class ClusterAccess implements Decryptor {
   }
 
   /**
+   * Like {@link #submit(String, AdmissionFunction)}, for a client. The changes of a deployer are
+   * committed one at a time, so that each is checked against a state that includes the earlier
+   * ones. Otherwise, parallel requests could together exceed its quota.
+   */
+  public CompletionStage<SubmitResult> submit(
+      String actor, Access access, AdmissionFunction admission) {
+    return access.isAdmin()
+        ? submit(actor, admission)
+        : deployers
+            .submit(access, () -> submit(actor, admission))
+            .orElseGet(() ->
+                CompletableFuture.failedStage(
+                    Rejection.temporary("too many of your changes are waiting; try again later")));
+  }
+
+  /**
    * Returns a view of this object whose requests, including {@link #stage}, commit only in the
    * given leader term. In any other term, they fail with {@link StoreException.StaleTerm}.
    */
   public ClusterAccess inTerm(long term) {
-    return new ClusterAccess(store, cipher, clock, random, schemaValidator, OptionalLong.of(term));
+    return new ClusterAccess(
+        store, cipher, clock, random, schemaValidator, deployers, OptionalLong.of(term));
   }
 
   /**
@@ -134,9 +169,19 @@ public final class ClusterAccess implements Decryptor {
    *     and the size; fails in the same cases as {@link #submit}
    */
   public CompletionStage<PayloadVersion> stage(String actor, Bytes content) {
+    return stage(actor, Access.ADMIN, content);
+  }
+
+  /** Like {@link #stage(String, Bytes)}, but the content counts toward a client's quota. */
+  public CompletionStage<PayloadVersion> stage(String actor, Access access, Bytes content) {
     SealedValue encrypted = cipher.encrypt(content);
     String digest = cipher.digest(content);
-    return submit(actor, (state, request) -> PayloadAdmission.stageBlob(request, encrypted))
+    return submit(
+            actor,
+            access,
+            (state, request) ->
+                AccessReview.withinCapacity(
+                    state, access, PayloadAdmission.stageBlob(request, access, encrypted)))
         .thenApply(result ->
             new PayloadVersion(
                 digest,

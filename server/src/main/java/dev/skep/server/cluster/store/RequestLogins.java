@@ -73,14 +73,14 @@ public final class RequestLogins {
    * Encrypts and stores the credentials so that they can be attached to an admission operation
    * using {@link StagedLogins#applyTo}.
    */
-  public CompletionStage<StagedLogins> stage(ClusterAccess cluster, String actor) {
+  public CompletionStage<StagedLogins> stage(ClusterAccess cluster, String actor, Access access) {
     CompletionStage<Map<RegistryName, PayloadVersion>> stage =
         CompletableFuture.completedStage(new HashMap<>());
     for (Map.Entry<RegistryName, Bytes> login : credentials.entrySet()) {
       stage =
           stage.thenCompose(versions ->
               cluster
-                  .stage(actor, login.getValue())
+                  .stage(actor, access, login.getValue())
                   .thenApply(version -> {
                     versions.put(login.getKey(), version);
                     return versions;

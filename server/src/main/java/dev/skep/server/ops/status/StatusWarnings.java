@@ -4,8 +4,12 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.BackupCoverage;
+import dev.skep.api.state.ClusterLimits;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.UnmountedVolumes;
+import dev.skep.api.state.index.Usage.Measure;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.Quantities;
 import dev.skep.api.wire.rest.StatusView;
 import dev.skep.api.wire.rest.StatusView.Warning;
 import java.util.Comparator;
@@ -14,14 +18,43 @@ import java.util.stream.Stream;
 
 /** Finds the risks that {@code skep status} reports although they make nothing unhealthy. */
 final class StatusWarnings {
+  /** The part of a cluster limit from which its use is reported. */
+  private static final double LIMIT_WARNING_RATIO = 0.8;
+
   private StatusWarnings() {}
 
   static List<Warning> of(ClusterState state) {
     return Stream.of(
-            managerCount(state), abandonedCopies(state), unmountedVolumes(state), backups(state))
+            managerCount(state),
+            stateSize(state),
+            abandonedCopies(state),
+            unmountedVolumes(state),
+            backups(state))
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
         .toList();
+  }
+
+  /** Warns before the cluster's limits reject the changes of deployers. */
+  private static Stream<Warning> stateSize(ClusterState state) {
+    ClusterLimits limits = ClusterLimits.of(state);
+    int nodes = state.count(Kind.NODE);
+    long tasks = state.usage().total().get(Measure.TASKS, nodes);
+    long bytes = state.usage().total().get(Measure.STORED_BYTES, nodes);
+    if (tasks < LIMIT_WARNING_RATIO * limits.tasks()
+        && bytes < LIMIT_WARNING_RATIO * limits.storedBytes()) {
+      return Stream.empty();
+    }
+    return Stream.of(
+        new Warning(
+            "ClusterNearLimit",
+            "the cluster has %s of at most %s tasks, and %s of at most %s of stored data; remove unused objects, or %s"
+                .formatted(
+                    tasks,
+                    limits.tasks(),
+                    Quantities.bytes(bytes),
+                    Quantities.bytes(limits.storedBytes()),
+                    limits.remedy())));
   }
 
   /** An even number of managers needs a larger quorum than the next smaller number. */

@@ -42,6 +42,7 @@ public final class GitSourceViews {
                 new GitSourceView.Difference(
                     it.kind().displayName(), it.name(), it.field(), it.change(), it.author()))
             .toList(),
+        QuotaViews.of(health.state(), source).orElse(null),
         source.meta().createdAt(),
         source.meta().updatedAt());
   }

@@ -28,6 +28,7 @@ import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NotificationView;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.PolicyView;
+import dev.skep.api.wire.rest.QuotaView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.server.cluster.store.ClusterAccess;
@@ -41,6 +42,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the API views of networks, secrets, configs, apply sets and the cluster. */
 public final class ObjectViews {
@@ -216,7 +218,17 @@ public final class ObjectViews {
         policy.meta().updatedAt());
   }
 
+  /** Returns the cluster's settings, without the use of its limits. */
   public static ClusterView of(Cluster cluster) {
+    return view(cluster, null);
+  }
+
+  /** Returns the cluster's settings, and the use of its limits. */
+  public static ClusterView of(ClusterState state, Cluster cluster) {
+    return view(cluster, QuotaViews.ofCluster(state));
+  }
+
+  private static ClusterView view(Cluster cluster, @Nullable QuotaView usage) {
     Cluster.Spec spec = cluster.spec();
     return new ClusterView(
         cluster.id().toString(),
@@ -236,6 +248,7 @@ public final class ObjectViews {
         cluster.unlockKey() != null,
         ComposeValues.duration(spec.certificateExpiry()),
         cluster.trust().rotation() != null,
+        usage,
         cluster.meta().version(),
         cluster.meta().createdAt(),
         cluster.meta().updatedAt());

@@ -11,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.QuotaView;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.RolloutProgress;
@@ -71,10 +72,12 @@ public final class StackViews {
       Stack stack,
       Redaction redaction,
       Function<PayloadVersion, Bytes> decrypt) {
+    List<QuotaView> usage =
+        QuotaViews.ofStack(health.state(), stack.meta().name(), redaction.access());
     if (!redaction.access().manages(stack.meta().name())) {
       String note =
           "# Only administrators and the deployers of this stack can read its manifest.\n";
-      return new StackView.Detail(of(health, stack), note, null, List.of());
+      return new StackView.Detail(of(health, stack), note, null, List.of(), usage);
     }
     Tree spec =
         StoredManifest.read(
@@ -84,7 +87,7 @@ public final class StackViews {
                     .map(version ->
                         new String(decrypt.apply(version).toArray(), StandardCharsets.UTF_8)));
     return new StackView.Detail(
-        of(health, stack), YamlWriter.write(spec), spec, drift(health.state(), stack));
+        of(health, stack), YamlWriter.write(spec), spec, drift(health.state(), stack), usage);
   }
 
   private static List<StackView.Drift> drift(ClusterState state, Stack stack) {

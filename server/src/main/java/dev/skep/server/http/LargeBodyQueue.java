@@ -1,0 +1,75 @@
+package dev.skep.server.http;
+
+import dev.skep.admission.decision.Rejection;
+import dev.skep.api.util.SerialQueue;
+import dev.skep.server.ops.Principal;
+import io.vertx.core.Context;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.RoutingContext;
+import io.vertx.ext.web.handler.PlatformHandler;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles a token's requests with large bodies one at a time, so that parallel requests cannot fill
+ * the heap before a quota rejects them. The body of a waiting request stays in the socket.
+ * Administrators do not wait. Add this handler before the one that reads the body.
+ */
+public final class LargeBodyQueue implements PlatformHandler {
+  /** Largest body that does not wait. All connections of a token can buffer 16 MiB of them. */
+  private static final long SMALL_BODY_BYTES = 16 * 1024;
+
+  private final SerialQueue<String> queue = new SerialQueue<>(TokenConnections.MAX_PER_TOKEN);
+
+  @Override
+  public void handle(RoutingContext routing) {
+    HttpServerRequest request = routing.request();
+    if (!mayBeLarge(request)) {
+      routing.next();
+      return;
+    }
+    Principal client = Authentication.principalOf(request);
+    if (client.access().isAdmin()) {
+      routing.next();
+      return;
+    }
+    request.pause();
+    Context loop = routing.vertx().getOrCreateContext();
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    routing.addEndHandler(_ -> ended.complete(null));
+    boolean queued =
+        queue
+            .submit(
+                client.name(),
+                () -> {
+                  loop.runOnContext(_ -> proceed(routing, ended));
+                  return ended;
+                })
+            .isPresent();
+    if (!queued) {
+      request.resume();
+      routing.fail(Rejection.temporary("too many of your requests are waiting; try again later"));
+    }
+  }
+
+  private static void proceed(RoutingContext routing, CompletableFuture<Void> ended) {
+    if (!HttpExchanges.channel(routing.request()).isOpen()) {
+      ended.complete(null);
+    } else if (!ended.isDone()) {
+      // The body is delivered asynchronously, after the next handler has registered for it.
+      routing.request().resume();
+      routing.next();
+    }
+  }
+
+  private static boolean mayBeLarge(HttpServerRequest request) {
+    @Nullable String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
+    try {
+      return request.headers().contains(HttpHeaders.TRANSFER_ENCODING)
+          || (length != null && Long.parseLong(length) > SMALL_BODY_BYTES);
+    } catch (NumberFormatException e) {
+      return true;
+    }
+  }
+}
