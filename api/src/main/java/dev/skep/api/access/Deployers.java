@@ -81,4 +81,11 @@ public record Deployers(ClusterState state, Service service, List<Access> rights
         .flatMap(access -> CapacityLimits.findProblem(state, access, rollback).stream())
         .findFirst();
   }
+
+  /** Returns the quota or cluster limit that mutations would exceed, or empty if there is none. */
+  public Optional<String> findExceededCapacity(List<Mutation> mutations) {
+    return Stream.concat(rights.stream(), Stream.of(Access.ADMIN))
+        .flatMap(access -> CapacityLimits.findProblem(state, access, mutations).stream())
+        .findFirst();
+  }
 }

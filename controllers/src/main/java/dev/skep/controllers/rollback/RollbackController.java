@@ -1,6 +1,7 @@
 package dev.skep.controllers.rollback;
 
 import dev.skep.api.Id;
+import dev.skep.api.access.Deployers;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -85,7 +86,14 @@ public final class RollbackController implements Controller<Id, RollbackControll
     if (!AbandonedVolumes.ofRollback(state, service, previous).isEmpty()) {
       return Optional.of(ReasonCode.ROLLBACK_ABANDONS_VOLUME.of());
     }
+    ServiceRevision revision = nextRevision(service, previous);
+    List<Mutation> mutations =
+        List.of(new Mutation.Put(revision), new Mutation.Put(restored(service, revision)));
     return RollbackSpec.findObstacle(state, service, previous)
+        .or(() ->
+            Deployers.of(state, service)
+                .findExceededCapacity(mutations)
+                .map(problem -> "it does not fit: " + problem))
         .map(problem -> ReasonCode.ROLLBACK_REJECTED.of(problem));
   }
 
@@ -112,19 +120,26 @@ public final class RollbackController implements Controller<Id, RollbackControll
     // error.
     Reason rolledBack = ReasonCode.UPDATE_ROLLED_BACK.of();
     Reason summary = rolledBack.causedBy(view.update().failureSummary());
-    Id id = Id.derive(service.revision(), "rollback");
+
     ServiceRevision revision =
-        ServiceRevision.of(id, service.id(), service.number() + 1, target.spec())
+        nextRevision(service, target.spec())
             .withDeployer(view.deployer())
             .withCause(ServiceRevision.Cause.failure(rolledBack.causedBy(view.update().reason())));
     return List.of(
         new Mutation.Put(revision),
         new Mutation.Put(
-            service
-                .startRollout(revision)
-                .withPreviousRevision(null)
-                .withUpdate(UpdateStatus.rollingBack(id, now, summary))),
+            restored(service, revision)
+                .withUpdate(UpdateStatus.rollingBack(revision.id(), now, summary))),
         event(service, "UpdateRolledBack", summary));
+  }
+
+  private static ServiceRevision nextRevision(Service service, ServiceSpec spec) {
+    return ServiceRevision.of(
+        Id.derive(service.revision(), "rollback"), service.id(), service.number() + 1, spec);
+  }
+
+  private static Service restored(Service service, ServiceRevision revision) {
+    return service.startRollout(revision).withPreviousRevision(null);
   }
 
   private List<Mutation> pause(View view) {

@@ -7,6 +7,7 @@ import dev.skep.api.model.Access;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Quota;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Route;
@@ -275,5 +276,17 @@ class RollbackControllerTest {
     assertPauses(
         cluster.service("edge", 1, SpecModifier.hostPort(443)),
         "port 443/tcp is in use by service edge");
+  }
+
+  @Test
+  void doesNotRestoreMoreTasksThanTheQuotaAllows() {
+    Access limited =
+        new Access(
+            DEPLOYER.role(),
+            DEPLOYER.stacks(),
+            DEPLOYER.grants(),
+            List.of(),
+            new Quota(3, 0, 0, 0));
+    assertPauses(withToken(afterRemoving(SpecModifier.replicas(5)), limited), "quota exceeded");
   }
 }
