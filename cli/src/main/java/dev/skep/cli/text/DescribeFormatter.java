@@ -124,7 +124,7 @@ public final class DescribeFormatter {
       out.add(FailureFormatter.format(failure.task(), failure.cause()).indent(1).stripTrailing());
     }
     for (PastFailureView failure :
-        RecordMapper.readAll(description.at("earlierFailures"), PastFailureView.class)) {
+        RecordMapper.readAll(original.at("earlierFailures"), PastFailureView.class)) {
       out.add("\nEarlier failure (" + HumanDuration.since(failure.at(), now) + "):");
       out.add(FailureFormatter.format(failure).indent(1).stripTrailing());
     }

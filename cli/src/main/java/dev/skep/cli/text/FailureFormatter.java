@@ -34,7 +34,14 @@ public final class FailureFormatter {
   public static String format(PastFailureView failure) {
     LineBuilder out = new LineBuilder();
     out.add(
-        "Task " + failure.name() + " (" + failure.task() + ") failed on " + failure.node() + ":");
+        ControlCharacters.escape(
+            "Task "
+                + failure.name()
+                + " ("
+                + failure.task()
+                + ") failed on "
+                + failure.node()
+                + ":"));
     return addCause(out, failure.cause().error(), failure.cause());
   }
 
