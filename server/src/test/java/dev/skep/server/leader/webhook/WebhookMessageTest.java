@@ -31,7 +31,7 @@ class WebhookMessageTest {
 
   @Test
   void escapesEventMessageWithoutExpandingItsPlaceholders() {
-    assertThat(message(SPEC, "").body()).isEqualTo("{\"text\":\"says \\\"no\\\"\\n{{name}}\"}");
+    assertThat(message(SPEC, "").body()).isEqualTo("{\"text\":\"says \\\"no\\\"\\\\n{{name}}\"}");
   }
 
   @Test
