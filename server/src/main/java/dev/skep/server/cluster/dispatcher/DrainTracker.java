@@ -109,17 +109,22 @@ final class DrainTracker {
     if (draining.isEmpty()) {
       return Map.of();
     }
-    draining.keySet().removeIf(id -> !isRunning(tasks.apply(id)));
     long appliedRevision = appliedNetworkRevision.getAsLong();
     Instant now = clock.instant();
     Map<Id, Id> released = new HashMap<>();
     draining.replaceAll((id, task) -> {
-      if (task.released() || appliedRevision < task.revision() && now.isBefore(task.deadline())) {
+      // A task that has terminated on its own is released too, because its node still wants it.
+      boolean delayed =
+          isRunning(tasks.apply(id))
+              && appliedRevision < task.revision()
+              && now.isBefore(task.deadline());
+      if (task.released() || delayed) {
         return task;
       }
       released.put(id, task.node());
       return task.release();
     });
+    draining.keySet().removeIf(id -> !isRunning(tasks.apply(id)));
     return released;
   }
 

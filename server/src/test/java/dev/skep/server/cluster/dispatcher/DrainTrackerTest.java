@@ -99,6 +99,19 @@ class DrainTrackerTest {
     assertThat(effectiveDesiredState()).isEqualTo(TaskState.SHUTDOWN);
   }
 
+  /** The node would otherwise treat the task as wanted, and restart it after a boot. */
+  @Test
+  void shutdownIsSentIfTheTaskEndsWhileItIsDelayed() {
+    requestShutdown();
+    assertThat(effectiveDesiredState()).isEqualTo(TaskState.RUNNING);
+
+    commit(new Mutation.ReportTask(TASK, NODE, Task.Status.of(TaskState.FAILED, "exited")));
+
+    assertThat(tracker.release(store.state()::task)).containsExactly(Map.entry(TASK, NODE));
+    assertThat(effectiveDesiredState()).isEqualTo(TaskState.SHUTDOWN);
+    assertThat(tracker.release(store.state()::task)).isEmpty();
+  }
+
   /** A node that connects later has an older network revision, which must not undo the shutdown. */
   @Test
   void shutdownIsNotRevertedOnceSent() {
