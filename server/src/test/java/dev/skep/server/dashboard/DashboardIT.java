@@ -211,17 +211,18 @@ class DashboardIT {
   }
 
   @Test
-  void searchesLogsOnTheNodes() {
+  void searchesLogsByTimeRange() {
     String container = runningTask();
     bed.containers().write(container, 1, 1, "a needle");
     bed.containers().write(container, 1, 2, "some hay");
     show("task/" + container);
     browser.awaitText("some hay");
 
-    browser.fill(".logs input[name=grep]", "ne+dle");
+    browser.evaluate(
+        "document.querySelector('.logs input[name=since]').value = '2025-01-01T00:00'");
     browser.evaluate("document.querySelector('.logs form').requestSubmit()");
 
-    browser.awaitText("Lines received: 1.");
+    browser.awaitText("Lines received: 2.");
     browser.awaitText("a needle");
   }
 
