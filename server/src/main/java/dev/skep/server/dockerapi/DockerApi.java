@@ -88,7 +88,7 @@ public final class DockerApi implements AutoCloseable {
           .routeWithRegex(route.method(), route.pattern())
           .handler(largeBodies)
           .handler(BodyHandler.create(false).setBodyLimit(DockerRoute.MAX_BODY_BYTES))
-          .handler(context -> handle(context, route));
+          .handler(context -> LargeBodyQueue.process(context, () -> handle(context, route)));
     }
     for (DockerRoute route : EngineSubstitutes.routes()) {
       router
@@ -161,9 +161,9 @@ public final class DockerApi implements AutoCloseable {
     }
   }
 
-  private void handle(RoutingContext context, DockerRoute route) {
+  private Future<?> handle(RoutingContext context, DockerRoute route) {
     DockerRequest request = request(context);
-    invokeHandler(
+    return invokeHandler(
             request, route, context.body().length() <= MAX_INLINE_BODY_BYTES && route.inline())
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
         .compose(response -> {

@@ -4,23 +4,54 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.api.util.SerialQueue;
 import dev.skep.server.ops.Principal;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.PlatformHandler;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles a token's requests with large bodies one at a time, so that parallel requests cannot fill
  * the heap before a quota rejects them. The body of a waiting request stays in the socket.
- * Administrators do not wait. Add this handler before the one that reads the body.
+ * Administrators do not wait. Add this handler before the one that reads the body, and use the body
+ * only in {@link #process}.
  */
 public final class LargeBodyQueue implements PlatformHandler {
   /** Largest body that does not wait. All connections of a token can buffer 16 MiB of them. */
   private static final long SMALL_BODY_BYTES = 16 * 1024;
 
+  private static final String TURN_KEY = Turn.class.getName();
+
   private final SerialQueue<String> queue = new SerialQueue<>(TokenConnections.MAX_PER_TOKEN);
+
+  /** A request's place in the queue. It is used on the request's event loop. */
+  static final class Turn {
+    final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private Future<?> processing = Future.succeededFuture();
+
+    void process(Supplier<Future<?>> handler) {
+      if (!ended.isDone()) {
+        processing = handler.get();
+      }
+    }
+
+    /** Called when the response has ended or the connection has closed. */
+    void onExchangeEnded() {
+      processing.onComplete(_ -> ended.complete(null));
+    }
+  }
+
+  /**
+   * Runs a request's handler. The token's next request waits for the handler's future, even if the
+   * client disconnects. The handler does not run if a disconnect has already ended the turn.
+   */
+  public static void process(RoutingContext routing, Supplier<Future<?>> handler) {
+    @Nullable Turn turn = routing.get(TURN_KEY);
+    (turn == null ? new Turn() : turn).process(handler);
+  }
 
   @Override
   public void handle(RoutingContext routing) {
@@ -36,15 +67,16 @@ public final class LargeBodyQueue implements PlatformHandler {
     }
     request.pause();
     Context loop = routing.vertx().getOrCreateContext();
-    CompletableFuture<Void> ended = new CompletableFuture<>();
-    routing.addEndHandler(_ -> ended.complete(null));
+    Turn turn = new Turn();
+    routing.put(TURN_KEY, turn);
+    routing.addEndHandler(_ -> turn.onExchangeEnded());
     boolean queued =
         queue
             .submit(
                 client.name(),
                 () -> {
-                  loop.runOnContext(_ -> proceed(routing, ended));
-                  return ended;
+                  loop.runOnContext(_ -> proceed(routing, turn.ended));
+                  return turn.ended;
                 })
             .isPresent();
     if (!queued) {

@@ -107,7 +107,8 @@ public final class NativeApi implements AutoCloseable {
             mounted
                 .handler(largeBodies)
                 .handler(BodyHandler.create(false).setBodyLimit(command.maxBodyBytes()))
-                .handler(context -> execute(context, command.action()));
+                .handler(context ->
+                    LargeBodyQueue.process(context, () -> execute(context, command.action())));
         case Stream stream -> {
           if (stream.maxBodyBytes() > 0) {
             mounted.handler(BodyHandler.create(false).setBodyLimit(stream.maxBodyBytes()));
@@ -182,9 +183,9 @@ public final class NativeApi implements AutoCloseable {
     HttpExchanges.sendJson(response, HttpResponseStatus.OK.code(), json);
   }
 
-  private void execute(RoutingContext context, ApiRoute.Action action) {
+  private Future<?> execute(RoutingContext context, ApiRoute.Action action) {
     RequestContext requestContext = request(context);
-    onWorker(() -> action.handle(requestContext))
+    return onWorker(() -> action.handle(requestContext))
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
         .compose(result -> {
           if (!(result instanceof ChangeReport report && report.dryRun())) {
