@@ -111,6 +111,14 @@ final class LogFilter {
   }
 
   private void filter(Supplier<Optional<LogLine>> lines) {
+    if (search == null) {
+      appendSelected(lines);
+    } else {
+      search.withPermit(() -> appendSelected(lines));
+    }
+  }
+
+  private void appendSelected(Supplier<Optional<LogLine>> lines) {
     for (Optional<LogLine> next = lines.get(); next.isPresent(); next = lines.get()) {
       LogLine line = next.get();
       if (!line.continued()) {

@@ -6,6 +6,7 @@ import com.google.re2j.PatternSyntaxException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
@@ -50,6 +51,13 @@ public final class LogPattern {
 
   /** The number of characters after which the time is checked within a line. */
   private static final int CHECK_INTERVAL = 1_024;
+
+  /**
+   * Limits the searches that run on this node at a time. They can use all processors, but another
+   * virtual thread waits for about one time slice instead of one for each search.
+   */
+  private static final Semaphore NODE_PERMITS =
+      new Semaphore(Runtime.getRuntime().availableProcessors(), true);
 
   private final Pattern pattern;
 
@@ -141,19 +149,58 @@ public final class LogPattern {
    * Starts the search of one log, which measures its time with a monotonic clock in nanoseconds.
    */
   Search search(LongSupplier clock) {
-    return new Search(clock);
+    return search(clock, NODE_PERMITS);
+  }
+
+  Search search(LongSupplier clock, Semaphore permits) {
+    return new Search(clock, permits);
   }
 
   /** The search of one log. It is not thread-safe. */
   final class Search {
     private final LongSupplier clock;
+    private final Semaphore permits;
     private final Matcher matcher = pattern.matcher("");
     private long budgetNanos = BASE_BUDGET.toNanos();
     private long sliceNanos;
     private long checkedAt;
+    private boolean hasPermit;
 
-    private Search(LongSupplier clock) {
+    private Search(LongSupplier clock, Semaphore permits) {
       this.clock = clock;
+      this.permits = permits;
+    }
+
+    /**
+     * Runs a batch of calls to {@link #matches}, which must not block, taking turns with the node's
+     * other searches. Waiting does not count against the time limit.
+     *
+     * @throws CancellationException if the thread is interrupted
+     */
+    void withPermit(Runnable batch) {
+      acquire();
+      try {
+        batch.run();
+      } finally {
+        release();
+      }
+    }
+
+    private void acquire() {
+      try {
+        permits.acquire();
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        throw new CancellationException();
+      }
+      hasPermit = true;
+    }
+
+    private void release() {
+      if (hasPermit) {
+        hasPermit = false;
+        permits.release();
+      }
     }
 
     /**
@@ -194,7 +241,12 @@ public final class LogPattern {
         if (Thread.currentThread().isInterrupted()) {
           throw new CancellationException();
         }
+        boolean hadPermit = hasPermit;
+        release();
         LockSupport.parkNanos(PAUSE.toNanos());
+        if (hadPermit) {
+          acquire();
+        }
         sliceNanos = 0;
         checkedAt = clock.getAsLong();
       }

@@ -2,7 +2,10 @@ package dev.skep.server.ops.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,5 +64,37 @@ class LogPatternTest {
     assertThatThrownBy(() -> search.matches("a".repeat(100_000)))
         .hasMessageContaining("limit of 5 s plus 5 s per MB");
     assertThat(nanos.get()).isLessThan(20_000_000_000L);
+  }
+
+  @Test
+  void searchYieldsItsPermitAfterATimeSliceAndIsNotChargedForTheWait() {
+    Semaphore permits = new Semaphore(1, true);
+    AtomicLong nanos = new AtomicLong();
+    LogPattern pattern = LogPattern.of("a");
+    LogPattern.Search search = pattern.search(() -> nanos.addAndGet(10_000_000), permits);
+    long hour = Duration.ofHours(1).toNanos();
+
+    search.withPermit(() -> {
+      Thread.startVirtualThread(
+          () -> pattern.search(() -> 0, permits).withPermit(() -> nanos.addAndGet(hour)));
+      await().atMost(Duration.ofMinutes(1)).until(permits::hasQueuedThreads);
+      assertThat(search.matches("a")).isTrue();
+      assertThat(nanos.get()).isGreaterThan(hour);
+      assertThat(permits.availablePermits()).isZero();
+    });
+
+    assertThat(permits.availablePermits()).isOne();
+  }
+
+  @Test
+  void failedSearchReleasesItsPermit() {
+    Semaphore permits = new Semaphore(1);
+    AtomicLong nanos = new AtomicLong();
+    LogPattern.Search search =
+        LogPattern.of("a").search(() -> nanos.addAndGet(10_000_000_000L), permits);
+
+    assertThatThrownBy(() -> search.withPermit(() -> search.matches("a")))
+        .isInstanceOf(LogPattern.SlowPatternException.class);
+    assertThat(permits.availablePermits()).isOne();
   }
 }
