@@ -23,6 +23,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -121,29 +124,46 @@ final class DescribeCommand extends ClientCommand {
             ? RecordMapper.readAll(description.at("tasks"), TaskView.class)
             : List.of(RecordMapper.read(description.at("object"), TaskView.class));
     Set<String> services = new HashSet<>();
-    List<DescribeFormatter.Failure> failures = new ArrayList<>();
+    List<TaskView> failed = new ArrayList<>();
     for (TaskView task :
         tasks.stream().sorted(Comparator.comparing(TaskView::since).reversed()).toList()) {
       if ((List.of("failed", "rejected").contains(task.displayState()) || task.awaitsHealthCheck())
-          && failures.size() < FailureFormatter.MAX_FAILURES
+          && failed.size() < FailureFormatter.MAX_FAILURES
           && services.add(task.serviceId())) {
-        failures.add(new DescribeFormatter.Failure(task, daemon().failureOf(task)));
+        failed.add(task);
       }
     }
-    return failures;
+    return fetchAll(
+        failed.stream(), task -> new DescribeFormatter.Failure(task, daemon().failureOf(task)));
   }
 
   /** Fetches the past failures of services, except for those that are already shown. */
   private List<PastFailureView> earlierFailures(
       Stream<String> services, List<DescribeFormatter.Failure> shown) {
-    return services
-        .flatMap(service ->
-            RecordMapper.readAll(
-                daemon().get("/services/" + DaemonClient.encode(service) + "/failures"),
-                PastFailureView.class)
-                .stream())
+    return fetchAll(services, this::pastFailures).stream()
+        .flatMap(List::stream)
         .filter(past -> shown.stream().noneMatch(it -> it.task().id().equals(past.task())))
         .toList();
+  }
+
+  private List<PastFailureView> pastFailures(String service) {
+    return daemon()
+        .list("/services/" + DaemonClient.encode(service) + "/failures", PastFailureView.class);
+  }
+
+  /** Sends requests concurrently, because each of them can wait for an unresponsive node. */
+  static <T, R> List<R> fetchAll(Stream<T> items, Function<T, R> request) {
+    List<CompletableFuture<R>> results =
+        items
+            .map(item ->
+                CompletableFuture.supplyAsync(
+                    () -> request.apply(item), run -> Thread.ofPlatform().daemon().start(run)))
+            .toList();
+    try {
+      return results.stream().map(CompletableFuture::join).toList();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
   }
 
   private Tree diskUsage(String nodePath) {

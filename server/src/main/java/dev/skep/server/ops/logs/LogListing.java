@@ -28,10 +28,13 @@ public record LogListing(List<Entry> entries, List<LogGap> gaps) {
   public static final LogListing EMPTY = new LogListing(List.of(), List.of());
 
   /** Maximum number of logs, which bounds the memory of a request to about 10 MB. */
-  private static final int MAX_ENTRIES = 20_000;
+  static final int MAX_ENTRIES = 20_000;
 
   /** A node lists its archive from memory, but it has to connect first and may be busy. */
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+  /** Past failures only add to a description, which must not wait long for a failing node. */
+  private static final Duration FAILURES_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Pattern NAME = Pattern.compile("[\\w.-]{1,100}");
   private static final Id UNKNOWN = new Id(0, 0);
@@ -42,8 +45,9 @@ public record LogListing(List<Entry> entries, List<LogGap> gaps) {
   /** Queries all nodes. The stage does not fail: a node that does not respond results in a gap. */
   static CompletionStage<LogListing> fetch(
       NodeApiClient daemons, ClusterState state, LogSelector selector) {
+    Duration timeout = selector.failed() ? FAILURES_TIMEOUT : TIMEOUT;
     var query =
-        new NodeApiClient.Query<>(selector.path(), NodeLog.Page.class, "archived logs", TIMEOUT);
+        new NodeApiClient.Query<>(selector.path(), NodeLog.Page.class, "archived logs", timeout);
     Collector collector = new Collector();
     List<CompletableFuture<?>> pending = new ArrayList<>();
     for (Node node : state.nodes().toList()) {
