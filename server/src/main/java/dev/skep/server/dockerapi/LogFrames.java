@@ -113,7 +113,11 @@ final class LogFrames implements LogSink {
       case LogGap.NodeUnreachable unavailable -> warn(unavailable.task(), unavailable);
       case LogGap.Interrupted interrupted -> warn(interrupted.task(), interrupted);
       case LogGap.Unreadable unreadable -> warn(unreadable.task(), unreadable);
-      case LogGap.NotScheduled _, LogGap.TooManyLogs _, LogGap.Unlisted _, LogGap.Truncated _ -> {
+      case LogGap.NotScheduled _,
+          LogGap.TooManyLogs _,
+          LogGap.Unlisted _,
+          LogGap.TooManyListed _,
+          LogGap.Truncated _ -> {
         // There is no task yet to attribute the warning to.
       }
     }
@@ -156,7 +160,8 @@ final class LogFrames implements LogSink {
           node(interrupted.task().node()) + "disconnected unexpectedly";
       case LogGap.Unreadable unreadable ->
           "task " + unreadable.task().id() + ": " + unreadable.reason();
-      case LogGap.TooManyLogs _, LogGap.Unlisted _, LogGap.Truncated _ -> gap.message();
+      case LogGap.TooManyLogs _, LogGap.Unlisted _, LogGap.TooManyListed _, LogGap.Truncated _ ->
+          gap.message();
     };
   }
 

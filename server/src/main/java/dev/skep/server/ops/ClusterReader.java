@@ -40,12 +40,19 @@ import java.util.function.Consumer;
  * stream from this class, and render them with the views in {@code ops.view}.
  */
 public final class ClusterReader {
+  private final String client;
   private final ClusterAccess cluster;
   private final Redaction redaction;
   private final ClusterLogs logs;
   private final ObjectFeed objects;
 
-  ClusterReader(ClusterAccess cluster, Redaction redaction, ClusterLogs logs, ObjectFeed objects) {
+  ClusterReader(
+      String client,
+      ClusterAccess cluster,
+      Redaction redaction,
+      ClusterLogs logs,
+      ObjectFeed objects) {
+    this.client = client;
     this.cluster = cluster;
     this.redaction = redaction;
     this.logs = logs;
@@ -110,7 +117,7 @@ public final class ClusterReader {
   public LogSession logs(
       ClusterLogs.Selection tasks, LogListing listing, LogQuery query, LogSink sink) {
     LogQuery allowed = redaction.access().isAdmin() ? query : query.withoutDetails();
-    return logs.read(cluster.store(), tasks, listing, allowed, sink);
+    return logs.read(client, cluster.store(), tasks, listing, allowed, sink);
   }
 
   /** Reads the cause of a task's failure, as described in {@link ClusterLogs#readFailure}. */

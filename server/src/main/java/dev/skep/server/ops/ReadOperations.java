@@ -32,7 +32,11 @@ public final class ReadOperations {
   /** Returns a reader. Fails if this node is not an active manager. */
   public ClusterReader open() {
     return new ClusterReader(
-        authorizer.cluster(Permission.CLUSTER_READ), authorizer.redaction(), logs, objects);
+        authorizer.principal().name(),
+        authorizer.cluster(Permission.CLUSTER_READ),
+        authorizer.redaction(),
+        logs,
+        objects);
   }
 
   /** Returns this manager's local state, or empty if this node cannot serve it now. */

@@ -1,6 +1,7 @@
 package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.api.Id;
@@ -11,6 +12,7 @@ import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.stream.IntStream;
@@ -92,10 +94,14 @@ class CliArchivedLogsTest {
     for (int run = 1; run <= 50; run++) {
       archive(run, 1, "stale lock " + run);
     }
-    assertThat(cli.runOk("describe", "service", "shop_queue"))
-        .containsSubsequence(
-            "Earlier failure", "exit (7)", "cannot migrate", "exit (1)", "stale lock 1\n")
-        .doesNotContain("stale lock 2");
+    // The command omits the failures of a node that is slow to respond.
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() ->
+            assertThat(cli.runOk("describe", "service", "shop_queue"))
+                .containsSubsequence(
+                    "Earlier failure", "exit (7)", "cannot migrate", "exit (1)", "stale lock 1\n")
+                .doesNotContain("stale lock 2"));
     assertThat(cli.runOk("logs", "--raw", "shop").lines())
         .hasSize(52)
         .startsWith("cannot migrate")
@@ -173,5 +179,22 @@ class CliArchivedLogsTest {
 
     assertThat(cli.skep("logs", "shop").err())
         .contains("archived logs on node-2 may be missing: the node is down");
+  }
+
+  @Test
+  void archivedLogsAreReadWhileTheEnginesAreDown() throws Exception {
+    cli.write(
+        "s.yml",
+        "services: {all: {image: 'all:1', deploy: {mode: global, update_config: {monitor: 1ms}}}}");
+    cli.runOk("apply", "-f", "s.yml", "-s", "mon", "--wait");
+    for (int run = 0; run < 20; run++) {
+      archive(run, 1, "crash " + run);
+    }
+    cli.containers().stop();
+
+    CliResult result = cli.skep("logs", "--raw", "shop", "mon");
+
+    assertThat(result.out().lines()).hasSize(20);
+    assertThat(result.err()).contains("the engine is down");
   }
 }

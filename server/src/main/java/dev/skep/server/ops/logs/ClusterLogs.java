@@ -31,6 +31,9 @@ public final class ClusterLogs {
   private final NodeApiClient client;
   private final InstantSource clock;
 
+  /** About 40 MB. A single client can read two listings of the maximum size at a time. */
+  private final ListingBudget budget = new ListingBudget(4 * LogListing.MAX_ENTRIES);
+
   /**
    * Creates the log source of a manager.
    *
@@ -62,14 +65,28 @@ public final class ClusterLogs {
    * Starts reading logs. Must be called on an event loop, which is then used for all calls to the
    * sink.
    *
+   * @param requester the name of the principal, whose sessions share a limit on listed logs
    * @param listing more logs to read; those of the selected tasks are read only once
    * @return the session, which the caller must close when the client disconnects
    */
   public LogSession read(
-      Store store, Selection tasks, LogListing listing, LogQuery query, LogSink sink) {
+      String requester,
+      Store store,
+      Selection tasks,
+      LogListing listing,
+      LogQuery query,
+      LogSink sink) {
     LogSession session =
         new LogSession(
-            vertx, engines, daemons, store, tasks, query.startingAt(clock.millis()), sink, clock);
+            vertx,
+            engines,
+            daemons,
+            budget.shareOf(requester),
+            store,
+            tasks,
+            query.startingAt(clock.millis()),
+            sink,
+            clock);
     session.start(listing);
     return session;
   }

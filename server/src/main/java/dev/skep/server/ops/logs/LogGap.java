@@ -79,6 +79,15 @@ public sealed interface LogGap {
     }
   }
 
+  /** The manager already holds too many listed logs for other requests. */
+  record TooManyListed(int omitted) implements LogGap {
+    @Override
+    public String message() {
+      return "the %d oldest archived logs are omitted, because too many are waiting to be read; close other log streams, or narrow the request with --since and --until"
+          .formatted(omitted);
+    }
+  }
+
   /** The request selects more task logs than can be read concurrently. */
   record TooManyLogs(int limit) implements LogGap {
     @Override

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -59,6 +60,7 @@ public final class LogSession implements AutoCloseable {
   private final Context loop;
   private final EngineAddressResolver engines;
   private final EngineAddressResolver daemons;
+  private final ListingBudget.Share budget;
   private final Store store;
   private final ClusterLogs.Selection selection;
   private final LogQuery query;
@@ -67,7 +69,10 @@ public final class LogSession implements AutoCloseable {
   private final LogMerger merger;
   private final Map<Id, TaskLog> logs = new HashMap<>();
 
-  /** The listed logs that belong to no selected task and are not open yet, oldest first. */
+  /**
+   * The listed logs that belong to no selected task and are not open yet, oldest first. Each is
+   * reserved in the budget.
+   */
   private final Deque<LogListing.Entry> unopened = new ArrayDeque<>();
 
   /** The listed logs that have been opened, until their lines are consumed. */
@@ -75,6 +80,9 @@ public final class LogSession implements AutoCloseable {
 
   /** Nodes that have already been reported as unreachable. */
   private final Set<Id> unreachableNodes = new HashSet<>();
+
+  /** Nodes that did not serve an archived log. Other logs also fail if only the engine is down. */
+  private final Set<Id> unreachableArchives = new HashSet<>();
 
   /**
    * Tasks that already had a container when the session started. The tail limit does not apply to
@@ -96,6 +104,7 @@ public final class LogSession implements AutoCloseable {
       Vertx vertx,
       EngineAddressResolver engines,
       EngineAddressResolver daemons,
+      ListingBudget.Share budget,
       Store store,
       ClusterLogs.Selection selection,
       LogQuery query,
@@ -109,6 +118,7 @@ public final class LogSession implements AutoCloseable {
             run -> vertx.setTimer(REORDER_WINDOW_MILLIS / 4, _ -> run.run()), this::drain);
     this.engines = engines;
     this.daemons = daemons;
+    this.budget = budget;
     this.store = store;
     this.selection = selection;
     this.query = query;
@@ -131,11 +141,17 @@ public final class LogSession implements AutoCloseable {
             .flatMap(task -> Stream.ofNullable(task.status().container()))
             .map(container -> container.id().toString())
             .collect(Collectors.toSet());
-    listing.entries().stream()
-        .filter(entry -> !containers.contains(entry.log().container()))
-        // A task that has not reported its container yet is picked up in follow mode.
-        .filter(entry -> entry.log().archived() || !taskIds.contains(entry.task().id()))
-        .forEach(unopened::add);
+    List<LogListing.Entry> entries =
+        listing.entries().stream()
+            .filter(entry -> !containers.contains(entry.log().container()))
+            // A task that has not reported its container yet is picked up in follow mode.
+            .filter(entry -> entry.log().archived() || !taskIds.contains(entry.task().id()))
+            .toList();
+    int omitted = entries.size() - budget.reserve(entries.size());
+    unopened.addAll(entries.subList(omitted, entries.size()));
+    if (omitted > 0) {
+      sink.gap(new LogGap.TooManyListed(omitted));
+    }
     listing.gaps().forEach(sink::gap);
     drainTask.request();
   }
@@ -205,14 +221,14 @@ public final class LogSession implements AutoCloseable {
       openOnDaemon(loggedTask, taskQuery, container);
       return;
     }
-    TaskLog log = newLog(loggedTask, !terminal, taskQuery, firstPass);
+    TaskLog log = newLog(loggedTask, !terminal, taskQuery, firstPass, this::gap);
     logs.put(task.id(), log);
     // A node can remove a container before its task is deleted, for example to free disk space.
     log.open(loop, engines, container, () -> openOnDaemon(loggedTask, taskQuery, container));
   }
 
   private void openOnDaemon(LoggedTask task, LogQuery taskQuery, ContainerId container) {
-    TaskLog log = newLog(task, true, taskQuery, firstPass);
+    TaskLog log = newLog(task, true, taskQuery, firstPass, this::gap);
     logs.put(task.id(), log);
     log.openOnDaemon(loop, daemons, container.toString());
   }
@@ -222,13 +238,14 @@ public final class LogSession implements AutoCloseable {
    *
    * @param initial whether the log has lines from before the session started
    */
-  private TaskLog newLog(LoggedTask task, boolean framed, LogQuery taskQuery, boolean initial) {
+  private TaskLog newLog(
+      LoggedTask task, boolean framed, LogQuery taskQuery, boolean initial, Consumer<LogGap> gaps) {
     long timeout =
         query.follow()
             ? initial ? INITIAL_WAIT_MILLIS : REORDER_WINDOW_MILLIS
             : TaskLog.RESPONSE_TIMEOUT_MILLIS;
     return new TaskLog(
-        loop, task, framed, taskQuery, merger, timeout, this::gap, drainTask::request, clock);
+        loop, task, framed, taskQuery, merger, timeout, gaps, drainTask::request, clock);
   }
 
   /** Opens the listed logs that are read ahead, or that may have a line before the next one. */
@@ -236,12 +253,21 @@ public final class LogSession implements AutoCloseable {
     listedLogs.removeIf(TaskLog::isDrained);
     while (!unopened.isEmpty() && (listedLogs.size() < READ_AHEAD_LOGS || isListedLogDue(now))) {
       LogListing.Entry entry = unopened.remove();
+      budget.release(1);
+      Id node = entry.task().node();
+      boolean archived = entry.log().archived();
       // Each further attempt to reach the node could wait for a timeout.
-      if (!unreachableNodes.contains(entry.task().node())) {
+      if (!unreachableNodes.contains(node) || (archived && !unreachableArchives.contains(node))) {
         if (entry.log().truncated()) {
           sink.gap(new LogGap.Truncated(entry.task()));
         }
-        TaskLog log = newLog(entry.task(), true, query.withoutFollow(), true);
+        TaskLog log =
+            newLog(
+                entry.task(),
+                true,
+                query.withoutFollow(),
+                true,
+                archived ? this::archiveGap : this::gap);
         listedLogs.add(log);
         log.openOnDaemon(loop, daemons, entry.log().container());
       }
@@ -263,6 +289,13 @@ public final class LogSession implements AutoCloseable {
             && !unreachableNodes.add(node.task().node()))) {
       sink.gap(gap);
     }
+  }
+
+  private void archiveGap(LogGap gap) {
+    if (gap instanceof LogGap.NodeUnreachable node) {
+      unreachableArchives.add(node.task().node());
+    }
+    gap(gap);
   }
 
   /** Writes the available lines to the sink until it is full. */
@@ -298,6 +331,8 @@ public final class LogSession implements AutoCloseable {
       vertx.cancelTimer(reconcileTimerId);
       logs.values().forEach(TaskLog::close);
       listedLogs.forEach(TaskLog::close);
+      budget.release(unopened.size());
+      unopened.clear();
     }
   }
 }

@@ -28,6 +28,7 @@ public final class FakeLogsEngine {
   private final Map<String, List<Follower>> followers = new HashMap<>();
 
   private final Set<String> unreadable = new HashSet<>();
+  private boolean down;
 
   private record LogRecord(int stream, String time, String text) {}
 
@@ -63,8 +64,17 @@ public final class FakeLogsEngine {
     unreadable.add(container);
   }
 
+  /** Makes all requests fail as they do on a node whose engine is down. */
+  public synchronized void stop() {
+    down = true;
+  }
+
   private synchronized void logs(RoutingContext context) {
     requests.add(context.request().uri());
+    if (down) {
+      context.response().setStatusCode(503).end("{\"message\":\"the engine is down\"}");
+      return;
+    }
     String id = context.pathParam("id");
     List<LogRecord> lines = logs.getOrDefault(id, List.of());
     if (unreadable.contains(id)) {
