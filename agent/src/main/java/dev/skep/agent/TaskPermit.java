@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 
 /**
  * One thread's right to operate on a task. The permits of a node are shared fairly among stacks.
- * All services without a stack count as one.
+ * The stacks of a deployer count as one, and so do all services without a stack.
  */
 final class TaskPermit implements AutoCloseable {
   /** Time after which a wait is reported. Brief waits are normal when many tasks start. */
@@ -36,7 +36,7 @@ final class TaskPermit implements AutoCloseable {
   /**
    * Blocks until a permit is available.
    *
-   * @param stack the name of the task's stack, or empty if it has none
+   * @param stack the name of the task's stack or stack group, or empty if it has none
    * @param onWait receives the reason for a long wait, and an empty string when that wait ends
    */
   static TaskPermit acquire(FairSemaphore taskPermits, String stack, Consumer<String> onWait) {

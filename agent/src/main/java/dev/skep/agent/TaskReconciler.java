@@ -11,7 +11,6 @@ import dev.skep.agent.task.TaskContext;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
-import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.util.Backoff;
@@ -71,8 +70,8 @@ final class TaskReconciler {
   /** The status that has not been reported yet. Guarded by {@link #reportLock}. */
   private Task.@Nullable Status pendingStatus;
 
-  /** The task's stack, or empty if it has none. It is kept for the removal of the container. */
-  private volatile String stack = "";
+  /** The task's {@link AssignedTask#queueOwner}. It is kept for the removal of the container. */
+  private volatile String queueOwner = "";
 
   // The following fields are guarded by this object's monitor.
   private @Nullable Instant nextWakeup;
@@ -121,7 +120,7 @@ final class TaskReconciler {
   synchronized void assign(@Nullable AssignedTask task) {
     record.assign(task);
     if (task != null) {
-      stack = Stack.nameIn(task.serviceLabels());
+      queueOwner = task.queueOwner();
     }
     // Cancel a running pull, which could otherwise delay the task's shutdown by minutes.
     if (pullThread != null && !record.needsImage()) {
@@ -174,7 +173,7 @@ final class TaskReconciler {
   }
 
   private void reconcile() {
-    try (TaskPermit permit = taskExecutor.acquirePermit(stack, this::reportWait)) {
+    try (TaskPermit permit = taskExecutor.acquirePermit(queueOwner, this::reportWait)) {
       advance(permit);
       synchronized (this) {
         failedAttempts = 0;

@@ -4,7 +4,6 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.PullDecision;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
-import dev.skep.api.model.Stack;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.PullReport;
@@ -119,8 +118,7 @@ final class UpdateImagePuller {
       pull.thread = Thread.currentThread();
     }
     // The update's status already names the nodes that are pulling.
-    try (TaskPermit permit =
-        executor.acquirePermit(Stack.nameIn(pull.template.serviceLabels()), _ -> {})) {
+    try (TaskPermit permit = executor.acquirePermit(pull.template.queueOwner(), _ -> {})) {
       finish(pull, provideImage(pull.template, permit));
     } catch (RuntimeFailure.Rejected e) {
       finish(pull, e.message());

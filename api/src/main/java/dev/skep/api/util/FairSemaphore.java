@@ -46,6 +46,27 @@ public final class FairSemaphore {
   }
 
   /**
+   * Waits for a permit until a timeout, and returns whether the owner got one.
+   *
+   * @throws InterruptedException if the thread is interrupted; it then holds no permit
+   */
+  public boolean tryAcquire(String owner, Duration timeout) throws InterruptedException {
+    Semaphore granted = new Semaphore(0);
+    if (acquireOrEnqueue(owner, granted)) {
+      return true;
+    }
+    boolean acquired = false;
+    try {
+      acquired = granted.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return acquired;
+    } finally {
+      if (!acquired) {
+        cancel(owner, granted);
+      }
+    }
+  }
+
+  /**
    * Blocks until the owner has a permit.
    *
    * @param onDelay called once with the {@link #holders} if the wait takes longer than the delay
@@ -54,11 +75,8 @@ public final class FairSemaphore {
   public void acquire(String owner, Duration delay, Consumer<List<String>> onDelay)
       throws InterruptedException {
     Semaphore granted = new Semaphore(0);
-    synchronized (this) {
-      if (tryAcquire(owner)) {
-        return;
-      }
-      waiting.computeIfAbsent(owner, _ -> new ArrayDeque<>()).add(granted);
+    if (acquireOrEnqueue(owner, granted)) {
+      return;
     }
     try {
       if (!granted.tryAcquire(delay.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -108,6 +126,14 @@ public final class FairSemaphore {
     return held.keySet().stream()
         .sorted(Comparator.comparingInt((String owner) -> -heldBy(owner)).thenComparing(it -> it))
         .toList();
+  }
+
+  private synchronized boolean acquireOrEnqueue(String owner, Semaphore granted) {
+    if (tryAcquire(owner)) {
+      return true;
+    }
+    waiting.computeIfAbsent(owner, _ -> new ArrayDeque<>()).add(granted);
+    return false;
   }
 
   private Optional<String> nextOwner() {

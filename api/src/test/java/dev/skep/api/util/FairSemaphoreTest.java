@@ -73,4 +73,15 @@ class FairSemaphoreTest {
 
     assertThat(permits.holders()).isEmpty();
   }
+
+  @Test
+  void waitThatTimesOutLeavesTheQueue() throws InterruptedException {
+    FairSemaphore permits = new FairSemaphore(1);
+    assertThat(permits.tryAcquire("a", Duration.ZERO)).isTrue();
+    assertThat(permits.tryAcquire("a", Duration.ofMillis(1))).isFalse();
+
+    permits.release("a");
+
+    assertThat(permits.holders()).isEmpty();
+  }
 }

@@ -134,6 +134,7 @@ record ApplyOperation(
     ClusterState state = change.cluster().store().state();
     return images
         .find(
+            change.principal().name(),
             ImagePinning.imagesToResolve(
                 state, builds.applyTo(state, accepted.state()).stacks(), mode),
             mode,

@@ -98,6 +98,7 @@ public final class ServiceOperations {
     return image
         .map(name ->
             images.find(
+                change.principal().name(),
                 Set.of(name),
                 ResolveImageMode.ALWAYS,
                 logins.withClusterFallback(change.cluster(), change.principal().access())))
@@ -222,6 +223,7 @@ public final class ServiceOperations {
     }
     return images
         .find(
+            change.principal().name(),
             Set.of(image),
             ResolveImageMode.ALWAYS,
             loginsOf(change, auth)

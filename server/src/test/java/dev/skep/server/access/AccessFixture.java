@@ -114,7 +114,7 @@ final class AccessFixture implements AutoCloseable {
     EngineAddress daemon = new EngineAddress("peer", UnixDomainSocketAddress.of(peer));
     EngineAddressResolver toPeer = _ -> CompletableFuture.completedStage(daemon);
     ImageLookup images =
-        (names, mode, logins) -> {
+        (client, names, mode, logins) -> {
           names.stream()
               .filter(name -> !logins.apply(ImageName.of(name)).isEmpty())
               .forEach(authenticatedLookups::add);
@@ -124,7 +124,7 @@ final class AccessFixture implements AutoCloseable {
               .forEach(name ->
                   found.put(name, ResolvedImage.inRegistry(DIGEST, List.of("linux/amd64"))));
           return found.isEmpty()
-              ? ImageLookup.none().find(names, mode, logins)
+              ? ImageLookup.none().find(client, names, mode, logins)
               : CompletableFuture.completedStage(new ImagePinning(mode, found));
         };
     ops =

@@ -5,12 +5,14 @@ import dev.skep.api.Withers;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.TaskState;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * A task assignment, with everything that a node needs to run the task.
@@ -34,6 +36,8 @@ import java.util.Map;
  *     states, so a node that has no running container for it must end the task.
  * @param logLimitBytes the size limit of the container's log if neither the spec nor the engine
  *     sets one, or 0 for no limit
+ * @param stackGroup names the stacks of the deployer that wrote the spec, such as {@code team-*},
+ *     or is empty if an administrator wrote it
  */
 @Withers
 public record AssignedTask(
@@ -51,16 +55,18 @@ public record AssignedTask(
     boolean oneTime,
     boolean pinned,
     boolean started,
-    long logLimitBytes)
+    long logLimitBytes,
+    String stackGroup)
     implements AssignedTaskBuilder.With {
   public AssignedTask {
     serviceLabels = Map.copyOf(serviceLabels);
     hostPorts = List.copyOf(hostPorts);
     addresses = List.copyOf(addresses);
     logins = Immutable.list(logins);
+    stackGroup = Objects.requireNonNullElse(stackGroup, "");
   }
 
-  /** Creates an assignment without a default log limit. */
+  /** Creates an assignment without a default log limit and a stack group. */
   public AssignedTask(
       Id id,
       Id service,
@@ -91,7 +97,8 @@ public record AssignedTask(
         oneTime,
         pinned,
         started,
-        0);
+        0,
+        "");
   }
 
   /**
@@ -126,6 +133,14 @@ public record AssignedTask(
             .filter(attachment -> Network.PREDEFINED.contains(attachment.network()))
             .toList();
     return withSpec(spec.withNetworks(predefined)).withAddresses(List.of());
+  }
+
+  /**
+   * Returns whose share of the node's queues the task uses: that of its stack group, or else that
+   * of its stack. A deployer thus gains nothing by creating more stacks.
+   */
+  public String queueOwner() {
+    return stackGroup.isEmpty() ? Stack.nameIn(serviceLabels) : stackGroup;
   }
 
   /** Returns the Swarm task name, which is also the container name. */

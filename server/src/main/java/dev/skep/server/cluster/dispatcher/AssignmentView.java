@@ -1,9 +1,11 @@
 package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
@@ -84,8 +86,18 @@ final class AssignmentView {
               OneTimeWork.isPerformedBy(state, task.service()),
               VolumeUse.isPinned(state, task),
               task.state() == TaskState.RUNNING,
-              state.settings().effectiveLogLimitBytes());
+              state.settings().effectiveLogLimitBytes(),
+              stackGroup(revision));
         });
+  }
+
+  /** Names a deployer's stacks by its first pattern, which bounds the size of an assignment. */
+  private static String stackGroup(ServiceRevision revision) {
+    List<String> patterns =
+        Optional.ofNullable(revision.deployer()).map(Access::stacks).orElse(List.of());
+    return patterns.size() > 1
+        ? "%s and %d more".formatted(patterns.getFirst(), patterns.size() - 1)
+        : String.join("", patterns);
   }
 
   /**
@@ -142,7 +154,7 @@ final class AssignmentView {
               pull(service).orElseThrow().id(),
               service.id(),
               spec.name(),
-              Map.of(),
+              spec.labels(),
               0,
               node,
               TaskState.READY,
@@ -152,7 +164,9 @@ final class AssignmentView {
               loginReferences(state, service.id(), spec.task()),
               false,
               false,
-              false);
+              false,
+              0,
+              stackGroup(state.serviceRevision(service.revision()).orElseThrow()));
         })
         .toList();
   }

@@ -8,6 +8,7 @@ import dev.skep.agent.runtime.ImageResolver.LocalImage;
 import dev.skep.agent.runtime.ImageResolver.Origin;
 import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.util.FairSemaphore;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.value.RegistryName;
@@ -23,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +52,7 @@ public final class DigestResolver implements ImageLookup {
   private final ImageResolver source;
   private final Duration timeout;
   private final UnreachableRegistryCache unreachableRegistries;
-  private final Semaphore permits = new Semaphore(MAX_CONCURRENT_QUERIES);
+  private final FairSemaphore permits = new FairSemaphore(MAX_CONCURRENT_QUERIES / 2);
   private final ExecutorService executor =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-images-", 0).factory());
 
@@ -73,6 +73,7 @@ public final class DigestResolver implements ImageLookup {
 
   @Override
   public CompletionStage<ImagePinning> find(
+      String client,
       Set<String> images,
       ResolveImageMode mode,
       Function<ImageName, List<RegistryCredentials>> logins) {
@@ -83,7 +84,8 @@ public final class DigestResolver implements ImageLookup {
       }
       results.put(
           image,
-          CompletableFuture.supplyAsync(() -> findWithPermit(ImageName.of(image), logins), executor)
+          CompletableFuture.supplyAsync(
+                  () -> findWithPermit(client, ImageName.of(image), logins), executor)
               .completeOnTimeout(
                   timedOut(ImageName.of(image)), timeout.toMillis(), TimeUnit.MILLISECONDS));
     }
@@ -99,13 +101,13 @@ public final class DigestResolver implements ImageLookup {
   }
 
   private ResolvedImage findWithPermit(
-      ImageName image, Function<ImageName, List<RegistryCredentials>> logins) {
+      String client, ImageName image, Function<ImageName, List<RegistryCredentials>> logins) {
     try {
-      if (permits.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (permits.tryAcquire(client, timeout)) {
         try {
           return find(image, logins);
         } finally {
-          permits.release();
+          permits.release(client);
         }
       }
     } catch (InterruptedException e) {

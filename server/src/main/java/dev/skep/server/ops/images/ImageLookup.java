@@ -17,12 +17,14 @@ public interface ImageLookup extends AutoCloseable {
    * Resolves a set of images. The returned stage never fails and completes within a bounded time.
    * Pushed images are omitted from the result, because no registry has them.
    *
+   * @param client the name of the principal, which can use only a share of the concurrent queries
    * @param images the image references as they appear in service specs; see {@link
    *     ImagePinning#imagesToResolve}
    * @param mode the resolution mode that the user requested, which is passed through to the result
    * @param logins provides the registry credentials for private images
    */
   CompletionStage<ImagePinning> find(
+      String client,
       Set<String> images,
       ResolveImageMode mode,
       Function<ImageName, List<RegistryCredentials>> logins);
@@ -35,6 +37,6 @@ public interface ImageLookup extends AutoCloseable {
    * runtime, which has no engine to query.
    */
   static ImageLookup none() {
-    return (images, mode, logins) -> CompletableFuture.completedStage(ImagePinning.none());
+    return (_, _, _, _) -> CompletableFuture.completedStage(ImagePinning.none());
   }
 }

@@ -3,8 +3,11 @@ package dev.skep.server.cluster.dispatcher;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy.Condition;
 import dev.skep.api.state.Mutation;
@@ -13,6 +16,8 @@ import dev.skep.api.state.SpecModifier;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class AssignmentViewTest {
@@ -76,5 +81,24 @@ class AssignmentViewTest {
     assertThat(assignment(task).started()).isTrue();
     assertThat(AssignmentView.changesAssignment(assigned, running)).isTrue();
     assertThat(AssignmentView.changesAssignment(running, running)).isFalse();
+  }
+
+  @Test
+  void stacksOfADeployerShareTheQueuesOfANode() {
+    Access deployer = Access.deployer(List.of("team-*", "shop"));
+    for (String stack : List.of("team-a", "team-b")) {
+      cluster.commit(
+          Samples.create(Samples.spec(stack, 1)).stream()
+              .map(mutation ->
+                  mutation instanceof Mutation.Put(ServiceRevision revision)
+                      ? new Mutation.Put(revision.withDeployer(deployer))
+                      : mutation)
+              .toList());
+
+      assertThat(assignment(assign(stack)).queueOwner()).isEqualTo("team-* and 1 more");
+    }
+    AssignedTask ofAdministrator = assignment(assign("web"));
+    assertThat(ofAdministrator.withServiceLabels(Map.of(Stack.NAMESPACE_LABEL, "a")).queueOwner())
+        .isEqualTo("a");
   }
 }

@@ -6,6 +6,7 @@ import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.images.ResolvedImage;
 import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.ImageResolver.Origin;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.Bytes;
 import java.time.Duration;
 import java.time.Instant;
@@ -13,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,7 +37,7 @@ class DigestResolverTest {
 
   private static Map<String, ResolvedImage> find(ImageLookup resolver, String... images) {
     return resolver
-        .find(Set.of(images), ResolveImageMode.ALWAYS, _ -> List.of())
+        .find("anna", Set.of(images), ResolveImageMode.ALWAYS, _ -> List.of())
         .toCompletableFuture()
         .join()
         .resolved();
@@ -150,6 +154,30 @@ class DigestResolverTest {
         new DigestResolver(hanging, () -> now, Duration.ofMillis(50))) {
       assertThat(find(withTimeout, "app:1"))
           .containsEntry("app:1", ResolvedImage.unknown("Docker Hub: request timed out"));
+    }
+  }
+
+  @Test
+  void hangingQueriesOfOneClientDoNotDelayAnother() throws InterruptedException {
+    host.push(APP, "sha256:1", "linux/amd64");
+    CountDownLatch started = new CountDownLatch(16);
+    CompletableFuture<List<RegistryCredentials>> logins = new CompletableFuture<>();
+    Set<String> images =
+        IntStream.range(0, 100).mapToObj(i -> APP + "." + i).collect(Collectors.toSet());
+    try (DigestResolver patient = new DigestResolver(host, () -> now, Duration.ofSeconds(50))) {
+      patient.find(
+          "ben",
+          images,
+          ResolveImageMode.ALWAYS,
+          _ -> {
+            started.countDown();
+            return logins.join();
+          });
+      started.await();
+
+      assertThat(find(patient, APP)).isEqualTo(find(resolver, APP));
+    } finally {
+      logins.complete(List.of());
     }
   }
 }
