@@ -49,7 +49,7 @@ class AutoscaleSimulationTest implements FeatureSimulation {
 
   @Test
   void replicasFollowTheLoadWithinBoundsAndDoNotOscillate() {
-    checkSeeds(0, 3, "up", "down");
+    checkSeeds(0, 6, "up", "down");
   }
 
   @Override
