@@ -1,5 +1,5 @@
 /**
- * The limits of a deployer (docs/guides/access-control.md), and the endpoints that nobody can take.
+ * The limits of a deployer (docs/guides/access-control.md), and the endpoints that are reserved.
  * Admission applies them to requests, and controllers apply them to the automatic actions that a
  * deployer can cause.
  */

@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * Identifies a restic container in the locks that it creates, which record its hostname.
  *
- * <p>{@code restic unlock} removes the locks of its own hostname whose process it cannot see. An
+ * <p>{@code restic unlock} removes the locks with its hostname whose process it cannot see. An
  * engine has at most one container for an operation, so a container that has this hostname proves
  * that all earlier ones have ended. No other lock is removed before it expires.
  */
