@@ -814,7 +814,7 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void startsTaskWithThreeEngineCallsPlusOnePerVolume() throws IOException {
+  void startsTaskWithThreeEngineCallsPlusTwoForAVolume() throws IOException {
     AssignedTask first = pause(1);
     AssignedTask plain = pause(2);
     Mount volume =
@@ -839,8 +839,9 @@ class DockerRuntimeIT {
 
       node.agent.assign(incrementalAssignment(3, withVolume));
       node.awaitState(withVolume, "running");
+      // The fifth call reads the volumes that the image declares.
       assertThat(calls.drainCalls())
-          .hasSize(4)
+          .hasSize(5)
           .contains("GET /volumes/" + fixture.uniqueName("counted"));
       node.agent.assign(fullAssignment());
       await().atMost(TIMEOUT).until(node.agent::isIdle);
