@@ -155,8 +155,10 @@ class OverlayNetworksIT {
       node.agent.assign(incrementalAssignment(2, second));
       awaitState(second, "running");
 
+      // A late event of the first container can cause another inspection of it.
+      List<String> taken =
+          calls.drainCalls().stream().filter(call -> !call.contains(first.name())).toList();
       // Older engines need a separate call to connect a container to its second network.
-      List<String> taken = calls.drainCalls();
       assertThat(taken).hasSizeBetween(4, 5);
       assertThat(taken).filteredOn(call -> !call.endsWith("/connect")).hasSize(4);
       node.close();
