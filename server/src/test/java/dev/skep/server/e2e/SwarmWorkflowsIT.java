@@ -132,6 +132,13 @@ public class SwarmWorkflowsIT {
   @Test
   void oldClientIsAcceptedExactlyWhereTheEngineAcceptsIt() {
     for (Host host : cluster().bed().hosts()) {
+      cluster()
+          .await(
+              host + " to load the cluster state",
+              () ->
+                  !oldClient(host, RealCluster.socket(host), "service ls")
+                      .stderr()
+                      .contains("still loading"));
       boolean accepted = oldClient(host, host.dockerSocket(), "ps").succeeded();
       for (String command : List.of("ps", "service ls", "network ls")) {
         ExecResult result = oldClient(host, RealCluster.socket(host), command);
