@@ -87,7 +87,15 @@ public final class DockerVolumeStore implements VolumeStore {
       // The container is not started, so that a prune removes it if this process fails.
       String container = helpers.create(Role.ARCHIVE, List.of(mount), Map.of());
       try {
-        return readStamp(container);
+        // The engine sends an empty archive if a prune removes the container during the read.
+        Optional<VolumeStamp> stamp = readStamp(container);
+        if (stamp.isPresent() || isIntact(container)) {
+          return stamp;
+        } else if (attempt == PauseContainers.MAX_ATTEMPTS) {
+          throw new RuntimeFailure.Unavailable(
+              "cannot read the stamp of volume %s, because a prune keeps removing its helper container"
+                  .formatted(name));
+        }
       } catch (RuntimeFailure.Rejected e) {
         if (EngineApiException.statusOf(e) == HTTP_NOT_FOUND && isIntact(container)) {
           return Optional.empty();
