@@ -84,6 +84,10 @@ final class Engine {
     process()
         .ifPresent(running -> {
           running.terminate();
+          // Like systemd, this kills an engine whose shutdown hangs.
+          if (!Wait.until(STOP_TIMEOUT, () -> !running.isAlive())) {
+            running.kill();
+          }
           running.waitFor(STOP_TIMEOUT);
         });
   }
