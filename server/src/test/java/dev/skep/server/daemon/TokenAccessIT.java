@@ -8,6 +8,7 @@ import dev.skep.api.pki.CaPin;
 import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.pki.UserIdentity;
 import dev.skep.api.value.AccessToken;
+import dev.skep.api.wire.rest.QuotaView;
 import dev.skep.api.wire.rest.TokenView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.server.InProcessCli;
@@ -107,7 +108,15 @@ class TokenAccessIT {
     return new DaemonClient(leader.settings().socket())
         .post(
             "/tokens",
-            new TokenView.CreateRequest(name, role, List.of(), List.of(), List.of(), null, 0, true),
+            new TokenView.CreateRequest(
+                name,
+                role,
+                List.of(),
+                List.of(),
+                List.of(),
+                new QuotaView.Amounts(0, 0, 0, 0),
+                0,
+                true),
             TokenView.Credentials.class);
   }
 
