@@ -590,6 +590,8 @@ class DashboardIT {
     browser.evaluate("fetch('/sign-out', {method: 'POST'}).then(() => {})");
     browser.open(browser.evaluate("location.origin").text() + "/");
     browser.awaitText("Sign in to skep");
+    // The previous page can try to reconnect its streams after the session has ended.
+    browser.discardConsoleMessages("WebSocket connection");
   }
 
   private static void submitToken(String token) {
