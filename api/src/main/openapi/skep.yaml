@@ -5036,11 +5036,14 @@ components:
     TaskLogLineMissingLogsNotice:
       description: A notice that some of the requested logs are unavailable or incomplete.
       type: object
-      required: [message]
+      required: [message, unread]
       properties:
         message:
           type: string
           description: A description of which logs are missing and why.
+        unread:
+          type: boolean
+          description: Whether lines may exist that were not read. It is false if a task has no log yet.
     TaskView:
       description: A task, which is one instance of a service that runs in a container.
       type: object

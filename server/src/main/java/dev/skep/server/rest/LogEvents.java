@@ -138,7 +138,9 @@ final class LogEvents implements LogSink {
 
   @Override
   public void gap(LogGap gap) {
-    appendEvent("missing", new TaskLogLine.MissingLogsNotice(gap.message()));
+    appendEvent(
+        "missing",
+        new TaskLogLine.MissingLogsNotice(gap.message(), !(gap instanceof LogGap.NotScheduled)));
   }
 
   private void appendEvent(String type, Record data) {

@@ -151,6 +151,11 @@ class CliArchivedLogsTest {
 
     assertThat(result.out()).isEqualTo("intact\nrecovered\n");
     assertThat(result.err()).contains("the archived log " + file + " is damaged").hasLineCount(1);
+
+    CliResult search = cli.skep("logs", "--raw", "--grep", "lost|intact", "shop");
+    assertThat(search.code()).isEqualTo(1);
+    assertThat(search.out()).isEqualTo("intact\n");
+    assertThat(search.err()).contains("is damaged", "the search is incomplete");
   }
 
   @Test

@@ -21,8 +21,12 @@ public record TaskLogLine(
     String details,
     String text,
     boolean partial) {
-  /** A notice that some of the requested logs are unavailable or incomplete. */
-  public record MissingLogsNotice(String message) {}
+  /**
+   * A notice that some of the requested logs are unavailable or incomplete.
+   *
+   * @param unread whether lines may exist that were not read; false if a task has no log yet
+   */
+  public record MissingLogsNotice(String message, boolean unread) {}
 
   /** Returns whether the line was written to standard error. */
   public boolean isError() {

@@ -115,14 +115,18 @@ abstract class LogCommand extends ClientCommand {
             + (details ? "&details=true" : "")
             + filter.map(text -> "&grep=" + DaemonClient.encode(text)).orElse("")
             + end.map(time -> "&until=" + time).orElse("");
+    LogFollower follower = new LogFollower(invocation(), daemon, formatter, separateStderr);
     try (var _ = invocation().interrupts().register(this::exitOnInterrupt)) {
-      new LogFollower(invocation(), daemon, formatter, separateStderr)
-          .read(path, since(), tail(), () -> !follow || end.filter(now()::isAfter).isPresent());
+      follower.read(path, since(), tail(), () -> !follow || end.filter(now()::isAfter).isPresent());
     } catch (DaemonException e) {
       if (filter.isPresent() && e.hasCode(ErrorResponse.INVALID)) {
         throw CliException.usage("--grep: " + e.error().message());
       }
       throw e;
+    }
+    if (filter.isPresent() && follower.hasUnreadLogs()) {
+      throw CliException.failed(
+          "the search is incomplete, because some logs were not read; see the warnings above");
     }
     return ok();
   }

@@ -55,6 +55,7 @@ final class LogFollower {
   private final Instant started;
 
   private final Reconnector reconnector;
+  private boolean hasUnreadLogs;
 
   /**
    * Creates a follower.
@@ -94,6 +95,11 @@ final class LogFollower {
         query = "&since=" + since.filter(resumeFrom::isBefore).orElse(resumeFrom);
       }
     }
+  }
+
+  /** Returns whether the daemon has reported a log that it could not read completely. */
+  boolean hasUnreadLogs() {
+    return hasUnreadLogs;
   }
 
   private boolean tryRead(String path, BooleanSupplier complete) {
@@ -140,10 +146,11 @@ final class LogFollower {
       }
       switch (event.get().event()) {
         case "line" -> show(RecordMapper.read(event.get().data(), TaskLogLine.class));
-        case "missing" ->
-            warn(
-                RecordMapper.read(event.get().data(), TaskLogLine.MissingLogsNotice.class)
-                    .message());
+        case "missing" -> {
+          var notice = RecordMapper.read(event.get().data(), TaskLogLine.MissingLogsNotice.class);
+          hasUnreadLogs |= notice.unread();
+          warn(notice.message());
+        }
         default -> {
           // Ignore event types from newer versions of skepd.
         }
