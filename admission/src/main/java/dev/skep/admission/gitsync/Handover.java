@@ -125,7 +125,8 @@ public record Handover(ClusterState state, GitSource source, Set<ObjectName> dec
     return owners;
   }
 
-  private Set<ObjectName> pruned() {
+  /** Returns the objects that the commit prunes, unless they move to another source. */
+  public Set<ObjectName> pruned() {
     return ObjectLookup.findByName(state, Kind.SET, source.spec().set()).stream()
         .filter(_ -> source.spec().prune())
         .flatMap(this::members)

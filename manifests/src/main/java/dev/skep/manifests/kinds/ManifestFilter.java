@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.nio.file.PathMatcher;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
@@ -77,8 +78,13 @@ public record ManifestFilter(List<Predicate<Path>> ignored) {
 
   /** Returns whether a file is a manifest, given its path relative to the directory. */
   public boolean accepts(Path relative) {
-    String name = relative.toString();
-    return (name.endsWith(".yml") || name.endsWith(".yaml")) && includes(relative);
+    return hasYamlExtension(relative.toString()) && includes(relative);
+  }
+
+  /** Returns whether a path ends in {@code .yml} or {@code .yaml}, in any case. */
+  public static boolean hasYamlExtension(String path) {
+    String name = path.toLowerCase(Locale.ROOT);
+    return name.endsWith(".yml") || name.endsWith(".yaml");
   }
 
   /** Returns whether a file or directory is neither hidden nor ignored, given its relative path. */

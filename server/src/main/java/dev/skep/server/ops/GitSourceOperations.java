@@ -247,7 +247,7 @@ public final class GitSourceOperations {
     return git.fetch(
         GitRemote.of(cluster, spec),
         ref,
-        checkout -> new SourceManifests(spec, checkout).read(false));
+        checkout -> new SourceManifests(spec, checkout).read(false, Set.of()));
   }
 
   /** Returns the names of the secrets whose file differs from the source's own ref. */

@@ -73,6 +73,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
         || !parsed.commit().id().equals(commit)
         || parsed.generation() != source.generation()) {
       GitSourceSpec spec = source.spec();
+      Set<ObjectName> prunable = new Handover(cluster.store().state(), source, Set.of()).pruned();
       parsed =
           git.fetch(
               GitRemote.of(cluster, spec),
@@ -81,7 +82,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
                   new Parsed(
                       checkout.commit(),
                       source.generation(),
-                      new SourceManifests(spec, checkout).read(true)));
+                      new SourceManifests(spec, checkout).read(true, prunable)));
       cached = parsed;
     }
     return parsed;

@@ -552,6 +552,24 @@ class CliGitTest {
   }
 
   @Test
+  void renamedFileDoesNotPruneItsStack() {
+    push("blog", "web:1");
+    push("shop", "web:1");
+    follow("prod", "--prune");
+
+    repository.delete("shop").write("shop/stack.YML", STACK.formatted("web:2")).push("Rename");
+    assertThat(cli.runOk("git", "sync", "prod")).contains("image: web:1 → web:2");
+
+    repository.delete("shop").write("shop/stack.ymal", STACK.formatted("web:2")).push("Rename");
+    assertThat(cli.skep("git", "sync", "prod").err())
+        .contains("was rejected", "shop/stack.ymal", "defines stack shop");
+    assertThat(service("shop_web").isRemoving()).isFalse();
+
+    repository.write(".skepignore", "*.ymal").push("Ignore the file");
+    assertThat(cli.runOk("git", "sync", "prod")).contains("service shop_web removed");
+  }
+
+  @Test
   void suspendedSourceAppliesNothingUntilItIsResumed() {
     push("shop", "web:1");
     follow("prod", "--interval=1s");

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.git;
 
+import dev.skep.manifests.kinds.ManifestFilter;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -79,7 +80,7 @@ final class GitAttributes {
       return conversion("filter=" + value(attributes, "filter"), "-filter");
     } else if (is(attributes, "ident", Attribute.State.SET) && IDENT.matcher(stored).find()) {
       return conversion("ident", "-ident");
-    } else if (path.endsWith(".yml") || path.endsWith(".yaml")) {
+    } else if (ManifestFilter.hasYamlExtension(path)) {
       // The meaning of YAML depends on neither its encoding nor its line endings.
       return Optional.empty();
     }

@@ -24,6 +24,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -38,13 +39,30 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
   /** The imaginary directory that contains the clone. The parser needs absolute paths. */
   private static final String MOUNT_POINT = "/.skep-checkout/";
 
-  /** Reads the manifests. The commit must have an allowed signature if {@code verify} is set. */
-  public ReadResult read(boolean verify) {
+  /** Matches the keys of which each manifest has at least one, also in JSON. */
+  private static final Pattern MANIFEST_KEY =
+      Pattern.compile("(?m)\\b(apiVersion|services|jobs)[\"']?\\s*:|^include\\s*:");
+
+  /**
+   * The files in the source's directory that are neither hidden nor ignored.
+   *
+   * @param others the paths of the files that are not read as manifests because of their names
+   */
+  private record Listing(List<ManifestFile> manifests, List<String> others) {}
+
+  /**
+   * Reads the manifests.
+   *
+   * @param verify whether the commit must have an allowed signature
+   * @param prunable the objects that the source prunes unless the commit declares them
+   */
+  public ReadResult read(boolean verify, Set<ObjectName> prunable) {
     try {
       if (verify) {
         verifySignature();
       }
-      List<ManifestFile> files = files();
+      Listing listing = list();
+      List<ManifestFile> files = listing.manifests();
       if (files.isEmpty()) {
         throw new InvalidValueException(
             "the commit has no .yml or .yaml files in '/"
@@ -57,7 +75,12 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
         return rejected(result.problems());
       }
       List<Problem> errors =
-          Stream.concat(relativeMounts(accepted), emptyFiles(files, accepted)).toList();
+          Stream.of(
+                  relativeMounts(accepted),
+                  emptyFiles(files, accepted),
+                  misnamedFiles(listing.others(), accepted, prunable))
+              .flatMap(problems -> problems)
+              .toList();
       return errors.isEmpty() ? accepted : rejected(errors);
     } catch (InvalidValueException e) {
       return rejected(List.of(error(Position.NONE, e.problem())));
@@ -68,7 +91,7 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
   public Optional<Set<ObjectName>> names() {
     try {
       verifySignature();
-      List<ManifestFile> files = files();
+      List<ManifestFile> files = list().manifests();
       if (files.isEmpty()) {
         return Optional.of(Set.of());
       }
@@ -113,13 +136,13 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
         + "/";
   }
 
-  private List<ManifestFile> files() throws InvalidValueException {
+  private Listing list() throws InvalidValueException {
     String prefix = spec.path().isEmpty() ? "" : spec.path() + "/";
     List<Listed> entries;
     try {
       entries = checkout.list(spec.path());
     } catch (NoSuchFileException e) {
-      return List.of();
+      return new Listing(List.of(), List.of());
     } catch (IOException e) {
       throw new InvalidValueException("cannot read '/" + spec.path() + "': " + e.getMessage());
     }
@@ -127,12 +150,14 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
     boolean ignores = entries.stream().anyMatch(it -> it.path().equals(ManifestFilter.IGNORE_FILE));
     ManifestFilter filter = ManifestFilter.parse(ignoreFile, ignores ? text(ignoreFile) : "");
     List<ManifestFile> files = new ArrayList<>();
+    List<String> others = new ArrayList<>();
     for (Listed entry : entries) {
       String path = prefix + entry.path();
       // The reader reports that there are too many files.
       if (files.size() <= ApplySetReader.MAX_FILES && filter.accepts(toPath(entry.path()))) {
         files.add(new ManifestFile(path, text(path), root() + path, false));
-      } else if (entry.type() != Listed.Type.FILE && filter.includes(toPath(entry.path()))) {
+      } else if (filter.includes(toPath(entry.path()))) {
+        others.add(path);
         Optional<String> problem = findUnreadManifests(filter, entry, path);
         if (problem.isPresent()) {
           throw new InvalidValueException(
@@ -142,7 +167,7 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
         }
       }
     }
-    return files;
+    return new Listing(files, others);
   }
 
   /**
@@ -232,6 +257,45 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
             error(
                 Position.of(file.name()),
                 "the file is empty; to prune its objects, delete the file or list it in .skepignore"));
+  }
+
+  /**
+   * A file with a name such as {@code stack.ymal} is not read, which must not prune its objects.
+   */
+  private Stream<Problem> misnamedFiles(
+      List<String> paths, ReadResult.Accepted accepted, Set<ObjectName> prunable) {
+    Set<ObjectName> pruned = new HashSet<>(prunable);
+    accepted.state().names().forEach(pruned::remove);
+    return paths.stream()
+        .filter(path -> !pruned.isEmpty() && !accepted.inputs().files().containsKey(root() + path))
+        .flatMap(path ->
+            objectsIn(path).stream()
+                .filter(pruned::contains)
+                .limit(1)
+                .map(object ->
+                    error(
+                        Position.of(path),
+                        ("the file defines %s, but is not read because its name does not end in .yml"
+                                + " or .yaml; rename it. To prune its objects, delete the file or list it"
+                                + " in .skepignore")
+                            .formatted(object))));
+  }
+
+  /**
+   * Returns the objects that a file would declare as a manifest, which are none for other content.
+   */
+  private List<ObjectName> objectsIn(String path) {
+    try {
+      ManifestFile file = new ManifestFile(path, text(path), root() + path, false);
+      return MANIFEST_KEY.matcher(file.text()).find()
+              && ApplySetReader.readNames(
+                      List.of(file), Environment.of(spec.variables()), options())
+                  instanceof ReadResult.Accepted accepted
+          ? List.copyOf(accepted.state().names())
+          : List.of();
+    } catch (InvalidValueException e) {
+      return List.of();
+    }
   }
 
   private static Problem error(Position at, String message) {

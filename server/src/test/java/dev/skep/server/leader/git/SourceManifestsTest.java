@@ -3,10 +3,13 @@ package dev.skep.server.leader.git;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.value.Kind;
 import dev.skep.manifests.ReadResult;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.eclipse.jgit.dircache.DirCache;
 import org.eclipse.jgit.dircache.DirCacheBuilder;
@@ -67,7 +70,9 @@ class SourceManifestsTest {
       ObjectId id = objects.insert(commit);
       objects.flush();
       GitSourceSpec spec = GitSourceSpec.of("https://git.example/a", "prod").withPath("prod");
-      ReadResult result = new SourceManifests(spec, new Checkout(repository, id)).read(true);
+      ReadResult result =
+          new SourceManifests(spec, new Checkout(repository, id))
+              .read(true, Set.of(new ObjectName(Kind.STACK, "old")));
       return result instanceof ReadResult.Accepted ? "" : result.problems().toString();
     }
   }
@@ -161,5 +166,31 @@ class SourceManifestsTest {
     files.put("prod/" + "a/".repeat(40) + "stack.yml", STACK);
 
     assertProblem("nested too deeply");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          prod/old/stack.YML      | services: {a: {image: a}}           | none
+          prod/old/stack.Yaml     | services: {a: {imag: a}}            | imag
+          prod/old/stack.ymal     | services: {a: {image: a}}           | defines stack old
+          'prod/old/stack.yml '   | services: {a: {image: a}}           | defines stack old
+          prod/old/stack.yml.txt  | services: {a: {image: a}}           | defines stack old
+          prod/old/stack          | services: {a: {image: a}}           | defines stack old
+          prod/old/stack.json     | {"services": {"a": {"image": "a"}}} | defines stack old
+          prod/stack.yam          | {name: old, services: {}}           | defines stack old
+          prod/shop/stack.yml.bak | services: {a: {image: a}}           | none
+          prod/new/stack.yml.dist | services: {a: {image: a}}           | none
+          prod/old/package.json   | {"name": "old", "version": "1"}     | none
+          prod/old/README.md      | It had these services: a, b: c      | none
+          other/old/stack.ymal    | services: {a: {image: a}}           | none
+          """)
+  void misnamedManifestDoesNotPruneItsObjects(String path, String content, String expected)
+      throws IOException {
+    files.put(path, content);
+
+    assertProblem(expected);
   }
 }
