@@ -161,6 +161,18 @@ public final class DockerVolumeStore implements VolumeStore {
   }
 
   @Override
+  public List<String> standaloneContainers(String name, boolean includeStopped)
+      throws RuntimeFailure {
+    return containersOf(name).stream()
+        .filter(container -> includeStopped || !isStopped(container))
+        .filter(container -> !PauseContainers.includes(container))
+        .filter(container -> !Labels.isTask(nameOf(container), orEmpty(container.getLabels())))
+        .map(DockerVolumeStore::nameOf)
+        .filter(container -> !container.startsWith(ContainerRunner.BACKUP_PREFIX))
+        .toList();
+  }
+
+  @Override
   public List<String> writingTasks(String name) throws RuntimeFailure {
     return containersOf(name).stream()
         .filter(container -> !isStopped(container))

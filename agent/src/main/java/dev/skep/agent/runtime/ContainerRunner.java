@@ -11,6 +11,9 @@ import java.util.Map;
  * interrupt cancels them.
  */
 public interface ContainerRunner {
+  /** The start of the names of the containers that save, verify and restore volumes. */
+  String BACKUP_PREFIX = "skep-backup-";
+
   /**
    * A command that runs as root in a new container on the host's network. The container removes
    * itself after the command or the timeout, even if the caller has crashed. It has a tmpfs at

@@ -44,6 +44,13 @@ public interface VolumeStore extends AutoCloseable {
   /** Returns the names of the running containers that mount a volume and can use its files. */
   List<String> runningContainers(String name) throws RuntimeFailure;
 
+  /**
+   * Returns the names of the containers that mount a volume and that skep did not create.
+   *
+   * @param includeStopped whether to include those that are not running
+   */
+  List<String> standaloneContainers(String name, boolean includeStopped) throws RuntimeFailure;
+
   /** Returns the names of the running task containers that mount a volume with write access. */
   List<String> writingTasks(String name) throws RuntimeFailure;
 

@@ -122,6 +122,9 @@ public final class BackupOperations {
       String name = backup.meta().name();
       Node node = RestoreSelection.node(state, volume, options.node());
       VolumeRestoreAdmission.check(state, volume, node);
+      try (NodeVolumes volumes = new NodeVolumes(connector, node)) {
+        volumes.requireNoStandaloneContainer(volume);
+      }
       BackupSnapshotView snapshot =
           SnapshotSelection.select(
               state, name, volume, options, list(change.cluster(), backup, node));

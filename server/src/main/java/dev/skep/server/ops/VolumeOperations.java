@@ -112,7 +112,8 @@ public final class VolumeOperations {
         try (NodeVolumes source = connect(state, volume.node());
             NodeVolumes target = connect(state, volume.move().target())) {
           source.requireMovable(name);
-          target.get(volumes -> volumes.inspect(name));
+          source.requireNoStandaloneContainer(name);
+          target.requireRemovable(name);
         }
       }
     }

@@ -318,6 +318,20 @@ class CliVolumeBackupTest {
   }
 
   @Test
+  void standaloneContainerRejectsARestoreBeforeTheServiceStops() throws IOException {
+    deployWithSnapshot();
+    Id task = running().getFirst().id();
+    manager.volumes(SELF).addStandaloneContainer(name, true);
+
+    CliFixture.CliResult result = cli.skep("volume", "restore", name);
+
+    assertThat(result.code()).isOne();
+    assertThat(result.err()).contains("container tool is using the volume; stop it first");
+    assertThat(backup().restores()).isEmpty();
+    assertThat(running()).extracting(Task::id).containsExactly(task);
+  }
+
+  @Test
   void restoreOnAnotherNodeMovesTheServiceAndKeepsTheOriginal() throws IOException {
     deployWithSnapshot();
 

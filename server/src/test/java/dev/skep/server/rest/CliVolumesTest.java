@@ -157,6 +157,22 @@ class CliVolumesTest {
   }
 
   @Test
+  void standaloneContainerOnEitherNodeRejectsAMoveBeforeTheServiceStops() {
+    Id task = running().getFirst().id();
+    manager.volumes(SELF).addStandaloneContainer("data", true);
+    assertThat(error("volume", "move", "data", "node-2"))
+        .contains("node node-1: container tool is using the volume; stop it first");
+
+    manager.volumes(SELF).addStandaloneContainer("data", false);
+    manager.volumes(OTHER).put("data", ROWS);
+    manager.volumes(OTHER).addStandaloneContainer("data", false);
+    assertThat(error("volume", "move", "--replace", "--force", "data", "node-2"))
+        .contains("node node-2: volume data is in use by container tool; remove the container");
+
+    assertThat(running()).extracting(Task::id).containsExactly(task);
+  }
+
+  @Test
   void movingBackReplacesThePreviousCopyOnRequest() {
     cli.runOk("volume", "move", "data", "node-2");
     byte[] newer = FakeVolumeStore.archive("more rows", _ -> {});

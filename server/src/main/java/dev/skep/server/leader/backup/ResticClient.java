@@ -297,6 +297,6 @@ public record ResticClient(
   }
 
   static String containerName(Id operation) {
-    return "skep-backup-" + operation;
+    return ContainerRunner.BACKUP_PREFIX + operation;
   }
 }

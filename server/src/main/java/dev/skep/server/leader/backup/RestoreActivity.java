@@ -90,6 +90,10 @@ final class RestoreActivity implements LeaderTask.Activity {
         case RestoreStep.Download(String copy) -> {
           onNode(volumes -> volumes.createCopy(template(restore.stagingVolume()), copy));
           withRestic(restic -> restic.download(restore));
+          // A container may have started during the download. No task has been stopped yet.
+          try (NodeVolumes node = connect()) {
+            node.requireNoStandaloneContainer(restore.volume());
+          }
         }
         case RestoreStep.Create(String copy) ->
             onNode(volumes -> volumes.createCopy(template(restore.volume()), copy));

@@ -13,6 +13,7 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,6 +112,26 @@ public final class NodeVolumes implements AutoCloseable {
       throw new VolumeException(ReasonCode.VOLUME_NOT_MOVABLE.of(name, hostname));
     }
     return volume;
+  }
+
+  /** Fails if a running container that skep cannot stop mounts a volume. */
+  public void requireNoStandaloneContainer(String name) {
+    List<String> running = get(volumes -> volumes.standaloneContainers(name, false));
+    if (!running.isEmpty()) {
+      throw new VolumeException(
+          ReasonCode.VOLUME_USED_BY_CONTAINER.of(running.getFirst(), hostname));
+    }
+  }
+
+  /** Fails if a container that skep does not remove, even a stopped one, refers to a volume. */
+  public void requireRemovable(String name) {
+    List<String> containers = get(volumes -> volumes.standaloneContainers(name, true));
+    if (!containers.isEmpty()) {
+      throw failure(
+          "volume %s is in use by container %s; remove the container first"
+              .formatted(name, containers.getFirst()),
+          false);
+    }
   }
 
   /** Returns the stamp of a bound volume, or null if it has none or is not expected to have one. */

@@ -28,6 +28,7 @@ public final class FakeVolumeStore implements VolumeStore {
   private final Map<String, String> copies = new ConcurrentHashMap<>();
   private final Set<String> incompleteCopies = ConcurrentHashMap.newKeySet();
   private final Set<String> attached = ConcurrentHashMap.newKeySet();
+  private final Map<String, Boolean> standaloneIsRunning = new ConcurrentHashMap<>();
   private final Consumer<List<String>> inventory;
   private volatile Function<String, List<String>> writingTasks = _ -> List.of();
   private volatile Function<String, Optional<VolumeStamp>> stamps = _ -> Optional.empty();
@@ -134,7 +135,20 @@ public final class FakeVolumeStore implements VolumeStore {
 
   @Override
   public List<String> runningContainers(String name) {
-    return List.of();
+    return standaloneContainers(name, false);
+  }
+
+  /** Adds a standalone container with the name {@code tool} that mounts a volume. */
+  public void addStandaloneContainer(String volume, boolean running) {
+    standaloneIsRunning.put(volume, running);
+  }
+
+  @Override
+  public List<String> standaloneContainers(String name, boolean includeStopped) {
+    return Optional.ofNullable(standaloneIsRunning.get(name))
+        .filter(running -> running || includeStopped)
+        .map(_ -> List.of("tool"))
+        .orElse(List.of());
   }
 
   /** Sets the function that returns the running task containers that write to a volume. */
