@@ -5036,7 +5036,7 @@ components:
     TaskLogLineMissingLogsNotice:
       description: A notice that some of the requested logs are unavailable or incomplete.
       type: object
-      required: [message, unread]
+      required: [message, unread, archiveError]
       properties:
         message:
           type: string
@@ -5044,6 +5044,9 @@ components:
         unread:
           type: boolean
           description: Whether lines may exist that were not read. It is false if a task has no log yet.
+        archiveError:
+          type: boolean
+          description: Whether a node failed to read an archived log, such as a damaged file.
     TaskView:
       description: A task, which is one instance of a service that runs in a container.
       type: object

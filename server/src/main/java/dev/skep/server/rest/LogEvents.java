@@ -140,7 +140,10 @@ final class LogEvents implements LogSink {
   public void gap(LogGap gap) {
     appendEvent(
         "missing",
-        new TaskLogLine.MissingLogsNotice(gap.message(), !(gap instanceof LogGap.NotScheduled)));
+        new TaskLogLine.MissingLogsNotice(
+            gap.message(),
+            !(gap instanceof LogGap.NotScheduled),
+            gap instanceof LogGap.Unreadable unreadable && unreadable.archived()));
   }
 
   private void appendEvent(String type, Record data) {

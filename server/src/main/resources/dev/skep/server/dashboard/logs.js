@@ -68,10 +68,12 @@ export class Logs extends Component {
     if (generation !== this.#generation) return;
     if (problem) return this.#add(problem);
     let count = 0;
+    let archiveProblem = '';
     // The stream starts again when a hidden page becomes visible.
     const restart = () => {
       this.#clear();
       count = 0;
+      archiveProblem = '';
       return searchPath;
     };
     this.#unsubscribe = follow(restart, {
@@ -79,8 +81,15 @@ export class Logs extends Component {
         count++;
         this.#add(stripAnsi(line.text), line);
       },
-      missing: ({ message }) => this.#add(message),
-      error: () => this.#add(`Lines received: ${count}${count >= MAX_LINES ? '. Only the last ones are shown' : ''}.`),
+      missing: ({ message, archiveError }) => {
+        if (archiveError) archiveProblem = message;
+        this.#add(message);
+      },
+      error: () => {
+        this.#add(`Lines received: ${count}${count >= MAX_LINES ? '. Only the last ones are shown' : ''}.`);
+        // Later lines may have pushed the notice out of the list.
+        if (archiveProblem) this.#add(`The result is incomplete: ${archiveProblem}`);
+      },
     });
   }
 

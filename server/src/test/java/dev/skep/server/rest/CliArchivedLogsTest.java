@@ -150,7 +150,10 @@ class CliArchivedLogsTest {
     CliResult result = cli.skep("logs", "--raw", "shop");
 
     assertThat(result.out()).isEqualTo("intact\nrecovered\n");
-    assertThat(result.err()).contains("the archived log " + file + " is damaged").hasLineCount(1);
+    assertThat(result.code()).isEqualTo(1);
+    assertThat(result.err())
+        .contains("the archived log " + file + " is damaged", "the output is incomplete")
+        .hasLineCount(2);
 
     CliResult search = cli.skep("logs", "--raw", "--grep", "lost|intact", "shop");
     assertThat(search.code()).isEqualTo(1);

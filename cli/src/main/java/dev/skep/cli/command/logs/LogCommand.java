@@ -127,6 +127,9 @@ abstract class LogCommand extends ClientCommand {
     if (filter.isPresent() && follower.hasUnreadLogs()) {
       throw CliException.failed(
           "the search is incomplete, because some logs were not read; see the warnings above");
+    } else if (follower.hasArchiveErrors()) {
+      throw CliException.failed(
+          "the output is incomplete, because an archived log cannot be read; see the warnings above");
     }
     return ok();
   }

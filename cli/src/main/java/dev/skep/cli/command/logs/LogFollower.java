@@ -56,6 +56,7 @@ final class LogFollower {
 
   private final Reconnector reconnector;
   private boolean hasUnreadLogs;
+  private boolean hasArchiveErrors;
 
   /**
    * Creates a follower.
@@ -100,6 +101,11 @@ final class LogFollower {
   /** Returns whether the daemon has reported a log that it could not read completely. */
   boolean hasUnreadLogs() {
     return hasUnreadLogs;
+  }
+
+  /** Returns whether a node has failed to read an archived log. */
+  boolean hasArchiveErrors() {
+    return hasArchiveErrors;
   }
 
   private boolean tryRead(String path, BooleanSupplier complete) {
@@ -149,6 +155,7 @@ final class LogFollower {
         case "missing" -> {
           var notice = RecordMapper.read(event.get().data(), TaskLogLine.MissingLogsNotice.class);
           hasUnreadLogs |= notice.unread();
+          hasArchiveErrors |= notice.archiveError();
           warn(notice.message());
         }
         default -> {

@@ -54,8 +54,12 @@ public sealed interface LogGap {
     }
   }
 
-  /** The engine cannot provide the log. */
-  record Unreadable(LoggedTask task, String reason) implements LogGap {
+  /**
+   * The node cannot provide the log.
+   *
+   * @param archived whether the log is in the node's archive, for example in a damaged file
+   */
+  record Unreadable(LoggedTask task, String reason, boolean archived) implements LogGap {
     @Override
     public String message() {
       return "cannot read the logs of " + task.name() + " on " + task.host() + ": " + reason;

@@ -218,19 +218,20 @@ public final class LogSession implements AutoCloseable {
             ? existing.remainingQuery()
             : initialTasks.contains(task.id()) ? query : query.withoutTail();
     if (query.grep().isPresent()) {
-      openOnDaemon(loggedTask, taskQuery, container);
+      openOnDaemon(loggedTask, taskQuery, container, false);
       return;
     }
     TaskLog log = newLog(loggedTask, !terminal, taskQuery, firstPass, this::gap);
     logs.put(task.id(), log);
     // A node can remove a container before its task is deleted, for example to free disk space.
-    log.open(loop, engines, container, () -> openOnDaemon(loggedTask, taskQuery, container));
+    log.open(loop, engines, container, () -> openOnDaemon(loggedTask, taskQuery, container, true));
   }
 
-  private void openOnDaemon(LoggedTask task, LogQuery taskQuery, ContainerId container) {
+  private void openOnDaemon(
+      LoggedTask task, LogQuery taskQuery, ContainerId container, boolean archived) {
     TaskLog log = newLog(task, true, taskQuery, firstPass, this::gap);
     logs.put(task.id(), log);
-    log.openOnDaemon(loop, daemons, container.toString());
+    log.openOnDaemon(loop, daemons, container.toString(), archived);
   }
 
   /**
@@ -269,7 +270,7 @@ public final class LogSession implements AutoCloseable {
                 true,
                 archived ? this::archiveGap : this::gap);
         listedLogs.add(log);
-        log.openOnDaemon(loop, daemons, entry.log().container());
+        log.openOnDaemon(loop, daemons, entry.log().container(), archived);
       }
     }
   }

@@ -175,7 +175,7 @@ final class TaskFailureReader {
   }
 
   private static String unreadable(LoggedTask task, String reason) {
-    return new LogGap.Unreadable(task, OutputExcerpt.of(reason)).message();
+    return new LogGap.Unreadable(task, OutputExcerpt.of(reason), false).message();
   }
 
   private TaskFailureView result(String note) {

@@ -46,6 +46,7 @@ final class TaskLog implements ContainerLogStream.Listener {
   private final long openedAt;
   private Runnable onRemoved = () -> {};
   private boolean fromDaemon;
+  private boolean archived;
   private long lastDataAt;
   private boolean responded;
   private boolean open = true;
@@ -95,8 +96,14 @@ final class TaskLog implements ContainerLogStream.Listener {
     connect(loop, engines, engine -> log.open(engine, query.path(container)));
   }
 
-  /** Requests the log from the node's daemon, which searches it and can read its archive. */
-  void openOnDaemon(Context loop, EngineAddressResolver daemons, String container) {
+  /**
+   * Requests the log from the node's daemon, which searches it and can read its archive.
+   *
+   * @param archived whether the container is known to have been removed
+   */
+  void openOnDaemon(
+      Context loop, EngineAddressResolver daemons, String container, boolean archived) {
+    this.archived = archived;
     fromDaemon = true;
     connect(loop, daemons, daemon -> log.openOnDaemon(daemon, query.nodePath(container)));
   }
@@ -153,7 +160,7 @@ final class TaskLog implements ContainerLogStream.Listener {
     String reason = OutputExcerpt.of(message);
     if (fromDaemon) {
       permanentlyFailed = true;
-      gaps.accept(new LogGap.Unreadable(task, reason));
+      gaps.accept(new LogGap.Unreadable(task, reason, archived));
     } else {
       toGap(new ContainerLogStream.ReadFailure(0, true, reason)).ifPresent(gaps);
     }
@@ -191,7 +198,7 @@ final class TaskLog implements ContainerLogStream.Listener {
         onRemoved.run();
         yield Optional.empty();
       }
-      default -> Optional.of(new LogGap.Unreadable(task, failure.message()));
+      default -> Optional.of(new LogGap.Unreadable(task, failure.message(), archived));
     };
   }
 
