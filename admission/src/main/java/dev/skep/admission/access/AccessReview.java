@@ -27,10 +27,13 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Token;
 import dev.skep.api.state.CapacityLimits;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction;
 import dev.skep.api.value.Kind;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -81,7 +84,32 @@ public final class AccessReview {
     if (problem.isPresent()) {
       throw Rejection.failedPrecondition(problem.get());
     }
-    return admitted;
+    return !access.isAdmin()
+            && CapacityLimits.mayIncreaseUsage(state, admitted.transaction().mutations())
+        ? admitted.withTransaction(serialized(state, access, admitted.transaction()))
+        : admitted;
+  }
+
+  /**
+   * Makes a deployer's concurrent transactions conflict, so that each is checked against a state
+   * that includes the earlier ones, on whichever manager. Each requires the version of the same
+   * token, and increments it. A deployer without a token is a Git source, which only the leader
+   * runs.
+   */
+  private static Transaction serialized(ClusterState state, Access access, Transaction tx) {
+    return state
+        .resources(Kind.TOKEN)
+        .filter(token -> ((Token) token).access().equals(access))
+        .min(Comparator.comparing(Resource::id))
+        .map(token ->
+            tx.withPreconditions(
+                    append(tx.preconditions(), Transaction.Precondition.unchanged(token)))
+                .withMutations(append(tx.mutations(), new Mutation.Put(token))))
+        .orElse(tx);
+  }
+
+  private static <T> List<T> append(List<T> list, T element) {
+    return Stream.concat(list.stream(), Stream.of(element)).toList();
   }
 
   private static AdmittedRequest withDeployer(AdmittedRequest admitted, Access access) {

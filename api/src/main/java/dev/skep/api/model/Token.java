@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The identity and rights of a remote client. It holds only hashes of the client's credentials, and
- * never changes. Deleting it revokes them.
+ * never changes, except that a deployer's requests increment its version to detect concurrent ones.
+ * Deleting it revokes the credentials.
  *
  * @param meta the metadata; the ID is {@link dev.skep.api.value.AccessToken#id}
  * @param access the client's rights

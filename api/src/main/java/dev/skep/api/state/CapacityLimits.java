@@ -56,6 +56,14 @@ public final class CapacityLimits {
     return check.checkSpecSize().or(check::checkDeployer).or(check::checkCluster);
   }
 
+  /** Returns whether mutations can increase the usage, as opposed to a removal or a reduction. */
+  public static boolean mayIncreaseUsage(ClusterState state, List<Mutation> mutations) {
+    UsageChange change = new UsageChange(state, mutations);
+    return Stream.of(Measure.values())
+        .filter(measure -> measure != Measure.STORED_BYTES || !change.isReduction())
+        .anyMatch(measure -> change.of(measure) > 0);
+  }
+
   private Optional<String> checkSpecSize() {
     return change
         .findSpecLargerThan(ClusterLimits.MAX_SPEC_BYTES)

@@ -118,7 +118,7 @@ public final class ClusterAccess implements Decryptor {
   /**
    * Like {@link #submit(String, AdmissionFunction)}, for a client. The changes of a deployer are
    * committed one at a time, so that each is checked against a state that includes the earlier
-   * ones. Otherwise, parallel requests could together exceed its quota.
+   * ones. Requests to different managers conflict instead; see {@link AccessReview}.
    */
   public CompletionStage<SubmitResult> submit(
       String actor, Access access, AdmissionFunction admission) {

@@ -3,6 +3,7 @@ package dev.skep.server.cluster.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
@@ -12,8 +13,12 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Quota;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Token;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -36,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -285,6 +291,41 @@ class ClusterAccessTest {
     assertThat(store.state().resource(Kind.BLOB, version.blob())).isPresent();
     assertThat(store.state().resource(Kind.BLOB, version.blob()).toString())
         .doesNotContain("horse");
+  }
+
+  @Test
+  void requestsToDifferentManagersCannotTogetherExceedAQuota() {
+    Access deployer =
+        new Access(
+            Access.Role.DEPLOYER,
+            List.of("shop"),
+            Set.of(Access.Grant.EXTERNAL_NETWORKS),
+            List.of(),
+            new Quota(3, 0, 0, 0));
+    Token token =
+        new Token(Metadata.of(Samples.id("ci"), "ci", Map.of()), deployer, "h", "", "root", null);
+    store.commit(Transaction.of(Id.random(random), List.of(new Mutation.Put(token))));
+    AtomicInteger evaluations = new AtomicInteger();
+    AdmissionFunction overtaken =
+        (state, request) -> {
+          if (evaluations.getAndIncrement() == 0) {
+            await(accessTo(store).submit("ci", deployer, createTwoTasks(deployer, "shop_first")));
+          }
+          return createTwoTasks(deployer, "shop_second").evaluate(state, request);
+        };
+
+    assertThatThrownBy(() -> await(access.submit("ci", deployer, overtaken)))
+        .hasMessageContaining("up to 4 tasks, and the quota is 3");
+  }
+
+  private static AdmissionFunction createTwoTasks(Access deployer, String name) {
+    ServiceSpec spec = Samples.spec(name, 2).withLabels(Map.of(Stack.NAMESPACE_LABEL, "shop"));
+    return (state, request) ->
+        AccessReview.of(
+            state,
+            deployer,
+            new AdmittedRequest(
+                Transaction.of(request.transaction(), Samples.create(spec)), List.of()));
   }
 
   @Test
