@@ -17,6 +17,7 @@ import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.ImageFetchRequest;
 import dev.skep.api.wire.agent.SessionMessage.ImageFetchResult;
+import dev.skep.api.wire.agent.SessionMessage.ImageFetchStatus;
 import dev.skep.api.wire.agent.SessionMessage.ImageUsageRequest;
 import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
@@ -526,6 +527,11 @@ public final class Agent implements AutoCloseable {
   /** Handles the leader's response to a request for a pushed image. */
   public void onImageFetched(ImageFetchResult result) {
     fetcher.onResult(result);
+  }
+
+  /** Handles the leader's report of what a request for a pushed image waits for. */
+  public void onImageFetchStatus(ImageFetchStatus status) {
+    fetcher.onStatus(status);
   }
 
   /** Pulls the images that updates need on this node, and cancels all other such pulls. */

@@ -4,11 +4,14 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.wire.agent.SessionMessage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /**
  * Requests pushed images from the leader, which loads them into the engine. This class is
@@ -25,19 +28,26 @@ final class ImageFetcher {
   private final Set<String> unsent = ConcurrentHashMap.newKeySet();
   private final Set<Waiter> waiters = ConcurrentHashMap.newKeySet();
 
-  private record Waiter(String image, BlockingQueue<String> error) {}
+  private record Waiter(
+      String image, BlockingQueue<String> error, AtomicReference<List<String>> waitingFor) {}
 
   /** Creates a fetcher that runs the callback when {@link #pollRequests} has a request to send. */
   ImageFetcher(Runnable onRequestPending) {
     this.onRequestPending = onRequestPending;
   }
 
-  /** Blocks until the engine has the image. */
-  void fetch(String image) throws RuntimeFailure.Rejected, InterruptedException {
-    Waiter waiter = new Waiter(image, new ArrayBlockingQueue<>(1));
+  /**
+   * Blocks until the engine has the image.
+   *
+   * @param onWait repeatedly receives the owners of the transfers that delay this one, if any
+   */
+  void fetch(String image, Consumer<List<String>> onWait)
+      throws RuntimeFailure.Rejected, InterruptedException {
+    Waiter waiter =
+        new Waiter(image, new ArrayBlockingQueue<>(1), new AtomicReference<>(List.of()));
     waiters.add(waiter);
     try {
-      String error = awaitResult(waiter);
+      String error = awaitResult(waiter, onWait);
       if (!error.isEmpty()) {
         throw new RuntimeFailure.Rejected(error);
       }
@@ -47,7 +57,8 @@ final class ImageFetcher {
     }
   }
 
-  private String awaitResult(Waiter waiter) throws InterruptedException {
+  private String awaitResult(Waiter waiter, Consumer<List<String>> onWait)
+      throws InterruptedException {
     for (long left = TIMEOUT.dividedBy(REPEAT_INTERVAL); left > 0; left--) {
       unsent.add(waiter.image());
       onRequestPending.run();
@@ -55,6 +66,7 @@ final class ImageFetcher {
       if (error != null) {
         return error;
       }
+      onWait.accept(Objects.requireNonNull(waiter.waitingFor().get()));
     }
     return "the leader did not send the image in time; see 'skep status'";
   }
@@ -65,6 +77,12 @@ final class ImageFetcher {
         .filter(unsent::remove)
         .map(SessionMessage.ImageFetchRequest::new)
         .toList();
+  }
+
+  void onStatus(SessionMessage.ImageFetchStatus status) {
+    waiters.stream()
+        .filter(waiter -> waiter.image().equals(status.image()))
+        .forEach(waiter -> waiter.waitingFor().set(status.waitingFor()));
   }
 
   void onResult(SessionMessage.ImageFetchResult result) {

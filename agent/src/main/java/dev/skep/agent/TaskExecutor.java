@@ -184,15 +184,15 @@ final class TaskExecutor {
       return "";
     }
     return permit.whilePulling(
-        wasPresent ? refreshPermits : pullPermits, () -> pull(task, wasPresent));
+        wasPresent ? refreshPermits : pullPermits, () -> pull(task, wasPresent, permit));
   }
 
-  private String pull(AssignedTask task, boolean wasPresent)
+  private String pull(AssignedTask task, boolean wasPresent, TaskPermit permit)
       throws RuntimeFailure, InterruptedException {
     try {
       String image = task.spec().container().image();
       if (PushedImage.matches(image)) {
-        download(() -> fetcher.fetch(image));
+        download(() -> fetcher.fetch(image, permit.transferWaitListener()));
         return "";
       }
       download(() -> runtime.pullImage(task, payloads.credentialsFor(task)));

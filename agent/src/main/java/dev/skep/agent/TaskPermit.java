@@ -50,7 +50,8 @@ final class TaskPermit implements AutoCloseable {
       throws RuntimeFailure, InterruptedException {
     taskPermits.release(stack);
     try {
-      pullPermits.acquire(stack, REPORT_DELAY, holders -> report("image pulls", holders));
+      pullPermits.acquire(
+          stack, REPORT_DELAY, holders -> report("the node's image pulls", holders));
       try {
         endWait();
         return pull.run();
@@ -62,9 +63,24 @@ final class TaskPermit implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns a listener that reports a long wait for the leader's image transfers. It takes the
+   * owners of those transfers, or an empty list when the wait has ended.
+   */
+  Consumer<List<String>> transferWaitListener() {
+    long start = System.nanoTime();
+    return holders -> {
+      if (holders.isEmpty()) {
+        endWait();
+      } else if (!reported && System.nanoTime() - start >= REPORT_DELAY.toNanos()) {
+        report("the leader's image transfers", holders);
+      }
+    };
+  }
+
   private void acquireTaskPermit() {
     taskPermits.acquireUninterruptibly(
-        stack, REPORT_DELAY, holders -> report("container operations", holders));
+        stack, REPORT_DELAY, holders -> report("the node's container operations", holders));
     endWait();
   }
 
@@ -77,8 +93,7 @@ final class TaskPermit implements AutoCloseable {
         holders.stream()
             .limit(MAX_NAMED_STACKS)
             .map(name -> name.isEmpty() ? "services without a stack" : "stack " + name)
-            .collect(
-                Collectors.joining(", ", "waiting for the node's " + operations + " for ", "")));
+            .collect(Collectors.joining(", ", "waiting for " + operations + " for ", "")));
   }
 
   private void endWait() {

@@ -343,6 +343,7 @@ final class LocalAgent implements NodeAgent {
       case SessionMessage.AssignedVolumes(var volumes) -> agent.assignVolumes(volumes);
       case UnusedImages images -> agent.onUnusedImages(images);
       case SessionMessage.ImageFetchResult result -> agent.onImageFetched(result);
+      case SessionMessage.ImageFetchStatus status -> agent.onImageFetchStatus(status);
       case SessionMessage.ProxyUpdate update -> proxy.ifPresent(manager -> manager.update(update));
       default -> throw new IllegalArgumentException("unexpected response type");
     }

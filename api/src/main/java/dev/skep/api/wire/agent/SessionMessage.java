@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
   @Type(value = SessionMessage.ImageFetchRequest.class, name = "image-fetch-request"),
   @Type(value = SessionMessage.ImageFetchResult.class, name = "image-fetch-result"),
+  @Type(value = SessionMessage.ImageFetchStatus.class, name = "image-fetch-status"),
   @Type(value = SessionMessage.RequestedPulls.class, name = "requested-pulls"),
   @Type(value = SessionMessage.PullReport.class, name = "pull-report"),
   @Type(value = SessionMessage.NetworkReport.class, name = "network-report"),
@@ -333,6 +334,18 @@ public sealed interface SessionMessage {
    * request, so the node repeats it until it receives an {@link ImageFetchResult}.
    */
   record ImageFetchRequest(String image) implements SessionMessage {}
+
+  /**
+   * The progress of an {@link ImageFetchRequest}.
+   *
+   * @param waitingFor the stacks or stack groups whose transfers delay the request, or an empty
+   *     list if the transfer has started
+   */
+  record ImageFetchStatus(String image, List<String> waitingFor) implements SessionMessage {
+    public ImageFetchStatus {
+      waitingFor = Immutable.list(waitingFor);
+    }
+  }
 
   /**
    * The leader's response to {@link ImageFetchRequest}.

@@ -261,11 +261,12 @@ final class AssignmentView {
                 .stream());
   }
 
-  /** Returns whether a node needs an image for one of its tasks or for an update. */
-  static boolean needsImage(ClusterState state, Id node, String image) {
+  /** Returns a task or an update for which a node needs an image, or empty if there is none. */
+  static Optional<AssignedTask> findImageUser(ClusterState state, Id node, String image) {
     return Stream.concat(
             all(state, node).stream().filter(task -> needsPayloads(state, task)),
             requestedPulls(state, node).stream())
-        .anyMatch(task -> task.spec().container().image().equals(image));
+        .filter(task -> task.spec().container().image().equals(image))
+        .findFirst();
   }
 }

@@ -547,18 +547,17 @@ public final class Dispatcher implements AutoCloseable {
   void onRequest(SessionConnection connection, SessionMessage.ImageFetchRequest request) {
     ClusterState state = store.state();
     Optional<Node> node = state.node(connection.node());
-    if (isLeader
-        && node.isPresent()
-        && !connection.channel().isFull()
-        && AssignmentView.needsImage(state, connection.node(), request.image())) {
-      Consumer<String> respond =
-          error ->
-              connection
-                  .channel()
-                  .send(new SessionMessage.ImageFetchResult(request.image(), error));
-      PushedImage.parse(request.image())
-          .ifPresent(image -> images.provide(node.get(), image, respond));
+    Optional<PushedImage> image = PushedImage.parse(request.image());
+    SessionChannel channel = connection.channel();
+    if (!isLeader || node.isEmpty() || image.isEmpty() || channel.isFull()) {
+      return;
     }
+    Consumer<String> respond =
+        error -> channel.send(new SessionMessage.ImageFetchResult(request.image(), error));
+    AssignmentView.findImageUser(state, connection.node(), request.image())
+        .map(task -> images.provide(node.get(), image.get(), task.queueOwner(), respond))
+        .ifPresent(
+            owners -> channel.send(new SessionMessage.ImageFetchStatus(request.image(), owners)));
   }
 
   /** Relays a manager's tunnel request to the target node. Can be called from any thread. */

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -21,10 +20,10 @@ public final class GitClient {
   /** Total timeout for downloading and reading a commit. */
   private static final Duration FETCH_TIMEOUT = Duration.ofMinutes(2);
 
-  /** Maximum number of commits that are downloaded at the same time. */
-  private static final int MAX_DOWNLOADS = 3;
+  /** The part of that timeout for which a download can wait for other downloads. */
+  private static final Duration QUEUE_TIMEOUT = Duration.ofMinutes(1);
 
-  private final Semaphore downloads = new Semaphore(MAX_DOWNLOADS, true);
+  private final DownloadQueue downloads = new DownloadQueue(QUEUE_TIMEOUT);
   private final Duration idleTimeout;
 
   /** Creates a client with the default timeouts. */
@@ -74,12 +73,7 @@ public final class GitClient {
               try (GitConnection connection = new GitConnection(remote, idleTimeout)) {
                 // A server that hangs usually does so here, where it cannot delay other sources.
                 Ref resolved = connection.resolve(ref);
-                downloads.acquire();
-                try {
-                  return connection.download(resolved);
-                } finally {
-                  downloads.release();
-                }
+                return downloads.run(remote.spec(), () -> connection.download(resolved));
               }
             });
     return reader.apply(checkout);

@@ -12,6 +12,7 @@ public final class GitException extends Exception {
   public enum Reason {
     UNREACHABLE,
     TIMEOUT,
+    DOWNLOAD_QUEUED,
     AUTHENTICATION_FAILED,
     REPOSITORY_NOT_FOUND,
     REF_NOT_FOUND,

@@ -1,15 +1,15 @@
 package dev.skep.server.leader.image;
 
-import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.util.FairSemaphore;
 import dev.skep.api.value.PushedImage;
 import dev.skep.server.cluster.dispatcher.ImageProvider;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -21,13 +21,20 @@ import java.util.function.Consumer;
  */
 public final class ImageTransferTask
     implements LeaderTask<ImageTransferTask.Request>, ImageProvider {
-  /** Maximum number of nodes that receive an image at the same time, each through this manager. */
+  /**
+   * Maximum number of one owner's concurrent transfers. All owners together can have twice as many.
+   */
   static final int MAX_TRANSFERS = 8;
+
+  /** Maximum number of transfers to one node, so that a slow node cannot delay the other nodes. */
+  private static final int MAX_PER_NODE = 2;
 
   private final ClusterImages.Connector connector;
 
-  /** Each node has at most one transfer, so that it cannot delay the other nodes. */
-  private final Map<Id, Request> requests = new ConcurrentHashMap<>();
+  private final FairSemaphore permits = new FairSemaphore(MAX_TRANSFERS);
+
+  /** The requests that hold a permit. An owner has at most one for each node. */
+  private final Set<Request> requests = ConcurrentHashMap.newKeySet();
 
   private volatile Runnable keysChanged = () -> {};
 
@@ -35,11 +42,13 @@ public final class ImageTransferTask
   public static final class Request {
     private final Node node;
     private final PushedImage image;
+    private final String owner;
     private final Consumer<String> onDone;
 
-    private Request(Node node, PushedImage image, Consumer<String> onDone) {
+    private Request(Node node, PushedImage image, String owner, Consumer<String> onDone) {
       this.node = node;
       this.image = image;
+      this.owner = owner;
       this.onDone = onDone;
     }
 
@@ -55,14 +64,22 @@ public final class ImageTransferTask
 
   /** Starts to copy an image to a node, or does nothing if too many transfers are running. */
   @Override
-  public void provide(Node node, PushedImage image, Consumer<String> onDone) {
+  public List<String> provide(Node node, PushedImage image, String owner, Consumer<String> onDone) {
     synchronized (this) {
-      if (requests.size() >= MAX_TRANSFERS || requests.containsKey(node.id())) {
-        return;
+      List<Request> toNode =
+          requests.stream().filter(it -> it.node.id().equals(node.id())).toList();
+      List<String> owners = toNode.stream().map(it -> it.owner).toList();
+      if (toNode.stream().anyMatch(it -> it.image.equals(image))) {
+        return List.of();
+      } else if (owners.contains(owner) || owners.size() >= MAX_PER_NODE) {
+        return owners;
+      } else if (!permits.tryAcquire(owner)) {
+        return permits.holders();
       }
-      requests.put(node.id(), new Request(node, image, onDone));
+      requests.add(new Request(node, image, owner, onDone));
     }
     keysChanged.run();
+    return List.of();
   }
 
   @Override
@@ -72,7 +89,7 @@ public final class ImageTransferTask
 
   @Override
   public Set<Request> keys(ClusterState state) {
-    return Set.copyOf(requests.values());
+    return Set.copyOf(requests);
   }
 
   @Override
@@ -88,7 +105,7 @@ public final class ImageTransferTask
   @Override
   public Activity start(Request request, TermContext context) {
     return () -> {
-      if (!request.equals(requests.get(request.node.id()))) {
+      if (!requests.contains(request)) {
         // The copy has ended. After a failure, the node decides whether to repeat it.
         keysChanged.run();
         return NextStep.ON_CHANGE;
@@ -102,7 +119,9 @@ public final class ImageTransferTask
       } finally {
         // The end of the term may have caused the error.
         boolean reportable = context.isActive();
-        requests.remove(request.node.id());
+        if (requests.remove(request)) {
+          permits.release(request.owner);
+        }
         if (reportable) {
           request.onDone.accept(error);
         }

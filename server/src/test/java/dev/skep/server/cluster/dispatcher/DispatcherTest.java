@@ -96,7 +96,10 @@ class DispatcherTest {
           new FakeDecryptor(this::open),
           update -> observed = update,
           _ -> true,
-          (_, image, _) -> providedImages.add(image),
+          (_, image, _, _) -> {
+            providedImages.add(image);
+            return List.of();
+          },
           InstantSource.system(),
           new Random(2));
 

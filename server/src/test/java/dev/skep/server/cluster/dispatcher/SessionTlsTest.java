@@ -85,7 +85,7 @@ class SessionTlsTest {
           new FakeDecryptor(_ -> Bytes.utf8("hello")),
           update -> observed = update,
           _ -> false,
-          (_, _, _) -> {},
+          (_, _, _, _) -> List.of(),
           InstantSource.system(),
           new Random(2));
   private final FakeAgent agent = new FakeAgent();

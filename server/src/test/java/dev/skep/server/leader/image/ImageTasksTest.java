@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.skep.agent.runtime.ImageArchiveStore;
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
@@ -67,7 +69,7 @@ class ImageTasksTest {
     leader.run(task);
     List<String> results = new CopyOnWriteArrayList<>();
     for (int i = 0; i < 4 * ImageTransferTask.MAX_TRANSFERS; i++) {
-      task.provide(Samples.node("n" + i / 2), IMAGE, results::add);
+      task.provide(Samples.node("n" + i / 2), IMAGE, "shop", results::add);
     }
 
     responses.release(100);
@@ -78,11 +80,36 @@ class ImageTasksTest {
   }
 
   @Test
+  void oneStackCannotTakeAllTransfersOfTheLeaderOrOfANode() {
+    ImageTransferTask task = new ImageTransferTask(this::connect);
+    for (int i = 0; i < ImageTransferTask.MAX_TRANSFERS; i++) {
+      assertThat(task.provide(Samples.node("n" + i), IMAGE, "big", _ -> {})).isEmpty();
+    }
+    Node node = Samples.node("n0");
+
+    assertThat(task.provide(Samples.node("next"), IMAGE, "big", _ -> {})).containsExactly("big");
+    assertThat(task.provide(node, image("b"), "big", _ -> {})).containsExactly("big");
+    assertThat(task.provide(node, image("c"), "shop", _ -> {})).isEmpty();
+    assertThat(task.provide(node, image("d"), "blog", _ -> {})).containsOnly("big", "shop");
+    assertThat(task.provide(node, IMAGE, "big", _ -> {})).isEmpty();
+    assertThat(task.keys(ClusterState.EMPTY)).hasSize(ImageTransferTask.MAX_TRANSFERS + 1);
+
+    responses.release(100);
+    leader.run(task);
+    await().atMost(Duration.ofMinutes(1)).until(() -> task.keys(ClusterState.EMPTY).isEmpty());
+    assertThat(task.provide(Samples.node("next"), IMAGE, "big", _ -> {})).isEmpty();
+  }
+
+  private static PushedImage image(String digit) {
+    return new PushedImage("web", "amd64", digit.repeat(64));
+  }
+
+  @Test
   void transferThatAnElectionInterruptsReportsNothingAndCanBeRequestedAgain() throws Exception {
     ImageTransferTask task = new ImageTransferTask(this::connect);
     leader.run(task);
     CompletableFuture<String> result = new CompletableFuture<>();
-    task.provide(Samples.node("n"), IMAGE, result::complete);
+    task.provide(Samples.node("n"), IMAGE, "shop", result::complete);
     await().atMost(Duration.ofMinutes(1)).until(() -> !queried.isEmpty());
 
     leader.depose();
@@ -91,7 +118,7 @@ class ImageTasksTest {
 
     leader.elect();
     responses.release();
-    task.provide(Samples.node("n"), IMAGE, result::complete);
+    task.provide(Samples.node("n"), IMAGE, "shop", result::complete);
     assertThat(result.get(1, TimeUnit.MINUTES)).isEmpty();
   }
 
@@ -104,7 +131,7 @@ class ImageTasksTest {
     leader.run(task);
     CompletableFuture<String> result = new CompletableFuture<>();
 
-    task.provide(Samples.node("n"), IMAGE, result::complete);
+    task.provide(Samples.node("n"), IMAGE, "shop", result::complete);
 
     assertThat(result.get(1, TimeUnit.MINUTES)).startsWith("internal error");
     awaitActive(0);

@@ -459,6 +459,7 @@ public final class SessionClient implements AutoCloseable {
         case LeaseGrant _,
             UnusedImages _,
             SessionMessage.ImageFetchResult _,
+            SessionMessage.ImageFetchStatus _,
             RequestedPulls _,
             SessionMessage.AssignedVolumes _,
             SessionMessage.LaggingNodes _,
