@@ -6,6 +6,7 @@ import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -32,6 +33,10 @@ public final class VerificationPlanner {
         .map(snapshot ->
             readers(state, snapshot)
                 .filter(node -> !node.isDown())
+                // Disk pressure is no reason to leave a directory, which another node may lack.
+                .sorted(
+                    Comparator.comparing(node ->
+                        node.hasDiskPressure() && !backup.spec().repository().isDirectory()))
                 .findFirst()
                 .<Step>map(node -> new Step.Restore(snapshot, node.id()))
                 .orElseGet(() ->

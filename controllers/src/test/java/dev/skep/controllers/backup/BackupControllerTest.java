@@ -2,11 +2,13 @@ package dev.skep.controllers.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Verification;
 import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.ClusterFixture;
@@ -118,6 +120,30 @@ class BackupControllerTest {
     backups.change(backup ->
         backup.withVerification(
             backup.verification().addResult(new Verification.Result("data", "snapshot", error))));
+  }
+
+  @Test
+  void verificationAvoidsDiskPressureUnlessTheRepositoryIsADirectory() {
+    removeSecretReferences();
+    backups.configure(spec -> spec.withVerifySchedule("0 * * * *"));
+    cluster.settleAfter(Duration.ofHours(3));
+    backups.startRun();
+    backups.save();
+    Node full = fixture.state().node(Samples.id("a")).orElseThrow();
+    DiskPressure pressure = new DiskPressure(DiskPressure.Content.VOLUMES, false, 90);
+    fixture.apply(
+        new Mutation.DescribeNode(full.id(), full.description().withDiskPressure(pressure)));
+    ScheduledBackup local = backups.backup();
+    ScheduledBackup remote =
+        local.withSpec(local.spec().withRepository(local.spec().repository().withUrl("s3:host/a")));
+    var onFullNode = new VerificationPlanner.Step.Restore(BackupFixture.SNAPSHOT, full.id());
+    assertThat(VerificationPlanner.next(fixture.state(), remote)).contains(onFullNode);
+
+    fixture.put(Samples.node("b").withRole(Node.Role.MANAGER));
+
+    assertThat(VerificationPlanner.next(fixture.state(), remote))
+        .contains(new VerificationPlanner.Step.Restore(BackupFixture.SNAPSHOT, Samples.id("b")));
+    assertThat(VerificationPlanner.next(fixture.state(), local)).contains(onFullNode);
   }
 
   @Test

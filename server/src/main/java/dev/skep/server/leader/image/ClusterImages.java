@@ -104,7 +104,7 @@ public final class ClusterImages {
       // The tasks that need the image report that it is lost.
       return holders;
     }
-    for (Node node : nodes.stream().limit(MAX_TARGETS).toList()) {
+    for (Node node : targets(image).stream().limit(MAX_TARGETS).toList()) {
       try {
         if (holders.size() < COPIES) {
           copyTo(node, image);
@@ -163,13 +163,25 @@ public final class ClusterImages {
   }
 
   private Node uploadTarget(PushedImage image) {
-    return candidates(image).stream()
+    return targets(image).stream()
         .filter(node -> check(node, image) != Presence.UNKNOWN)
         .findFirst()
         .orElseThrow(() ->
             new ImageTransferException(
                 "the image is for linux/%s, but no reachable node has a Docker Engine for that platform; check 'skep node ls', or rebuild the image with --platform"
                     .formatted(image.architecture())));
+  }
+
+  /** Returns the candidates, with those last that would need more space on a nearly full disk. */
+  private List<Node> targets(PushedImage image) {
+    List<Node> preferred = new ArrayList<>();
+    List<Node> full = new ArrayList<>();
+    for (Node node : candidates(image)) {
+      boolean avoided = node.hasDiskPressure() && check(node, image) != Presence.PRESENT;
+      (avoided ? full : preferred).add(node);
+    }
+    preferred.addAll(full);
+    return preferred;
   }
 
   /** Returns the nodes that can store an image, in a stable order that starts with the managers. */
