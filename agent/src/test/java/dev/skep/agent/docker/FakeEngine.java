@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Scanner;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -30,6 +31,7 @@ final class FakeEngine implements AutoCloseable {
   private final Path socket;
   private final ServerSocketChannel server;
   private final Map<String, String> responses = new ConcurrentHashMap<>();
+  private final Set<String> singleUse = ConcurrentHashMap.newKeySet();
   private final Semaphore disconnects = new Semaphore(0);
   private final List<String> paths = new CopyOnWriteArrayList<>();
   private volatile Optional<ApiVersionRange> versions = Optional.empty();
@@ -56,6 +58,19 @@ final class FakeEngine implements AutoCloseable {
         "HTTP/1.1 %d X\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
             .formatted(status, body.length(), body));
     return this;
+  }
+
+  /** Stubs a response like {@link #stub}, but only for the next matching request. */
+  FakeEngine stubOnce(String key, int status, String body) {
+    singleUse.add(key);
+    return stub(key, status, body);
+  }
+
+  private String use(Map.Entry<String, String> stub) {
+    if (singleUse.remove(stub.getKey())) {
+      responses.remove(stub.getKey());
+    }
+    return stub.getValue();
   }
 
   /** Stubs a raw response, which is sent verbatim. The connection then stays open. */
@@ -117,8 +132,8 @@ final class FakeEngine implements AutoCloseable {
                   request.contains(entry.getKey())
                       || headers.stream().anyMatch(line -> line.startsWith(entry.getKey())))
               .sorted(Comparator.comparingInt(entry -> -entry.getKey().length()))
-              .map(Map.Entry::getValue)
               .findFirst()
+              .map(this::use)
               .orElse("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK");
       String path = request.replaceAll("^\\S+ ([^? ]+).*", "$1");
       paths.add(path);

@@ -3,6 +3,7 @@ package dev.skep.server.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Resource;
@@ -208,6 +209,26 @@ class CliScheduledBackupTest {
 
     assertThat(applyUnforced(renamed + secret("pw", "old") + secret("pw2", "old")).code()).isZero();
     assertThat(apply(renamed + secret("pw2", "new")).code()).isZero();
+  }
+
+  @Test
+  void stackRollbackThatDiscardsThePasswordOfSnapshotsRequiresForce() throws IOException {
+    cli.write(
+        "stack.yml",
+        "name: s\nservices: {a: {image: a, secrets: [pw]}}\nsecrets: {pw: {name: pw, file: pw.txt}}");
+    for (String password : List.of("old", "new")) {
+      cli.write("pw.txt", password);
+      cli.runOk("apply", "-f", "stack.yml");
+    }
+    store(backup().addLastSnapshot(new SavedSnapshot("db_data", "1", NODE, Instant.EPOCH, false)));
+
+    CliFixture.CliResult refused = cli.skep("rollback", "stack", "--to=1", "s");
+
+    assertThat(refused.code()).isOne();
+    assertThat(refused.err()).contains("secret pw has the password", "--force");
+    assertThat(cli.manager().cluster().readSecret("pw")).contains(Bytes.utf8("new"));
+    cli.runOk("rollback", "stack", "--to=1", "--force", "s");
+    assertThat(cli.manager().cluster().readSecret("pw")).contains(Bytes.utf8("old"));
   }
 
   @Test

@@ -1,0 +1,105 @@
+package dev.skep.agent.docker;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Id;
+import dev.skep.api.model.VolumeStamp;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DockerVolumeStoreTest {
+  private static final Id VOLUME = new Id(1, 2);
+  private static final String NOT_FOUND = "{\"message\":\"No such container\"}";
+
+  private FakeEngine engine;
+  private DockerVolumeStore store;
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws IOException {
+    engine = new FakeEngine(directory.resolve("engine.sock"));
+    engine.setApiVersions("1.24", "1.44");
+    engine
+        .stub(
+            "/volumes/data",
+            200,
+            "{\"Name\":\"data\",\"Driver\":\"local\",\"Mountpoint\":\"/volumes/data/_data\"}")
+        .stub("/images/", 200, "{}")
+        .stub("/containers/create", 201, "{\"Id\":\"helper\"}");
+    store = new DockerVolumeStore(engine.address());
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    store.close();
+    engine.close();
+  }
+
+  private static String stampArchive() throws IOException {
+    byte[] content = (VOLUME + " 3 bound node-1\n").getBytes(US_ASCII);
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (TarArchiveOutputStream tar = new TarArchiveOutputStream(bytes)) {
+      TarArchiveEntry entry = new TarArchiveEntry(StampFile.NAME);
+      entry.setSize(content.length);
+      tar.putArchiveEntry(entry);
+      tar.write(content);
+      tar.closeArchiveEntry();
+    }
+    return bytes.toString(US_ASCII);
+  }
+
+  @Test
+  void readsTheStampAgainIfAPruneRemovedTheHelperDuringTheRead() throws Exception {
+    engine
+        .stubOnce("/helper/archive", 200, "")
+        .stub("/archive", 200, stampArchive())
+        .stub("/helper/json", 404, NOT_FOUND);
+
+    assertThat(store.stamp("data")).contains(new VolumeStamp(VOLUME, 3, "node-1", true));
+  }
+
+  @Test
+  void failsInsteadOfReportingNoStampIfEveryReadIsInterrupted() {
+    engine.stub("/archive", 200, "").stub("/helper/json", 404, NOT_FOUND);
+
+    assertThatThrownBy(() -> store.stamp("data"))
+        .isInstanceOf(RuntimeFailure.Unavailable.class)
+        .hasMessageContaining("a prune keeps removing its helper container");
+  }
+
+  @Test
+  void reportsNoStampIfTheHelperIsIntact() throws Exception {
+    engine
+        .stub("/archive", 404, "{\"message\":\"Could not find the file\"}")
+        .stub("/helper/json", 200, "{\"State\":{\"Status\":\"created\"}}");
+
+    assertThat(store.stamp("data")).isEmpty();
+  }
+
+  @Test
+  void standaloneContainersExcludeThoseThatSkepCreated() throws Exception {
+    engine.stub(
+        "/containers/json",
+        200,
+        """
+        [{"Names": ["/tool"], "State": "running"},
+         {"Names": ["/old"], "State": "exited"},
+         {"Names": ["/skep-backup-1"], "State": "running"},
+         {"Names": ["/guard"], "State": "running", "Labels": {"%s": "guard"}},
+         {"Names": ["/db.1.a"], "State": "running", "Labels": {"%s": "n", "%s": "db.1.a"}}]
+        """
+            .formatted(PauseContainers.LABEL, Labels.NODE, Labels.TASK_NAME));
+
+    assertThat(store.standaloneContainers("data", false)).containsExactly("tool");
+    assertThat(store.standaloneContainers("data", true)).containsExactly("tool", "old");
+  }
+}
