@@ -5,10 +5,12 @@ import static dev.skep.agent.docker.EngineModel.orZero;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
 import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Image;
 import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.value.ImageName;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -84,5 +86,12 @@ record DockerImageStore(DockerEngine engine, @Nullable Path directory) implement
       // docker-java does not encode names.
       engine.run(docker -> docker.removeImageCmd(EnginePaths.image(name)), HTTP_NOT_FOUND);
     }
+  }
+
+  /** Inspects an image on an engine. A name without a tag or digest has the default tag. */
+  static Optional<InspectImageResponse> find(DockerEngine engine, String name)
+      throws RuntimeFailure {
+    String image = ImageName.of(name).withDefaultTag();
+    return engine.find("/images/" + EnginePaths.image(image) + "/json", InspectImageResponse.class);
   }
 }

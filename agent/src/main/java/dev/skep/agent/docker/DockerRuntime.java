@@ -8,7 +8,6 @@ import static java.net.HttpURLConnection.HTTP_NOT_MODIFIED;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Container;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.Version;
@@ -33,13 +32,11 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.DiskPressure.Content;
-import dev.skep.api.model.EngineFeature;
 import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
-import dev.skep.api.state.UnmountedVolumes;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -77,6 +74,7 @@ public final class DockerRuntime implements ContainerRuntime {
   private final OverlayNetworks networks;
   private final PreviousIdentityCleaner previousIdentities;
   private final LocalVolumes localVolumes;
+  private final TaskValidator validator;
   private final VolumeGuard guard;
   private final DefaultLogLimit logLimit;
   private final Optional<LogArchive> logs;
@@ -132,6 +130,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.previousIdentities = new PreviousIdentityCleaner(engine, settings.node());
     this.files = new TaskFiles(settings.directory().resolve(TASK_FILES));
     this.localVolumes = new LocalVolumes(engine);
+    this.validator = new TaskValidator(engine, localVolumes, settings.node());
     this.guard = new VolumeGuard(engine);
     this.directories = Map.of(Content.STATE, settings.directory());
     this.logLimit = new DefaultLogLimit(engine);
@@ -288,12 +287,7 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public boolean hasImage(AssignedTask task) throws RuntimeFailure {
-    return findImage(task.spec().container()).isPresent();
-  }
-
-  private Optional<InspectImageResponse> findImage(ContainerSpec container) throws RuntimeFailure {
-    String image = ImageName.of(container.image()).withDefaultTag();
-    return engine.find("/images/" + EnginePaths.image(image) + "/json", InspectImageResponse.class);
+    return DockerImageStore.find(engine, task.spec().container().image()).isPresent();
   }
 
   @Override
@@ -322,7 +316,7 @@ public final class DockerRuntime implements ContainerRuntime {
   public ObservedContainer create(AssignedTask task, Map<String, Bytes> payloads)
       throws RuntimeFailure {
     previousIdentities.ensureRemoved();
-    validate(task);
+    validator.validate(task, host(), this::version);
     Endpoints endpoints = Endpoints.of(task, networks.ensureForTask(task), networks::nameOf);
     List<TaskFile> written = writeFiles(task, payloads, endpoints);
     int initialCount = canCreateWithAllNetworks(endpoints) ? endpoints.count() : 1;
@@ -424,54 +418,6 @@ public final class DockerRuntime implements ContainerRuntime {
         remove(ContainerHandle.of(task));
         throw e;
       }
-    }
-  }
-
-  /**
-   * Validates a task before any resources are created, so that a rejected task needs no cleanup.
-   */
-  private void validate(AssignedTask task) throws RuntimeFailure {
-    ContainerSpec container = task.spec().container();
-    Node.Description node = host();
-    List<ContainerSpec.Mount> volumes;
-    try {
-      for (EngineFeature feature : EngineFeature.usedBy(container)) {
-        EngineInfo.check(feature, version());
-      }
-      volumes =
-          new ContainerRequest(task, settings.node(), node, List.of(), Endpoints.none())
-              .namedVolumes();
-    } catch (RuntimeFailure.Rejected e) {
-      throw e.asConfigError();
-    }
-    for (ContainerSpec.Mount volume : volumes) {
-      localVolumes.requireComplete(volume.source(), node.hostname());
-      if (!ExistingVolume.isDeclared(volume)) {
-        continue;
-      }
-      Optional<String> problem =
-          ExistingVolume.find(engine, volume.source())
-              .flatMap(existing -> existing.findMismatch(volume, node.hostname()));
-      if (problem.isPresent()) {
-        throw new RuntimeFailure.Rejected(problem.get()).asConfigError();
-      }
-    }
-    checkImageVolumes(container);
-  }
-
-  /** Rejects a task before it writes data to an anonymous volume instead of its named one. */
-  private void checkImageVolumes(ContainerSpec container) throws RuntimeFailure {
-    if (!UnmountedVolumes.keepsData(container)) {
-      return;
-    }
-    Optional<String> problem =
-        findImage(container)
-            .map(InspectImageResponse::getConfig)
-            .flatMap(image ->
-                UnmountedVolumes.findMisplacedData(
-                    container, orEmpty(image.getVolumes()).keySet(), orEmpty(image.getEnv())));
-    if (problem.isPresent()) {
-      throw new RuntimeFailure.Rejected(problem.get()).asConfigError();
     }
   }
 
