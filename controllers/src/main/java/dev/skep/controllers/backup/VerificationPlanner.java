@@ -33,7 +33,7 @@ public final class VerificationPlanner {
         .map(snapshot ->
             readers(state, snapshot)
                 .filter(node -> !node.isDown())
-                // Disk pressure is no reason to leave a directory, which another node may lack.
+                // Another node may lack a repository that is a directory.
                 .sorted(
                     Comparator.comparing(node ->
                         node.hasDiskPressure() && !backup.spec().repository().isDirectory()))

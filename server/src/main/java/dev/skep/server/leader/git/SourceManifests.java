@@ -281,9 +281,7 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
                             .formatted(object))));
   }
 
-  /**
-   * Returns the objects that a file would declare as a manifest, which are none for other content.
-   */
+  /** Returns the objects that a file would declare if it were read as a manifest. */
   private List<ObjectName> objectsIn(String path) {
     try {
       ManifestFile file = new ManifestFile(path, text(path), root() + path, false);
