@@ -11,6 +11,7 @@ ROUNDS ?= 200
 FUZZ_SECONDS ?= 90
 SEED ?= $$RANDOM$$RANDOM
 MINUTES ?= 10
+FAVOR ?=
 DIST ?=
 MVN ?= mvn
 MVN_FLAGS ?= --batch-mode
@@ -21,8 +22,9 @@ CHAOS = "$$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g -
   -cp "server/target/test-classes:server/target/classes:$$(cat server/target/test.classpath)" \
   dev.skep.server.e2e.chaos.Chaos
 
-# The first round of this seed reboots and prunes the database's node during a move, an apply, a bad commit and a rollback.
-E2E_SEED = 57
+# The first round of this seed reboots, prunes, fills and floods the database's node during a move, an apply, a bad commit
+# and a rollback.
+E2E_SEED = 102615
 
 # Evaluated once per recipe that builds, so that `make help` works without a JDK.
 JDK = .mvn/ensure-tools $(firstword $(MVN)) && export JAVA_HOME="$$(.mvn/find-jdk)"
@@ -60,8 +62,8 @@ e2e: require-root ## Run the integration tests with real hosts, Docker Engines, 
 	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2
 	@$(JDK) && server/src/dist/assemble && $(CHAOS) target/dist/skep $(E2E_SEED) 0 target
 
-chaos: require-root $(if $(DIST),build,dist) ## Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; DIST=DIR tests another build)
-	@$(JDK) && $(CHAOS) '$(or $(DIST),target/dist/skep)' "$(SEED)" '$(MINUTES)' target
+chaos: require-root $(if $(DIST),build,dist) ## Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; FAVOR=a,b favors faults; DIST=DIR tests another build)
+	@$(JDK) && $(CHAOS) '$(or $(DIST),target/dist/skep)' "$(SEED)" '$(MINUTES)' target '$(FAVOR)'
 
 test-one: ## Run one test class or method (TEST=RestartControllerTest, TEST=NetworksIT)
 	@[ -n '$(TEST)' ] || { echo 'specify a test, as in: make test-one TEST=RestartControllerTest' >&2; exit 2; }

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Limits the CPU time of hosts, and removes the cgroup directories that a test bed's containers
- * leave under /sys/fs/cgroup. Supports cgroup v1 and v2.
+ * Limits the CPU time and memory of hosts, and removes the cgroup directories that a test bed's
+ * containers leave under /sys/fs/cgroup. Supports cgroup v1 and v2.
  */
 final class ControlGroups {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
@@ -69,30 +69,65 @@ final class ControlGroups {
    */
   static Path limitCpu(String name, double cores) throws IOException {
     String quota = Long.toString(Math.round(cores * CPU_PERIOD_MICROS));
-    Path group = cpuGroup(name);
-    // In cgroup v2, only a leaf can contain processes.
-    Path leaf = Files.createDirectories(group.resolve(LIMITED_LEAF));
+    Path members = create("cpu", name);
+    Path group = group("cpu", name);
     if (isUnified()) {
-      Path parent = ROOT;
-      for (Path child : Path.of(name)) {
-        Files.writeString(parent.resolve("cgroup.subtree_control"), "+cpu");
-        parent = parent.resolve(child);
-      }
       Files.writeString(group.resolve("cpu.max"), quota + " " + CPU_PERIOD_MICROS);
     } else {
       Files.writeString(group.resolve("cpu.cfs_period_us"), Long.toString(CPU_PERIOD_MICROS));
       Files.writeString(group.resolve("cpu.cfs_quota_us"), quota);
+    }
+    return members;
+  }
+
+  /**
+   * Limits the memory of the named cgroup and its descendants, and creates it if necessary.
+   *
+   * @param headroomBytes the amount by which the current usage may grow
+   * @return the file that moves a process into a child of the cgroup when its ID is written
+   */
+  static Path limitMemory(String name, long headroomBytes) throws IOException {
+    Path members = create("memory", name);
+    Path usage =
+        group("memory", name).resolve(isUnified() ? "memory.current" : "memory.usage_in_bytes");
+    long limit = Long.parseLong(Files.readString(usage).strip()) + headroomBytes;
+    Files.writeString(memoryLimit(name), Long.toString(limit));
+    return members;
+  }
+
+  /** Removes the memory limit of the named cgroup, if the cgroup exists. */
+  static void removeMemoryLimit(String name) throws IOException {
+    if (Files.exists(memoryLimit(name))) {
+      Files.writeString(memoryLimit(name), isUnified() ? "max" : "-1");
+    }
+  }
+
+  private static Path memoryLimit(String name) {
+    return group("memory", name).resolve(isUnified() ? "memory.max" : "memory.limit_in_bytes");
+  }
+
+  /** Creates a cgroup that has the given controller, and returns the member list of its leaf. */
+  private static Path create(String controller, String name) throws IOException {
+    // In cgroup v2, only a leaf can contain processes.
+    Path leaf = Files.createDirectories(group(controller, name).resolve(LIMITED_LEAF));
+    if (isUnified()) {
+      Path parent = ROOT;
+      for (Path child : Path.of(name)) {
+        Files.writeString(parent.resolve("cgroup.subtree_control"), "+" + controller);
+        parent = parent.resolve(child);
+      }
     }
     return leaf.resolve("cgroup.procs");
   }
 
   /** Returns the file that {@link #limitCpu} returned, or empty if the cgroup has no limit. */
   static Optional<Path> limitedMembers(String name) {
-    return Optional.of(cpuGroup(name).resolve(LIMITED_LEAF, "cgroup.procs")).filter(Files::exists);
+    return Optional.of(group("cpu", name).resolve(LIMITED_LEAF, "cgroup.procs"))
+        .filter(Files::exists);
   }
 
-  private static Path cpuGroup(String name) {
-    return (isUnified() ? ROOT : ROOT.resolve("cpu")).resolve(name);
+  private static Path group(String controller, String name) {
+    return (isUnified() ? ROOT : ROOT.resolve(controller)).resolve(name);
   }
 
   private static boolean isUnified() {

@@ -125,7 +125,7 @@ public final class Host {
     TestBedDirectory.deleteTree(HostProcess.exitFile(record));
     List<String> command = new ArrayList<>();
     // Join the cgroup first, because a JVM sizes its thread pools from the limit when it starts.
-    ControlGroups.limitedMembers(bed.controlGroup() + "/" + name)
+    ControlGroups.limitedMembers(controlGroup())
         .ifPresent(members ->
             command.addAll(
                 List.of("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", members.toString())));
@@ -250,10 +250,9 @@ public final class Host {
     }
     bed.bridge().unplug(name);
     init.get().signal("KILL");
-    String controlGroup = bed.controlGroup() + "/" + name;
-    ControlGroups.thaw(controlGroup);
+    ControlGroups.thaw(controlGroup());
     files.awaitExit();
-    ControlGroups.remove(controlGroup);
+    ControlGroups.remove(controlGroup());
   }
 
   /**
@@ -289,19 +288,49 @@ public final class Host {
    */
   public void limitCpu(double cores) {
     try {
-      Path members = ControlGroups.limitCpu(bed.controlGroup() + "/" + name, cores);
-      for (ProcessHandle process : runningProcesses()) {
-        try {
-          Files.writeString(members, Long.toString(process.pid()));
-        } catch (IOException e) {
-          if (process.isAlive()) {
-            throw e;
-          }
-        }
-      }
+      moveProcessesTo(ControlGroups.limitCpu(controlGroup(), cores));
     } catch (IOException e) {
       throw new TestBedException("cannot limit the CPU time of " + name + ": " + e, e);
     }
+  }
+
+  /**
+   * Limits the total memory of the host's running processes, their children, and its containers,
+   * until the host is killed. At the limit, the kernel kills one of them, as on a real host.
+   *
+   * @param headroomMebibytes the amount by which the current usage may grow
+   */
+  public void limitMemory(int headroomMebibytes) {
+    try {
+      moveProcessesTo(ControlGroups.limitMemory(controlGroup(), (long) headroomMebibytes << 20));
+    } catch (IOException e) {
+      throw new TestBedException("cannot limit the memory of " + name + ": " + e, e);
+    }
+  }
+
+  /** Undoes {@link #limitMemory}. */
+  public void removeMemoryLimit() {
+    try {
+      ControlGroups.removeMemoryLimit(controlGroup());
+    } catch (IOException e) {
+      throw new TestBedException("cannot remove the memory limit of " + name + ": " + e, e);
+    }
+  }
+
+  private void moveProcessesTo(Path members) throws IOException {
+    for (ProcessHandle process : runningProcesses()) {
+      try {
+        Files.writeString(members, Long.toString(process.pid()));
+      } catch (IOException e) {
+        if (process.isAlive()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private String controlGroup() {
+    return bed.controlGroup() + "/" + name;
   }
 
   /** Returns all processes of the host, except those in containers. */
@@ -320,14 +349,38 @@ public final class Host {
     }
   }
 
+  /** Restarts the engine with an empty data directory on the {@linkplain #disk() disk}. */
+  public void moveEngineToDisk() {
+    String data = disk().resolve("docker").toString();
+    String link = directory().resolve("docker").toString();
+    stopEngine();
+    exec("sh", "-c", "mkdir \"$0\" && rm -rf \"$1\" && ln -s \"$0\" \"$1\"", data, link).orThrow();
+    restartEngine();
+  }
+
   /** Fills the {@linkplain #disk() disk} completely. */
   public void fillDisk() {
-    // These commands are expected to fail with "no space left on device".
-    exec("dd", "if=/dev/zero", "of=" + fillerFile(), "bs=64k");
+    fillDisk(0);
+    // This command is expected to fail with "no space left on device".
     exec("sh", "-c", "cat /dev/zero >>" + fillerFile());
   }
 
-  /** Deletes the data that {@link #fillDisk()} wrote. */
+  /** Fills the {@linkplain #disk() disk} until at most the given amount is free. */
+  public void fillDisk(int freeMebibytes) {
+    // Another process can use the space first, so the command may fail.
+    exec(
+        "sh",
+        "-c",
+        """
+        size=$(($(df -k --output=avail "$0" | tail -n 1) - $2 * 1024))
+        touch "$1" && [ $size -gt 0 ] && fallocate --offset "$(stat -c %s "$1")" --length ${size}KiB "$1"
+        """,
+        disk().toString(),
+        fillerFile(),
+        Integer.toString(freeMebibytes));
+  }
+
+  /** Deletes the data that {@link #fillDisk} wrote. */
   public void freeDisk() {
     exec("rm", "-f", fillerFile()).orThrow();
   }

@@ -61,15 +61,19 @@ public final class Chaos {
    * Runs the test.
    *
    * @param arguments the directory of the distribution, the seed, the minutes after which no
-   *     further round starts, and the directory for cached packages and for the report
+   *     further round starts, the directory for cached packages and for the report, and optionally
+   *     the faults to {@linkplain Faults#favoring favor}
    */
   public static void main(String[] arguments) throws IOException {
-    if (arguments.length != 4
+    if (arguments.length < 4
+        || arguments.length > 5
         || !(arguments[1] + " " + arguments[2]).matches("\\d{1,18} \\d{1,5}")) {
       System.err.println(
-          "usage: Chaos DISTRIBUTION SEED MINUTES TARGET_DIRECTORY; SEED and MINUTES are whole numbers");
+          "usage: Chaos DISTRIBUTION SEED MINUTES TARGET_DIRECTORY [FAVOR]; SEED and MINUTES are whole numbers");
       System.exit(2);
     }
+    String favored = arguments.length == 5 ? arguments[4] : "";
+    List<Operation> faults = Faults.favoring(favored);
     Prerequisites.requireRoot("the chaos test");
     Path distribution = Path.of(arguments[0]).toAbsolutePath();
     long seed = Long.parseLong(arguments[1]);
@@ -86,13 +90,17 @@ public final class Chaos {
             .hosts(ChaosCluster.HOSTS)
             .engines(Engines.configuredOr(Engines.MIXED))
             .registry(true)
+            .disks(ChaosCluster.DISK_MEBIBYTES)
             .liveRestore(false)
             .start();
     try (ChaosCluster cluster = new ChaosCluster(bed, distribution, recorder);
         Workload workload = new Workload(cluster, recorder)) {
       try {
         new Chaos(workload)
-            .run(new Schedule(seed), Duration.ofMinutes(minutes), target.resolve("packages"));
+            .run(
+                new Schedule(seed, faults),
+                Duration.ofMinutes(minutes),
+                target.resolve("packages"));
       } catch (RuntimeException | AssertionError e) {
         violations.add(
             new Violation(
@@ -115,7 +123,7 @@ public final class Chaos {
     }
     System.out.printf(
         "%nSeed %d %s: %d faults, actions and remedies, %d requests, %d acknowledged rows, %d tested snapshots.%n"
-            + "The timeline and the logs are in %s.%nTo repeat the schedule, run: make chaos SEED=%1$d MINUTES=%d%n",
+            + "The timeline and the logs are in %s.%nTo repeat the schedule, run: make chaos SEED=%1$d MINUTES=%d%s%n",
         seed,
         violations.isEmpty() ? "passed" : "FAILED",
         history.all(Disturbance.class).size(),
@@ -123,7 +131,8 @@ public final class Chaos {
         history.all(Write.class).size(),
         history.all(Snapshot.class).size(),
         report,
-        minutes);
+        minutes,
+        favored.isEmpty() ? "" : " FAVOR=" + favored);
     System.exit(violations.isEmpty() ? 0 : 1);
   }
 
@@ -143,6 +152,7 @@ public final class Chaos {
         recorder.note("round " + round);
         runConcurrently(schedule.nextRound());
         printNewViolations();
+        cluster.hosts().forEach(cluster::requireDaemon);
         recovered = recover();
         printNewViolations();
       }
@@ -190,6 +200,10 @@ public final class Chaos {
             .toList();
     locks.forEach(Lock::lock);
     try {
+      if (operation.needs().contains(Operation.Resource.DAEMON)) {
+        // The operation would start the daemon again, and hide that it had exited.
+        cluster.requireDaemon(host);
+      }
       recorder.disturb(
           "%s (%s, %d s)".formatted(operation.name(), host, step.duration().toSeconds()),
           () -> operation.body().run(workload, host, step));

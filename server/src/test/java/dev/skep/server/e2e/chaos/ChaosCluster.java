@@ -39,6 +39,9 @@ final class ChaosCluster implements AutoCloseable {
   /** The number of hosts. The last one is the worker. */
   static final int HOSTS = 4;
 
+  /** The size of the disk that holds the data of a host's engine and daemon. */
+  static final int DISK_MEBIBYTES = 1500;
+
   /** The limit of each wait. Only a real failure exceeds it, however busy the machine is. */
   static final Duration TIMEOUT = Duration.ofMinutes(4);
 
@@ -75,6 +78,7 @@ final class ChaosCluster implements AutoCloseable {
             tools.resolve("systemctl"),
             "#!/bin/sh\ncat /run/%s 2>/dev/null || true\n".formatted(SYSTEMD_JOBS));
     Command.of("chmod", "+x", systemctl.toString()).run().orThrow();
+    hosts().parallelStream().forEach(Host::moveEngineToDisk);
     hosts().parallelStream().forEach(this::startDaemon);
     Host first = bed.host(1);
     skep(first, "swarm", "init").orThrow();
@@ -133,7 +137,7 @@ final class ChaosCluster implements AutoCloseable {
             ProcessSpec.of(
                     "skepd",
                     distribution.resolve("bin/skepd").toString(),
-                    "--data-dir=" + host.directory().resolve("skep"),
+                    "--data-dir=" + host.disk().resolve("skep"),
                     "--socket=" + RealCluster.socket(host),
                     "--engine=unix://" + host.dockerSocket())
                 .env("NOTIFY_SOCKET", "/run/systemd-notify")
@@ -145,6 +149,12 @@ final class ChaosCluster implements AutoCloseable {
                             .map(Path::toString)
                             .collect(Collectors.joining(":"))));
     await("skepd on " + host, () -> !daemon.isAlive() || get(host, "/info").isPresent());
+    requireDaemon(host);
+  }
+
+  /** Fails the run if the host's daemon has exited, which no fault may cause indirectly. */
+  void requireDaemon(Host host) {
+    HostProcess daemon = daemon(host);
     if (!daemon.isAlive()) {
       throw new AssertionError("skepd on %s exited:%n%s".formatted(host, daemon.logTail(20)));
     }

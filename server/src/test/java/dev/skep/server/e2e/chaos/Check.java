@@ -12,6 +12,7 @@ interface Check {
           new LedgerCheck(),
           new HealthyMeansServingCheck(),
           new OutageIsReportedCheck(),
+          new FullDiskIsReportedCheck(),
           new SnapshotCheck(),
           new ScheduledRunCheck(),
           new SafeRemedyCheck(),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.server.e2e.chaos.Check.Violation;
 import dev.skep.server.e2e.chaos.Event.Deployment;
 import dev.skep.server.e2e.chaos.Event.Disturbance;
+import dev.skep.server.e2e.chaos.Event.FullDisk;
 import dev.skep.server.e2e.chaos.Event.JobLogEntry;
 import dev.skep.server.e2e.chaos.Event.Note;
 import dev.skep.server.e2e.chaos.Event.Read;
@@ -66,6 +67,18 @@ class ChecksTest {
     for (int second = from; second <= to; second += 2) {
       events.add(new Request(at(second), at(second + 1), "web", outcome, "503"));
     }
+  }
+
+  @Test
+  void fullDiskMustBeReportedWithinThirtySeconds() {
+    events.add(new FullDisk(at(10), at(60), "node-2"));
+    sampleStatus(0, 38);
+    sampleStatus(40, 50, NODE_DOWN);
+    sampleStatus(60, 70);
+    assertThat(violations()).isEmpty();
+
+    sampleStatus(52, 58);
+    assertViolation("FullDiskIsReportedCheck", "the disk of node-2");
   }
 
   @Test

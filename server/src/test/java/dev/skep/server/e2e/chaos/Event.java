@@ -77,6 +77,9 @@ sealed interface Event {
   /** The deliberate deletion of the ledger's volume, after which only a backup has its rows. */
   record VolumeDeleted(Instant start) implements Event {}
 
+  /** A period in which the usage of a node's disk was above its limit. */
+  record FullDisk(Instant start, Instant end, String node) implements Event {}
+
   /**
    * The test restore of a snapshot that is listed as complete.
    *

@@ -3,6 +3,7 @@ package dev.skep.server.e2e.chaos;
 import static dev.skep.server.e2e.chaos.ChaosCluster.docker;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 
+import com.google.common.base.Splitter;
 import dev.skep.server.e2e.chaos.Event.VolumeDeleted;
 import dev.skep.server.e2e.chaos.Operation.Resource;
 import dev.skep.server.e2e.chaos.Schedule.Step;
@@ -12,6 +13,7 @@ import dev.skep.testbed.TestBed;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,13 +33,44 @@ final class Faults {
           Operation.of("prune", Faults::prune),
           Operation.of("prune", Faults::prune),
           Operation.of("pause a container", Faults::pauseContainer),
-          Operation.of("delete the volume", Faults::deleteVolume));
+          Operation.of("delete the volume", Faults::deleteVolume),
+          Operation.of("log flood", ResourceFaults::floodLog),
+          // The engine is not restarted while its host has no disk space or memory left.
+          Operation.of("full disk", ResourceFaults::fillDisk, Resource.ENGINE),
+          Operation.of("memory pressure", ResourceFaults::exhaustMemory, Resource.ENGINE));
 
   private static final Duration PRUNE_INTERVAL = Duration.ofSeconds(2);
 
   private static final int MAX_DELETE_ATTEMPTS = 5;
 
+  /** The number of additional entries of a favored fault. */
+  private static final int FAVORED_ENTRIES = 3;
+
   private Faults() {}
+
+  /**
+   * Returns all faults, with the named ones four times as frequent as usual.
+   *
+   * @param names the names with hyphens instead of spaces, separated by commas, or an empty string
+   * @throws IllegalArgumentException if no fault has one of the names
+   */
+  static List<Operation> favoring(String names) {
+    List<Operation> faults = new ArrayList<>(ALL);
+    for (String name : Splitter.on(',').omitEmptyStrings().split(names)) {
+      List<Operation> entries = ALL.stream().filter(fault -> key(fault).equals(name)).toList();
+      if (entries.isEmpty()) {
+        throw new IllegalArgumentException(
+            "no such fault: %s; choose from %s"
+                .formatted(name, ALL.stream().map(Faults::key).distinct().toList()));
+      }
+      Collections.nCopies(FAVORED_ENTRIES, entries).forEach(faults::addAll);
+    }
+    return faults;
+  }
+
+  private static String key(Operation fault) {
+    return fault.name().replace(' ', '-');
+  }
 
   private static void killDaemon(Workload workload, Host host, Step step) {
     workload.cluster().daemon(host).kill();

@@ -45,11 +45,14 @@ final class Schedule {
     }
   }
 
+  private final List<Operation> allFaults;
   private final Random random;
   private final Deque<Operation> faults = new ArrayDeque<>();
   private final Deque<Operation> actions = new ArrayDeque<>();
 
-  Schedule(long seed) {
+  /** Creates a schedule that draws its faults from the given list. */
+  Schedule(long seed, List<Operation> allFaults) {
+    this.allFaults = allFaults;
     // The first numbers of Random are similar for neighboring seeds, so the seed is mixed first.
     random = new Random(new SplittableRandom(seed).nextLong());
   }
@@ -58,7 +61,7 @@ final class Schedule {
   List<Step> nextRound() {
     List<Step> steps = new ArrayList<>();
     for (int i = 0; i < FAULTS_PER_ROUND; i++) {
-      steps.add(step(draw(faults, Faults.ALL)));
+      steps.add(step(draw(faults, allFaults)));
     }
     for (int i = 0; i < ACTIONS_PER_ROUND; i++) {
       steps.add(step(draw(actions, Actions.ALL)));

@@ -1,6 +1,7 @@
 package dev.skep.server.e2e.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.server.e2e.chaos.Schedule.Step;
 import java.util.List;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ScheduleTest {
   private static List<Step> rounds(long seed, int count) {
-    Schedule schedule = new Schedule(seed);
+    Schedule schedule = new Schedule(seed, Faults.ALL);
     return Stream.generate(schedule::nextRound).limit(count).flatMap(List::stream).toList();
   }
 
@@ -27,6 +28,16 @@ class ScheduleTest {
           .containsAll(Faults.ALL)
           .containsAll(Actions.ALL);
     }
+  }
+
+  @Test
+  void favoredFaultsAreFourTimesAsFrequent() {
+    assertThat(Faults.favoring("")).isEqualTo(Faults.ALL);
+    assertThat(Faults.favoring("full-disk,prune"))
+        .containsAll(Faults.ALL)
+        .filteredOn(fault -> fault.name().equals("full disk"))
+        .hasSize(4);
+    assertThatThrownBy(() -> Faults.favoring("flood")).hasMessageContaining("log-flood");
   }
 
   @Test

@@ -140,6 +140,16 @@ final class Workload implements AutoCloseable {
     return write(files.resolve("shop.yml"), newVersion("shop.yml", broken));
   }
 
+  /** Writes the file of a stack that runs a shell script on one host, and returns the file. */
+  Path writeNeighbor(String stack, Host host, String script) {
+    return write(
+        files.resolve(stack + ".yml"),
+        template("neighbor.yml")
+            .replace("@STACK@", stack)
+            .replace("@NODE@", host.name())
+            .replace("@SCRIPT@", script));
+  }
+
   /** Pushes a new version of the Git source's stack. */
   void commit(boolean broken) {
     String commit =
