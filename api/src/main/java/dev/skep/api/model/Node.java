@@ -183,6 +183,10 @@ public record Node(
      */
     public static final int MAX_DOWN_TIMES = 6;
 
+    /** Docker Swarm's message for a node that has not contacted the current leader. */
+    public static final String LEADER_CHANGED =
+        "Node moved to \"unknown\" state due to leadership change in cluster";
+
     public Status {
       downTimes = Immutable.list(downTimes);
     }

@@ -1,6 +1,7 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Resource;
@@ -111,7 +112,7 @@ final class Commit {
         draft.emit(emit.event());
         yield null;
       }
-      case Mutation.StartTerm start -> draft.startTerm(start);
+      case Mutation.StartTerm start -> startTerm(start);
       case Mutation.RaiseFeatureLevel raise -> raiseFeatureLevel(raise.level());
     };
   }
@@ -276,6 +277,25 @@ final class Commit {
       }
     });
     return null;
+  }
+
+  private @Nullable String startTerm(Mutation.StartTerm start) {
+    @Nullable String rejection = draft.startTerm(start);
+    if (rejection == null && start.term() > before.term()) {
+      before.nodesById().stream()
+          .flatMap(node -> draft.findNode(node.id()).stream())
+          .filter(node -> node.status().state() == Node.State.READY)
+          .forEach(this::markUnknown);
+    }
+    return rejection;
+  }
+
+  private void markUnknown(Node node) {
+    String message = Node.Status.LEADER_CHANGED;
+    Node.Status unknown =
+        node.status().withState(Node.State.UNKNOWN).withMessage(message).withClockSkewed(false);
+    draft.replace(node, node.withStatus(unknown));
+    draft.emit(Event.of("managers", node, "NodeUnknown", message));
   }
 
   private @Nullable String report(Mutation.ReportNode report) {

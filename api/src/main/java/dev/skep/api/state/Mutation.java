@@ -173,7 +173,8 @@ public sealed interface Mutation {
 
   /**
    * Starts a term. This is a new leader's first write, after which transactions bound to an earlier
-   * term are rejected.
+   * term are rejected. Every ready node becomes unknown, because it may have failed while the
+   * cluster had no leader.
    *
    * @param rewindsTime whether the cluster's time is set back to the proposal time of this entry;
    *     see {@link TimeRewind}

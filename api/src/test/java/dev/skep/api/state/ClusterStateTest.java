@@ -166,6 +166,27 @@ class ClusterStateTest {
   }
 
   @Test
+  void noNodeIsReadyInATermUntilItsLeaderSaysSo() {
+    createServiceAndNodes(Samples.spec("web", 1), "n1", "n2");
+    Node.Status held = Node.Status.ready("10.0.0.1", 0).withHeldUntil(NOON.plusSeconds(60));
+    apply(
+        new Mutation.StartTerm(3, Samples.id("n1")),
+        new Mutation.ReportNode(Samples.id("n1"), held),
+        new Mutation.ReportNode(Samples.id("n2"), new Node.Status(Node.State.DOWN, "", "")));
+    apply(new Mutation.StartTerm(3, Samples.id("n1")));
+    assertThat(state.nodesById())
+        .extracting(node -> node.status().state())
+        .containsExactlyInAnyOrder(Node.State.READY, Node.State.DOWN);
+
+    apply(new Mutation.StartTerm(4, Samples.id("n1")));
+
+    assertThat(state.node(Samples.id("n1")).orElseThrow().status())
+        .extracting(Node.Status::state, Node.Status::address, Node.Status::heldUntil)
+        .containsExactly(Node.State.UNKNOWN, held.address(), held.heldUntil());
+    assertThat(state.node(Samples.id("n2")).orElseThrow().isDown()).isTrue();
+  }
+
+  @Test
   void commitTimeNeverDecreases() {
     apply(new Mutation.Put(Samples.node("a")));
     clock = NOON.minusSeconds(60);

@@ -69,8 +69,6 @@ public final class NodeAvailabilityController
   /** How often to check whether the quorum has been restored, in checks per lease period. */
   private static final int QUORUM_CHECKS_PER_LEASE = 10;
 
-  private static final String LEADER_CHANGED =
-      "Node moved to \"unknown\" state due to leadership change in cluster";
   private static final String LEASE_EXPIRED = "heartbeat failure";
   private static final String SESSION_ENDED = "node is currently trying to find new manager";
   private static final String DAEMON_SILENT = "skepd is not responding, but its host is reachable";
@@ -408,7 +406,7 @@ public final class NodeAvailabilityController
       Plan interim =
           node.status().state() == Node.State.UNKNOWN || node.isShuttingDown()
               ? Plan.empty()
-              : transition(node, Node.State.UNKNOWN, "NodeUnknown", LEADER_CHANGED);
+              : transition(node, Node.State.UNKNOWN, "NodeUnknown", Node.Status.LEADER_CHANGED);
       return interim.withRequeueAt(Optional.of(end));
     }
     Optional<HostProbe> reachable = view.probe().filter(HostProbe::reachable);

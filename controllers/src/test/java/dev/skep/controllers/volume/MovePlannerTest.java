@@ -29,6 +29,9 @@ class MovePlannerTest {
 
   MovePlannerTest() {
     fixture.apply(new Mutation.StartTerm(2, Samples.id("a")));
+    for (String node : List.of("a", "b", "c")) {
+      fixture.apply(new Mutation.ReportNode(Samples.id(node), Node.Status.ready("10.0.0.1", 0)));
+    }
     cluster.hasVolumes("a", "data");
     fixture.service("db", 1, SpecModifier.volume("data"));
     cluster.settle();
