@@ -99,13 +99,19 @@ public final class AccessReview {
   private static Transaction serialized(ClusterState state, Access access, Transaction tx) {
     return state
         .resources(Kind.TOKEN)
-        .filter(token -> ((Token) token).access().equals(access))
+        // The usage belongs to the stacks, whatever else the tokens permit.
+        .filter(token -> ((Token) token).access().stacks().equals(access.stacks()))
         .min(Comparator.comparing(Resource::id))
         .map(token ->
             tx.withPreconditions(
                     append(tx.preconditions(), Transaction.Precondition.unchanged(token)))
                 .withMutations(append(tx.mutations(), new Mutation.Put(token))))
         .orElse(tx);
+  }
+
+  /** Returns whether a transaction conflicts with the concurrent ones of the same deployer. */
+  public static boolean isSerialized(Transaction tx) {
+    return tx.preconditions().stream().anyMatch(it -> it.kind() == Kind.TOKEN && it.version() > 0);
   }
 
   private static <T> List<T> append(List<T> list, T element) {

@@ -1,6 +1,7 @@
 package dev.skep.admission.token;
 
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -10,6 +11,7 @@ import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Token;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import java.time.Duration;
@@ -55,7 +57,7 @@ public final class TokenAdmission {
               + MAX_TOKENS
               + " tokens; remove unused or expired ones with 'skep token revoke'");
     }
-    existing.ifPresent(tx::delete);
+    existing.ifPresent(expired -> delete(tx, expired));
     Token token =
         new Token(
             Metadata.of(desired.id(), desired.name(), Map.of()),
@@ -76,8 +78,17 @@ public final class TokenAdmission {
   public static AdmittedRequest revoke(ClusterState state, Request request, String name) {
     Token token = find(state, name).orElseThrow(() -> ObjectLookup.notFound(Kind.TOKEN, name));
     TransactionBuilder tx = new TransactionBuilder(request, "token revoke");
-    tx.event(token, "TokenRevoked", "revoked").delete(token);
+    delete(tx.event(token, "TokenRevoked", "revoked"), token);
     return tx.build();
+  }
+
+  /**
+   * Deletes a token at any version. A deployer's requests increment the version, so with a
+   * precondition, a stream of requests could prevent the revocation.
+   */
+  private static void delete(TransactionBuilder tx, Token token) {
+    tx.mutate(new Mutation.Delete(Kind.TOKEN, token.id()));
+    tx.reportChange(token, ObjectChange.Action.REMOVED);
   }
 
   private static Optional<Token> find(ClusterState state, String name) {

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.store;
 
+import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Request;
@@ -143,10 +144,22 @@ final class Submission {
         .whenComplete((committed, failure) -> {
           if (failure == null) {
             result.complete(new SubmitResult(admitted, committed));
+          } else if (waitsForTurn(admitted, failure)) {
+            retryLater(this::evaluate);
           } else {
             handleFailure(failure, () -> commit(admitted));
           }
         });
+  }
+
+  /**
+   * Returns whether a deployer's request has conflicted and may still be retried. It conflicts with
+   * each request of that deployer to another manager, so the limit is a time instead of a number.
+   */
+  private boolean waitsForTurn(AdmittedRequest admitted, Throwable failure) {
+    return Futures.unwrap(failure) instanceof StoreException.Conflict
+        && AccessReview.isSerialized(admitted.transaction())
+        && isWithin(RETRY_TIMEOUT);
   }
 
   /**

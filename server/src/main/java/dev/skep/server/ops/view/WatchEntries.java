@@ -6,6 +6,7 @@ import dev.skep.api.model.EventReasons;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Token;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.HistoryEntry;
@@ -29,7 +30,7 @@ public final class WatchEntries {
   /** Returns one entry for each change in a commit that passes the filter, in order. */
   public static List<WatchEntry> of(CommitResult committed, WatchFilter filter) {
     return committed.changes().stream()
-        .filter(change -> !isCursorUpdate(change) && filter.accepts(committed.state(), change))
+        .filter(change -> !isBookkeeping(change) && filter.accepts(committed.state(), change))
         .map(change ->
             filter.summary() && change.resource() instanceof Task task
                 ? started(committed, task)
@@ -43,9 +44,13 @@ public final class WatchEntries {
   }
 
   /**
-   * Returns whether a change only advances a notification's delivery cursor, which is of no
-   * interest to watchers.
+   * Returns whether a change only increments a token's version or advances a notification's
+   * delivery cursor, which is of no interest to watchers.
    */
+  private static boolean isBookkeeping(Change change) {
+    return change instanceof Change.Updated(Token _, _) || isCursorUpdate(change);
+  }
+
   private static boolean isCursorUpdate(Change change) {
     return change instanceof Change.Updated(Notification before, Notification after)
         && after.withMeta(before.meta()).withLastSentEvent(before.lastSentEvent()).equals(before)

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
+import dev.skep.admission.token.TokenAdmission;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
@@ -33,6 +34,7 @@ import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.server.ops.view.WatchEntries;
 import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -295,27 +297,82 @@ class ClusterAccessTest {
 
   @Test
   void requestsToDifferentManagersCannotTogetherExceedAQuota() {
-    Access deployer =
-        new Access(
-            Access.Role.DEPLOYER,
-            List.of("shop"),
-            Set.of(Access.Grant.EXTERNAL_NETWORKS),
-            List.of(),
-            new Quota(3, 0, 0, 0));
-    Token token =
-        new Token(Metadata.of(Samples.id("ci"), "ci", Map.of()), deployer, "h", "", "root", null);
-    store.commit(Transaction.of(Id.random(random), List.of(new Mutation.Put(token))));
+    Access deployer = createToken("ci", 3);
+    Access other = createToken("cd", 2);
     AtomicInteger evaluations = new AtomicInteger();
     AdmissionFunction overtaken =
         (state, request) -> {
           if (evaluations.getAndIncrement() == 0) {
-            await(accessTo(store).submit("ci", deployer, createTwoTasks(deployer, "shop_first")));
+            await(accessTo(store).submit("cd", other, createTwoTasks(other, "shop_first")));
           }
           return createTwoTasks(deployer, "shop_second").evaluate(state, request);
         };
 
     assertThatThrownBy(() -> await(access.submit("ci", deployer, overtaken)))
         .hasMessageContaining("up to 4 tasks, and the quota is 3");
+  }
+
+  @Test
+  void requestOutlastsManyRequestsToAnotherManager() throws Exception {
+    Access deployer = createToken("ci", 100);
+    AtomicInteger evaluations = new AtomicInteger();
+    AdmissionFunction overtaken =
+        (state, request) -> {
+          if (evaluations.incrementAndGet() <= 22) {
+            deployOnAnotherManager(deployer, "shop_" + evaluations);
+          }
+          return createTwoTasks(deployer, "shop_last").evaluate(state, request);
+        };
+
+    await(access.submit("ci", deployer, overtaken));
+
+    assertThat(store.state().serviceByName("shop_last")).isPresent();
+  }
+
+  @Test
+  void requestsOfADeployerDoNotDelayTheRevocationOfItsToken() throws Exception {
+    Access deployer = createToken("ci", 100);
+    AtomicInteger evaluations = new AtomicInteger();
+
+    await(
+        access.submit(
+            "root",
+            (state, request) -> {
+              deployOnAnotherManager(deployer, "shop_" + evaluations.incrementAndGet());
+              return TokenAdmission.revoke(state, request, "ci");
+            }));
+
+    assertThat(evaluations).hasValue(1);
+    assertThat(store.state().count(Kind.TOKEN)).isZero();
+  }
+
+  @Test
+  void watchersDoNotSeeThatARequestIncrementsTheVersionOfAToken() throws Exception {
+    Access deployer = createToken("ci", 100);
+
+    SubmitResult result = await(access.submit("ci", deployer, createTwoTasks(deployer, "shop_a")));
+
+    assertThat(WatchEntries.of(result.committed()).toString())
+        .contains("shop_a")
+        .doesNotContain("token");
+  }
+
+  private Access createToken(String name, int tasks) {
+    Access deployer =
+        new Access(
+            Access.Role.DEPLOYER,
+            List.of("shop"),
+            Set.of(Access.Grant.EXTERNAL_NETWORKS),
+            List.of(),
+            new Quota(tasks, 0, 0, 0));
+    Token token =
+        new Token(Metadata.of(Samples.id(name), name, Map.of()), deployer, "h", "", "root", null);
+    store.commit(Transaction.of(Id.random(random), List.of(new Mutation.Put(token))));
+    return deployer;
+  }
+
+  private void deployOnAnotherManager(Access deployer, String service) {
+    await(accessTo(store).submit("ci", deployer, createTwoTasks(deployer, service)));
   }
 
   private static AdmissionFunction createTwoTasks(Access deployer, String name) {
