@@ -50,6 +50,10 @@ public final class ApplySetReader {
       Pattern.compile(
           "(?m)^[\"']?" + VERSION_KEY + "[\"']?\\s*:|\\A\\s*\\{\\s*[\"']?" + VERSION_KEY);
 
+  /** Matches the keys of which each manifest has at least one, also in JSON. */
+  private static final Pattern MANIFEST_KEY =
+      Pattern.compile("(?m)\\b(apiVersion|services|jobs)[\"']?\\s*:|^include\\s*:");
+
   private final List<ManifestFile> files;
   private final Problems problems = new Problems();
   private final InputRecorder recorder;
@@ -100,6 +104,19 @@ public final class ApplySetReader {
       List<ManifestFile> files, Environment environment, ReadOptions options) {
     InputRecorder recorder = new InputRecorder(environment, Inputs.none());
     return new ApplySetReader(files, recorder, options, ReadScope.NAMES).read();
+  }
+
+  /**
+   * Returns the resources that a file of any type would define if it were read as a manifest, as in
+   * {@link #readNames}, or empty if it is not a valid manifest.
+   */
+  public static Optional<DesiredObjects> probe(
+      ManifestFile file, Environment environment, ReadOptions options) {
+    return MANIFEST_KEY.matcher(file.text()).find()
+            && readNames(List.of(file), environment, options)
+                instanceof ReadResult.Accepted accepted
+        ? Optional.of(accepted.state())
+        : Optional.empty();
   }
 
   /**

@@ -220,13 +220,13 @@ public final class GitSourceOperations {
           "invalid ref: must be a branch, a tag, a full ref name or a commit ID");
     }
     return inBackground(() -> {
-      ReadResult manifests = read(cluster, spec, gitRef.isEmpty() ? spec.ref() : gitRef);
+      ReadResult manifests = read(cluster, source, gitRef.isEmpty() ? spec.ref() : gitRef);
       ChangeRequest change = ChangeRequest.of(cluster, source, "");
       ReadResult.Accepted accepted = ApplyOperation.prepare(change, manifests);
       Set<String> edited =
           gitRef.isEmpty() || authorizer.principal().access().isAdmin()
               ? Set.of()
-              : editedSecrets(manifests, read(cluster, spec, spec.ref()));
+              : editedSecrets(manifests, read(cluster, source, spec.ref()));
       RouteSecretCheck.check(accepted, edited);
       accepted = maskSecrets(accepted, edited);
       Set<ObjectName> transferred =
@@ -242,12 +242,14 @@ public final class GitSourceOperations {
     });
   }
 
-  private ReadResult read(ClusterAccess cluster, GitSourceSpec spec, String ref)
+  private ReadResult read(ClusterAccess cluster, GitSource source, String ref)
       throws GitException, InterruptedException {
+    GitSourceSpec spec = source.spec();
+    Set<ObjectName> prunable = new Handover(cluster.store().state(), source, Set.of()).pruned();
     return git.fetch(
         GitRemote.of(cluster, spec),
         ref,
-        checkout -> new SourceManifests(spec, checkout).read(false, Set.of()));
+        checkout -> new SourceManifests(spec, checkout).read(false, prunable));
   }
 
   /** Returns the names of the secrets whose file differs from the source's own ref. */

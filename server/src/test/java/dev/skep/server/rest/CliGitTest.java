@@ -563,6 +563,7 @@ class CliGitTest {
     repository.delete("shop").write("shop/stack.ymal", STACK.formatted("web:2")).push("Rename");
     assertThat(cli.skep("git", "sync", "prod").err())
         .contains("was rejected", "shop/stack.ymal", "defines stack shop");
+    assertThat(cli.skep("diff", "--source=prod").err()).contains("defines stack shop");
     assertThat(service("shop_web").isRemoving()).isFalse();
 
     repository.write(".skepignore", "*.ymal").push("Ignore the file");

@@ -181,6 +181,24 @@ class CliPlansTest {
     assertThat(cli.runOk("stack", "ls")).contains("shop");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"apply --prune --force", "diff --prune"})
+  void pruneRejectsRemovalOfAStackInAMisnamedFile(String command) throws IOException {
+    Path shop = directory.resolve("cluster/shop");
+    Files.move(shop.resolve("stack.yml"), shop.resolve("stack.ymal"));
+    Files.write(shop.resolve("logo.png"), new byte[] {(byte) 0x89, 0, (byte) 0xff});
+    cli.write("cluster/shop/README.md", "It has these services: web, db: data\n");
+
+    CliResult result = cli.skep((command + " -R -f cluster").split(" "));
+
+    assertThat(result.code()).isEqualTo(command.startsWith("diff") ? 2 : 1);
+    assertThat(result.err()).contains("stack shop (cluster/shop/stack.ymal)", "Rename the files");
+
+    cli.write("cluster/.skepignore", "*.ymal\n");
+    assertThat(cli.runOk("apply", "--prune", "--force", "-R", "-f", "cluster"))
+        .contains("Removing service shop_db");
+  }
+
   @Test
   void pruneIgnoresUnreadSubdirectoriesThatItDoesNotAffect() throws IOException {
     Files.move(directory.resolve("cluster/shop/stack.yml"), directory.resolve("cluster/shop.txt"));

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Reads the files in a directory that the {@link ManifestFilter} selects. */
@@ -50,11 +51,21 @@ final class ManifestDirectory {
    * @throws CliException if the directory cannot be read
    */
   static SortedMap<Path, String> find(String name, Path directory, boolean recursive) {
-    SortedMap<Path, String> manifests = new TreeMap<>();
+    return find(name, directory, recursive, filter(name, directory)::accepts);
+  }
+
+  /** Like {@link #find}, for the files that are skipped only because of their extensions. */
+  static SortedMap<Path, String> findOthers(String name, Path directory, boolean recursive) {
     ManifestFilter filter = filter(name, directory);
+    return find(name, directory, recursive, path -> filter.includes(path) && !filter.accepts(path));
+  }
+
+  private static SortedMap<Path, String> find(
+      String name, Path directory, boolean recursive, Predicate<Path> selected) {
+    SortedMap<Path, String> manifests = new TreeMap<>();
     try (Stream<Path> found = Files.walk(directory, recursive ? ManifestFilter.MAX_DEPTH : 1)) {
       found
-          .filter(path -> filter.accepts(directory.relativize(path)))
+          .filter(path -> selected.test(directory.relativize(path)))
           .filter(Files::isRegularFile)
           .forEach(path ->
               manifests.put(

@@ -152,23 +152,30 @@ public final class ManifestFiles {
   }
 
   /**
-   * Returns the manifests that {@code -R} would add.
+   * Returns the manifests that {@code -R} would add, and the files that have other extensions.
    *
+   * @param referenced the absolute Unix paths of the files that the manifests refer to
    * @throws CliException if a subdirectory cannot be read
    */
-  UnreadManifests unread(Invocation invocation) {
-    SortedMap<Path, String> unread = new TreeMap<>();
+  UnreadManifests unread(Invocation invocation, Set<String> referenced) {
+    SortedMap<Path, String> nested = new TreeMap<>();
+    SortedMap<Path, String> others = new TreeMap<>();
     for (String file : files) {
       Path path = absolute(file, invocation);
-      if (!recursive && !file.equals(STDIN) && Files.isDirectory(path)) {
-        unread.putAll(ManifestDirectory.find(file, path, true));
+      if (!file.equals(STDIN) && Files.isDirectory(path)) {
+        others.putAll(ManifestDirectory.findOthers(file, path, recursive));
+        if (!recursive) {
+          nested.putAll(ManifestDirectory.find(file, path, true));
+        }
       }
     }
-    collect(invocation)
-        .forEach(file ->
-            unread.remove(
-                ClientPaths.toLocal(file.path(), invocation.directory().getFileSystem())));
-    return new UnreadManifests(unread, environment(invocation));
+    for (ManifestFile file : collect(invocation)) {
+      Path path = ClientPaths.toLocal(file.path(), invocation.directory().getFileSystem());
+      nested.remove(path);
+      others.remove(path);
+    }
+    others.keySet().removeIf(path -> referenced.contains(ClientPaths.toUnix(path)));
+    return new UnreadManifests(nested, others, environment(invocation));
   }
 
   /** Decodes a manifest that was either listed explicitly or found in a directory. */

@@ -139,7 +139,8 @@ public final class ManifestUpload {
     String path = ForceOption.addTo(path(), force);
     Optional<UnreadManifests> unread =
         prune && manifest.isApplySet(invocation)
-            ? Optional.of(manifest.unread(invocation)).filter(found -> !found.files().isEmpty())
+            ? Optional.of(manifest.unread(invocation, readResult.inputs().files().keySet()))
+                .filter(found -> !found.isEmpty())
             : Optional.empty();
     // These checks need a dry run, because the response to an apply arrives after the change.
     if (dryRun || options.warningsAsErrors || unread.isPresent() || builds.isPresent()) {

@@ -19,18 +19,27 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
 /**
- * The manifests in the subdirectories that a command skips because it is not recursive. Pruning
- * would remove their objects although the manifests still exist.
+ * The files in the specified directories that a command skips. Pruning would remove their objects
+ * although the manifests still exist. The maps have the display names by absolute path.
  *
- * @param files the display names of the manifests, by absolute path
+ * @param nested the manifests in subdirectories, if the command is not recursive
+ * @param others the files with other extensions, such as {@code stack.ymal}
  * @param environment the variables for the names of stacks
  */
-record UnreadManifests(SortedMap<Path, String> files, Environment environment) {
+record UnreadManifests(
+    SortedMap<Path, String> nested, SortedMap<Path, String> others, Environment environment) {
   /** Maximum number of objects to list in the error message. */
   private static final int MAX_LISTED = 10;
+
+  private static final ReadOptions OPTIONS = new ReadOptions("", "", FeatureCheck.SKIPPED);
+
+  boolean isEmpty() {
+    return nested.isEmpty() && others.isEmpty();
+  }
 
   /**
    * Rejects a plan that prunes an object which one of these manifests defines.
@@ -50,10 +59,30 @@ record UnreadManifests(SortedMap<Path, String> files, Environment environment) {
       }
     }
     read.forEach(pruned::remove);
+    check(
+        pruned,
+        nested,
+        this::objectsIn,
+        "subdirectories, which were not read",
+        "Use -R to include subdirectories.");
+    check(
+        pruned,
+        others,
+        this::probe,
+        "files whose names do not end in .yml or .yaml",
+        "Rename the files. To prune their objects, delete the files or list them in .skepignore.");
+  }
+
+  private static void check(
+      Set<ApplySetDeleteRequest.Item> pruned,
+      SortedMap<Path, String> files,
+      BiFunction<Path, String, List<ApplySetDeleteRequest.Item>> objects,
+      String location,
+      String remedy) {
     List<String> lines = new ArrayList<>();
     files.forEach((path, name) -> {
       if (!pruned.isEmpty()) {
-        objectsIn(path, name).stream()
+        objects.apply(path, name).stream()
             .filter(pruned::remove)
             .forEach(item -> lines.add("  %s %s (%s)\n".formatted(item.kind(), item.name(), name)));
       }
@@ -61,22 +90,38 @@ record UnreadManifests(SortedMap<Path, String> files, Environment environment) {
     if (!lines.isEmpty()) {
       int omitted = lines.size() - MAX_LISTED;
       throw CliException.failed(
-          "--prune would remove objects that are defined in subdirectories, which were not read:\n"
+          "--prune would remove objects that are defined in "
+              + location
+              + ":\n"
               + lines.stream().limit(MAX_LISTED).collect(Collectors.joining())
               + (omitted > 0 ? "  and " + omitted + " more\n" : "")
-              + "Nothing was changed. Use -R to include subdirectories.");
+              + "Nothing was changed. "
+              + remedy);
     }
   }
 
   /** Returns the objects of a file. An invalid file counts as the Compose file of its directory. */
   private List<ApplySetDeleteRequest.Item> objectsIn(Path path, String name) {
-    ManifestFile file =
-        ManifestFiles.manifest(name, ManifestFiles.readFile(name, path), path, false);
-    ReadOptions options = new ReadOptions("", "", FeatureCheck.SKIPPED);
-    return ApplySetReader.readNames(List.of(file), environment, options)
+    return ApplySetReader.readNames(List.of(read(path, name)), environment, OPTIONS)
             instanceof ReadResult.Accepted accepted
         ? ManifestUpload.objects(accepted.state())
         : List.of(stack(DefaultStackName.of(ClientPaths.toUnix(path.resolveSibling("")))));
+  }
+
+  /** Returns the objects that a file of any type would define if it were read as a manifest. */
+  private List<ApplySetDeleteRequest.Item> probe(Path path, String name) {
+    try {
+      return ApplySetReader.probe(read(path, name), environment, OPTIONS)
+          .map(ManifestUpload::objects)
+          .orElse(List.of());
+    } catch (CliException _) {
+      // An unrelated file, such as a private key or a large archive, must not prevent the apply.
+      return List.of();
+    }
+  }
+
+  private static ManifestFile read(Path path, String name) {
+    return ManifestFiles.manifest(name, ManifestFiles.readFile(name, path), path, false);
   }
 
   private static ApplySetDeleteRequest.Item stack(String name) {

@@ -39,10 +39,6 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
   /** The imaginary directory that contains the clone. The parser needs absolute paths. */
   private static final String MOUNT_POINT = "/.skep-checkout/";
 
-  /** Matches the keys of which each manifest has at least one, also in JSON. */
-  private static final Pattern MANIFEST_KEY =
-      Pattern.compile("(?m)\\b(apiVersion|services|jobs)[\"']?\\s*:|^include\\s*:");
-
   /**
    * The files in the source's directory that are neither hidden nor ignored.
    *
@@ -285,12 +281,9 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
   private List<ObjectName> objectsIn(String path) {
     try {
       ManifestFile file = new ManifestFile(path, text(path), root() + path, false);
-      return MANIFEST_KEY.matcher(file.text()).find()
-              && ApplySetReader.readNames(
-                      List.of(file), Environment.of(spec.variables()), options())
-                  instanceof ReadResult.Accepted accepted
-          ? List.copyOf(accepted.state().names())
-          : List.of();
+      return ApplySetReader.probe(file, Environment.of(spec.variables()), options())
+          .map(objects -> List.copyOf(objects.names()))
+          .orElse(List.of());
     } catch (InvalidValueException e) {
       return List.of();
     }
