@@ -46,6 +46,18 @@ public final class VerificationPlanner {
   }
 
   /**
+   * Returns the step to try after a failure on a node that replaced one under disk pressure. The
+   * replacement may not reach the repository, or have a smaller disk.
+   */
+  public static Optional<Step.Restore> fallback(ClusterState state, Step.Restore failed) {
+    return readers(state, failed.snapshot())
+        .filter(node -> !node.isDown())
+        .findFirst()
+        .filter(node -> !node.id().equals(failed.node()))
+        .map(node -> new Step.Restore(failed.snapshot(), node.id()));
+  }
+
+  /**
    * Returns the nodes that already receive the repository's credentials, in order of preference. A
    * directory can be a different repository on each node, so the node that saved it comes first.
    */

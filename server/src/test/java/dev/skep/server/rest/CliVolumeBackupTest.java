@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.agent.runtime.ContainerRunner.Exit;
 import dev.skep.agent.runtime.VolumeStore.VolumeSize;
 import dev.skep.api.Id;
+import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -552,6 +554,27 @@ class CliVolumeBackupTest {
     assertThat(cli.runOk("backup", "run", "--verify", "--wait", name))
         .contains("verified snapshot " + backup().lastSnapshots().getFirst().id());
     assertThat(cli.runOk("describe", "backup", name)).contains("Healthy");
+  }
+
+  @Test
+  void verificationReturnsToANodeUnderDiskPressureIfItsReplacementFails() throws IOException {
+    deployWithSnapshot();
+    cli.runOk("volume", "move", name, "node-2");
+    awaitRunningOn(OTHER);
+    setDiskPressure(new DiskPressure(DiskPressure.Content.VOLUMES, false, 90));
+    try {
+      restic.afterNext("verify", _ -> new Exit(1, "", "no route to host"));
+
+      assertThat(cli.runOk("backup", "run", "--verify", "--wait", name)).contains("verified");
+      assertThat(restic.commands()).filteredOn("verify"::equals).hasSize(2);
+    } finally {
+      setDiskPressure(null);
+    }
+  }
+
+  private void setDiskPressure(@Nullable DiskPressure pressure) {
+    manager.setDiskPressure(SELF, pressure);
+    Polling.until(() -> state().node(SELF).orElseThrow().hasDiskPressure() == (pressure != null));
   }
 
   @Test

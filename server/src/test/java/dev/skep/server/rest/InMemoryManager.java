@@ -7,6 +7,7 @@ import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.RolloutOutcome;
@@ -451,6 +452,12 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   public void reportNetwork(Id node, NodeNetworkStatus status) {
     Observations.NodeObservation before = Objects.requireNonNull(observations.get(node));
     observe(node, before.withDescription(before.description().withNetwork(status)));
+  }
+
+  /** Makes a node report disk pressure, or its end if the argument is null. */
+  void setDiskPressure(Id node, @Nullable DiskPressure pressure) {
+    Observations.NodeObservation before = Objects.requireNonNull(observations.get(node));
+    observe(node, before.withDescription(before.description().withDiskPressure(pressure)));
   }
 
   /** Reports the routing mesh ports that another process on a node is using. */

@@ -46,7 +46,7 @@ final class VerificationActivity implements LeaderTask.Activity {
         context.sleep(BackupActivity.RETRY_DELAY);
         return NextStep.NOW;
       }
-      error = failure.error();
+      error = tryFallback(planned, backup.orElseThrow(), step, failure.error());
     }
     retries = 0;
     Verification.Result result =
@@ -55,6 +55,26 @@ final class VerificationActivity implements LeaderTask.Activity {
         ScheduledBackup.EVENT_SOURCE,
         (state, request) -> BackupAdmission.recordVerification(state, request, operation, result));
     return NextStep.NOW;
+  }
+
+  /** Returns the errors of both nodes, or an empty string if the fallback succeeds. */
+  private String tryFallback(
+      ClusterState planned, ScheduledBackup backup, Step failed, String error) {
+    Optional<Step.Restore> fallback =
+        failed instanceof Step.Restore restore
+                && context.isActive()
+                && BackupAdmission.ownerOf(context.state(), operation).isPresent()
+            ? VerificationPlanner.fallback(planned, restore)
+            : Optional.empty();
+    if (fallback.isEmpty()) {
+      return error;
+    }
+    try {
+      perform(backup, fallback.get());
+      return "";
+    } catch (RuntimeException e) {
+      return error + "; " + VolumeException.failureOf(e).error();
+    }
   }
 
   private void perform(ScheduledBackup backup, Step step) {
