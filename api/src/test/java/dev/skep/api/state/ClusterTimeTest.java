@@ -73,7 +73,7 @@ class ClusterTimeTest {
     assertThat(node("late").meta().createdAt()).isEqualTo(NOON.plusSeconds(10));
     assertThat(node("early").status().downSince()).isEqualTo(NOON.plusSeconds(20));
     assertThat(node("late").status().heldUntil()).isEqualTo(NOON.plusSeconds(90));
-    assertThat(state.events().map(Event::reason)).containsExactly("TimeCorrected");
+    assertThat(state.events().map(Event::reason)).containsExactly("TimeCorrected", "NodeUnknown");
   }
 
   @Test

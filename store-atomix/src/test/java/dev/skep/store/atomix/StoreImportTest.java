@@ -61,7 +61,8 @@ class StoreImportTest {
       random.nextBytes(label);
       Map<String, String> labels = Map.of("value", Base64.getEncoder().encodeToString(label));
       Node node = Samples.node("node" + bytes);
-      resources.add(node.withMeta(node.meta().withLabels(labels)));
+      // A ready node would change when the store starts its term.
+      resources.add(node.withMeta(node.meta().withLabels(labels)).withStatus(Node.Status.unknown()));
     }
     return Snapshot.fork(
         Snapshot.restore(Snapshot.header(ClusterState.EMPTY), resources), REVISION);
