@@ -53,8 +53,10 @@ final class DefaultLogLimit {
   static AssignedTask withLimit(AssignedTask task) {
     LogDriver log = logOf(task);
     Map<String, String> options = new HashMap<>(log.options());
-    options.put(MAX_SIZE, String.valueOf(task.logLimitBytes() / FILES));
-    options.putIfAbsent("max-file", String.valueOf(FILES));
+    String files = options.computeIfAbsent("max-file", _ -> String.valueOf(FILES));
+    // The engine rejects the container if the number is invalid.
+    long divisor = files.matches("\\+?0*[1-9]\\d{0,17}") ? Long.parseLong(files) : FILES;
+    options.put(MAX_SIZE, String.valueOf(Math.max(1, task.logLimitBytes() / divisor)));
     return task.withContainer(task.spec().container().withLog(new LogDriver(JSON_FILE, options)));
   }
 

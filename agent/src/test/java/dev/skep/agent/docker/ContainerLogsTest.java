@@ -93,6 +93,8 @@ class ContainerLogsTest {
     }
     assertThat(limit.apply(withLog("", Map.of("tag", "x"))))
         .isEqualTo(withLog("json-file", Map.of("tag", "x", "max-size", "100", "max-file", "3")));
+    assertThat(limit.apply(withLog("", Map.of("max-file", "10"))))
+        .isEqualTo(withLog("json-file", Map.of("max-size", "30", "max-file", "10")));
   }
 
   private LogArchive remove() throws Exception {

@@ -62,7 +62,8 @@ class StoreImportTest {
       Map<String, String> labels = Map.of("value", Base64.getEncoder().encodeToString(label));
       Node node = Samples.node("node" + bytes);
       // A ready node would change when the store starts its term.
-      resources.add(node.withMeta(node.meta().withLabels(labels)).withStatus(Node.Status.unknown()));
+      resources.add(
+          node.withMeta(node.meta().withLabels(labels)).withStatus(Node.Status.unknown()));
     }
     return Snapshot.fork(
         Snapshot.restore(Snapshot.header(ClusterState.EMPTY), resources), REVISION);
