@@ -1,5 +1,6 @@
 package dev.skep.server.dockerapi;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Volume;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Scalar;
@@ -12,6 +13,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -20,9 +23,13 @@ import java.util.concurrent.CompletionStage;
  * Handles {@code /containers/prune}, and keeps the stopped containers through which skep uses a
  * named volume. The engine does not delete a volume that a container refers to, so a subsequent
  * volume prune keeps the data of a task that is drained, being restarted, or being moved.
+ *
+ * <p>It also keeps the containers of this node's tasks. The agent removes them itself, after it has
+ * archived their logs.
  */
 record ContainerPrune(DockerRequest request, PruneFilters filters) {
   private static final String NODE_LABEL = "dev.skep.node";
+  private static final String TASK_NAME_LABEL = "com.docker.swarm.task.name";
   private static final Set<String> STOPPED = Set.of("created", "exited", "dead");
 
   static CompletionStage<DockerResponse> handle(DockerRequest request) {
@@ -39,10 +46,12 @@ record ContainerPrune(DockerRequest request, PruneFilters filters) {
     if (!containers.isOk()) {
       return DockerResponse.of(containers);
     }
+    Optional<String> node = request.status().node().map(Id::toString);
     // The request is never forwarded, because a task can stop at any moment.
     List<Tree> selected =
         DockerResponse.json(containers).items().stream()
             .filter(container -> isSelected(container) && !holdsVolume(container))
+            .filter(container -> node.filter(id -> isTaskOf(id, container)).isEmpty())
             .toList();
     List<String> removed = new ArrayList<>();
     long reclaimed = 0;
@@ -70,6 +79,13 @@ record ContainerPrune(DockerRequest request, PruneFilters filters) {
         && filters.matches(
             container.at("Labels").stringMap(),
             Instant.ofEpochSecond(container.at("Created").number()));
+  }
+
+  /** The name must match too, because a committed image inherits the labels of a task. */
+  private static boolean isTaskOf(String node, Tree container) {
+    Map<String, String> labels = container.at("Labels").stringMap();
+    return node.equals(labels.get(NODE_LABEL))
+        && container.at("Names").strings().contains("/" + labels.get(TASK_NAME_LABEL));
   }
 
   private static boolean holdsVolume(Tree container) {

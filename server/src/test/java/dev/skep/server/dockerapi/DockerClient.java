@@ -69,6 +69,7 @@ final class DockerClient implements AutoCloseable {
 
   private final AtomicInteger networkListCount = new AtomicInteger();
   private volatile boolean tunnelsBroken;
+  private volatile String containerList = "[]";
   private final FakeLogsEngine containers = new FakeLogsEngine();
   private final HttpClientAgent client = vertx.createHttpClient();
   private final SocketAddress socket;
@@ -155,6 +156,7 @@ final class DockerClient implements AutoCloseable {
                 .end(
                     "{\"ApiVersion\":\"%s\",\"MinAPIVersion\":\"%s\"}"
                         .formatted(apiVersion, minApiVersion)));
+    engine.get("/containers/json").handler(context -> context.response().end(containerList));
     containers.addTo(engine);
     engine
         .postWithRegex(".*/(create|connect)")
@@ -224,6 +226,10 @@ final class DockerClient implements AutoCloseable {
   /** Makes the engines of all nodes unreachable for the manager's tunnels. */
   void breakTunnels() {
     tunnelsBroken = true;
+  }
+
+  void setEngineContainers(String json) {
+    containerList = json;
   }
 
   void setEngineNetworks(String json) {

@@ -156,6 +156,29 @@ class SwarmHandlersTest {
   }
 
   @Test
+  void containerPruneKeepsTheContainersOfThisNodesTasks() {
+    init("{}");
+    String node = docker.get("/info").body().at("Swarm").at("NodeID").text();
+    String container =
+        """
+        {"Id":"%s","Names":["/%s"],"State":"exited","Created":1,"Mounts":[],
+         "Labels":{"dev.skep.node":"%s","com.docker.swarm.task.name":"web.1.a"}}""";
+    docker.setEngineContainers(
+        List.of(
+                container.formatted("task", "web.1.a", node),
+                container.formatted("committed", "mine", node),
+                container.formatted("orphan", "web.1.a", "other"))
+            .toString());
+
+    assertThat(docker.post("/containers/prune", "").status()).isEqualTo(200);
+
+    assertThat(docker.engineRequests())
+        .anyMatch(uri -> uri.contains("/containers/committed"))
+        .anyMatch(uri -> uri.contains("/containers/orphan"))
+        .noneMatch(uri -> uri.contains("/containers/task"));
+  }
+
+  @Test
   void acceptsApiVersion152OnlyIfEngineSupportsIt() {
     init("{}");
     assertThat(docker.get("/v1.52/nodes").message()).endsWith("API version is 1.51");
