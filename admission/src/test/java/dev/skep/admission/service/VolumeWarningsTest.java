@@ -22,6 +22,7 @@ import dev.skep.api.state.AbandonedVolumes;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.validation.engine.VolumeOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +87,58 @@ class VolumeWarningsTest {
           .asString()
           .contains("would mount other storage");
     }
+  }
+
+  @Test
+  void changingTheOptionsOfABoundVolumeRequiresForce() {
+    Map<String, String> bind = Map.of("type", "none", "o", "bind,rw", "device", "/srv");
+    Mount external = Mount.of(Mount.Type.VOLUME, "data", "/data", false);
+    Mount plain = external.withVolumeDriver("local");
+    Mount bound = plain.withVolumeOptions(bind);
+    Mount moved = plain.withVolumeOptions(Map.of("type", "none", "o", "bind,rw", "device", "/tmp"));
+    Mount reordered =
+        plain.withVolumeOptions(Map.of("type", "none", "o", "rw,bind", "device", "/srv"));
+    apply(1, mount(external));
+
+    bindWithOptions("data", Map.of());
+    assertThat(harms(plain, bound)).singleElement().asString().contains("different driver options");
+    assertThat(harms(external, bound)).hasSize(1);
+    assertThat(harms(external, plain)).isEmpty();
+    assertThat(renameHarms(mount(bound))).hasSize(1);
+    // The way back from a forced change is free.
+    assertThat(harms(bound, plain)).isEmpty();
+
+    bindWithOptions("data", bind);
+    assertThat(harms(bound, moved)).singleElement().asString().doesNotContain("/tmp");
+    assertThat(harms(bound, plain)).hasSize(1);
+    assertThat(harms(external, plain)).hasSize(1);
+    assertThat(harms(bound, external)).isEmpty();
+    assertThat(harms(bound, reordered)).isEmpty();
+
+    bindWithOptions("db-2", Map.of());
+    String perSlot = "db-{{.Task.Slot}}";
+    assertThat(harms(plain.withSource(perSlot), bound.withSource(perSlot))).hasSize(1);
+  }
+
+  private void bindWithOptions(String name, Map<String, String> options) {
+    Metadata meta = Metadata.of(Samples.id(name), name, Map.of());
+    VolumeInventory inventory =
+        VolumeInventory.of(List.of(name), List.of())
+            .withOptionDigests(
+                VolumeOptions.digest(options).map(it -> Map.of(name, it)).orElse(Map.of()));
+    fixture.and(
+        List.of(
+            new Mutation.DescribeNode(
+                Samples.id("a"), Samples.node("a").description().withVolumes(inventory))));
+    if (fixture.state().volumeByName(name).isEmpty()) {
+      fixture.and(List.of(new Mutation.Put(Volume.bound(meta, Samples.node("a")))));
+    }
+  }
+
+  private List<String> harms(Mount current, Mount next) {
+    ServiceSpec spec = AdmissionFixture.inStack("db", 1);
+    return AbandonedVolumes.ofUpdate(
+        fixture.state(), Samples.id("db"), mount(current).apply(spec), mount(next).apply(spec));
   }
 
   @Test

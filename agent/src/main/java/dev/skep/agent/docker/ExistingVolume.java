@@ -7,7 +7,6 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Stack;
 import dev.skep.api.validation.engine.VolumeOptions;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,7 +26,6 @@ import java.util.stream.Stream;
  */
 record ExistingVolume(String name, String driver, Map<String, String> options, String stack) {
   private static final String LATEST = ":latest";
-  private static final String MOUNT_OPTIONS = "o";
 
   /** Returns the volume with the given name, if it exists on the node. */
   static Optional<ExistingVolume> find(DockerEngine engine, String name) throws RuntimeFailure {
@@ -41,18 +39,6 @@ record ExistingVolume(String name, String driver, Map<String, String> options, S
   }
 
   /**
-   * Returns whether a mount declares a volume configuration. A mount that does not can use any
-   * existing volume with the same name. Mounts of external volumes have no labels.
-   */
-  static boolean isDeclared(Mount mount) {
-    return mount.type() == Mount.Type.VOLUME
-        && !mount.source().isEmpty()
-        && (!mount.volumeDriver().isEmpty()
-            || !mount.volumeOptions().isEmpty()
-            || mount.volumeLabels().containsKey(Stack.NAMESPACE_LABEL));
-  }
-
-  /**
    * Returns why the mount cannot use this volume, including a suggested fix, or empty if it can.
    * The message lists option names but not values, which may contain passwords.
    *
@@ -61,8 +47,8 @@ record ExistingVolume(String name, String driver, Map<String, String> options, S
   Optional<String> findMismatch(Mount mount, String host) {
     if (isNameCollision(Stack.nameIn(mount.volumeLabels()))) {
       return Optional.of(
-          ("volume %s already exists on %s and belongs to stack %s: remove it or use a different"
-                  + " name, or declare it as external to share it")
+          ("volume %s already exists on %s and belongs to stack %s: use a different name, or"
+                  + " declare it as external to share it")
               .formatted(name, host, stack));
     }
     List<String> mismatched = new ArrayList<>();
@@ -78,13 +64,10 @@ record ExistingVolume(String name, String driver, Map<String, String> options, S
     return mismatched.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            ("volume %s already exists on %s with different options: remove it or use a different"
-                    + " name%s (mismatched: %s)")
-                .formatted(
-                    name,
-                    host,
-                    usesDefaults(mount) ? ", or declare it as external to use it unchanged" : "",
-                    String.join(", ", mismatched)));
+            ("volume %s already exists on %s with different options: to keep its data, restore the"
+                    + " options or declare it as external; for a new volume, use a different name"
+                    + " (mismatched: %s)")
+                .formatted(name, host, String.join(", ", mismatched)));
   }
 
   /**
@@ -96,31 +79,12 @@ record ExistingVolume(String name, String driver, Map<String, String> options, S
         && Stream.of(stack, otherStack).allMatch(it -> !it.isEmpty() && name.startsWith(it + "_"));
   }
 
-  private static boolean usesDefaults(Mount mount) {
-    return mount.volumeDriver().isEmpty() && mount.volumeOptions().isEmpty();
-  }
-
-  private List<String> differences(Map<String, String> desired) {
+  private List<String> differences(Map<String, String> mountOptions) {
+    Map<String, String> desired = VolumeOptions.normalize(mountOptions);
+    Map<String, String> actual = VolumeOptions.normalize(options);
     TreeSet<String> names = new TreeSet<>(desired.keySet());
-    names.addAll(options.keySet());
-    return names.stream()
-        .filter(
-            option -> !isSame(option, optionValue(desired, option), optionValue(options, option)))
-        .toList();
-  }
-
-  /** Compares two values of an option, ignoring the order of mount options. */
-  private static boolean isSame(String option, String expected, String actual) {
-    return expected.equals(actual)
-        || option.equals(MOUNT_OPTIONS) && sorted(expected).equals(sorted(actual));
-  }
-
-  private static List<String> sorted(String mountOptions) {
-    return Arrays.stream(mountOptions.split(",")).map(String::strip).sorted().toList();
-  }
-
-  private static String optionValue(Map<String, String> options, String name) {
-    return options.getOrDefault(name, "");
+    names.addAll(actual.keySet());
+    return names.stream().filter(it -> !Objects.equals(desired.get(it), actual.get(it))).toList();
   }
 
   private static String stripLatestTag(String driver) {

@@ -6,6 +6,7 @@ import dev.skep.agent.docker.VolumeListing.Entry;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.Libc;
 import java.util.ArrayList;
@@ -48,12 +49,15 @@ final class LocalVolumes {
     Set<String> unfinished = listing.incomplete();
     Set<String> copies = new HashSet<>();
     Map<String, VolumeStamp> stamps = new HashMap<>();
+    Map<String, String> digests = new HashMap<>();
     for (Entry volume : listing.named()) {
       if (unfinished.contains(volume.name())) {
         continue;
       }
       (volume.isLocal() ? local : nonLocal).add(volume.name());
       StampFile.read(volume).ifPresent(stamp -> stamps.put(volume.name(), stamp));
+      VolumeOptions.digest(EngineModel.orEmpty(volume.options()))
+          .ifPresent(digest -> digests.put(volume.name(), digest));
       if (!volume.copy().isEmpty()
           && copies.add(volume.copy())
           && !flushed.contains(volume.copy())) {
@@ -62,7 +66,7 @@ final class LocalVolumes {
     }
     incomplete = unfinished;
     flushed = copies;
-    return VolumeInventory.of(local, nonLocal).withStamps(stamps);
+    return VolumeInventory.of(local, nonLocal).withStamps(stamps).withOptionDigests(digests);
   }
 
   /** Returns an inventory that lists one volume if it is local and complete. */

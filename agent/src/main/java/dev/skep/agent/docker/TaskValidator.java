@@ -42,7 +42,7 @@ record TaskValidator(DockerEngine engine, LocalVolumes localVolumes, Id nodeId) 
     }
     for (ContainerSpec.Mount volume : volumes) {
       localVolumes.requireComplete(volume.source(), node.hostname());
-      if (!ExistingVolume.isDeclared(volume)) {
+      if (!volume.declaresVolume()) {
         continue;
       }
       Optional<String> problem =

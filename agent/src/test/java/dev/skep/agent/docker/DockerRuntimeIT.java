@@ -466,8 +466,8 @@ class DockerRuntimeIT {
             + fixture.uniqueName("vol-1")
             + " already exists on "
             + fixture.info().getName()
-            + " with different options: remove it or use a"
-            + " different name (mismatched: o)");
+            + " with different options: to keep its data, restore the options or declare it as"
+            + " external; for a new volume, use a different name (mismatched: o)");
     assertThat(node.status(larger).misconfigured()).isTrue();
   }
 

@@ -50,8 +50,9 @@ class ExistingVolumeTest {
 
     assertThat(existing("local", NFS).findMismatch(mount(STACK, "", moved), "node-2"))
         .hasValue(
-            "volume v already exists on node-2 with different options: remove it or use a different"
-                + " name (mismatched: o)");
+            "volume v already exists on node-2 with different options: to keep its data, restore the"
+                + " options or declare it as external; for a new volume, use a different name"
+                + " (mismatched: o)");
   }
 
   @Test
@@ -69,11 +70,11 @@ class ExistingVolumeTest {
 
   @Test
   void mismatchMessageDoesNotLeakPassword() {
-    Map<String, String> before = Map.of("type", "cifs", "device", "//h/s", "o", "password=old");
-    Map<String, String> after = Map.of("type", "cifs", "device", "//h/s", "o", "password=new");
+    Map<String, String> before = Map.of("type", "cifs", "device", "//h/s", "o", "password=hunter1");
+    Map<String, String> after = Map.of("type", "cifs", "device", "//h/s", "o", "password=hunter2");
 
     assertThat(existing("local", before).findMismatch(mount(STACK, "", after), "n").orElseThrow())
-        .doesNotContain("old", "new");
+        .doesNotContain("hunter");
   }
 
   @Test
@@ -99,11 +100,11 @@ class ExistingVolumeTest {
 
   @Test
   void volumeIsDeclaredOnlyIfItHasLabelsDriverOrOptions() {
-    assertThat(ExistingVolume.isDeclared(mount(Map.of(), "", Map.of()))).isFalse();
-    assertThat(ExistingVolume.isDeclared(Mount.of(Mount.Type.VOLUME, "", "/v", false))).isFalse();
-    assertThat(ExistingVolume.isDeclared(Mount.of(Mount.Type.BIND, "/v", "/v", false))).isFalse();
-    assertThat(ExistingVolume.isDeclared(mount(STACK, "", Map.of()))).isTrue();
-    assertThat(ExistingVolume.isDeclared(mount(Map.of(), "", NFS))).isTrue();
-    assertThat(ExistingVolume.isDeclared(mount(Map.of(), "local", Map.of()))).isTrue();
+    assertThat(mount(Map.of(), "", Map.of()).declaresVolume()).isFalse();
+    assertThat(Mount.of(Mount.Type.VOLUME, "", "/v", false).declaresVolume()).isFalse();
+    assertThat(Mount.of(Mount.Type.BIND, "/v", "/v", false).declaresVolume()).isFalse();
+    assertThat(mount(STACK, "", Map.of()).declaresVolume()).isTrue();
+    assertThat(mount(Map.of(), "", NFS).declaresVolume()).isTrue();
+    assertThat(mount(Map.of(), "local", Map.of()).declaresVolume()).isTrue();
   }
 }

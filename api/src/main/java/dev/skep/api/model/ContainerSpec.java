@@ -175,6 +175,18 @@ public record ContainerSpec(
           .build();
     }
 
+    /**
+     * Returns whether the mount declares a volume configuration. A mount that does not can use any
+     * existing volume with the same name. Mounts of external volumes have no labels.
+     */
+    public boolean declaresVolume() {
+      return type == Type.VOLUME
+          && !source.isEmpty()
+          && (!volumeDriver.isEmpty()
+              || !volumeOptions.isEmpty()
+              || volumeLabels.containsKey(Stack.NAMESPACE_LABEL));
+    }
+
     /** The type of a mount. */
     public enum Type {
       BIND,

@@ -14,21 +14,28 @@ import java.util.Set;
  * @param local the names of the volumes whose data is stored on the node, sorted
  * @param nonLocal the names of the other volumes, such as NFS, plugin, and tmpfs volumes, sorted
  * @param stamps the stamps of the local volumes that have one, by name
+ * @param optionDigests the digests of the driver options of the local volumes that have any, by
+ *     name. The options themselves can be large or confidential.
  * @param truncated whether names were omitted because a list exceeded {@link #MAX_NAMES}
  */
 public record VolumeInventory(
-    List<String> local, List<String> nonLocal, Map<String, VolumeStamp> stamps, boolean truncated) {
+    List<String> local,
+    List<String> nonLocal,
+    Map<String, VolumeStamp> stamps,
+    Map<String, String> optionDigests,
+    boolean truncated) {
   /** Maximum number of names in each list, because every change is written to the Raft log. */
   public static final int MAX_NAMES = 1_000;
 
   /** The inventory of a node that has no named volumes. */
   public static final VolumeInventory EMPTY =
-      new VolumeInventory(List.of(), List.of(), Map.of(), false);
+      new VolumeInventory(List.of(), List.of(), Map.of(), Map.of(), false);
 
   public VolumeInventory {
     local = Immutable.list(local);
     nonLocal = Immutable.list(nonLocal);
     stamps = Immutable.map(stamps);
+    optionDigests = Immutable.map(optionDigests);
   }
 
   /** Creates an inventory from names in any order, and truncates it if it is too large. */
@@ -37,13 +44,23 @@ public record VolumeInventory(
         local.stream().sorted().limit(MAX_NAMES).toList(),
         nonLocal.stream().sorted().limit(MAX_NAMES).toList(),
         Map.of(),
+        Map.of(),
         local.size() > MAX_NAMES || nonLocal.size() > MAX_NAMES);
   }
 
   /** Returns a copy with those of the given stamps whose volumes are listed. */
   public VolumeInventory withStamps(Map<String, VolumeStamp> all) {
-    Map<String, VolumeStamp> listed = new HashMap<>(all);
+    return new VolumeInventory(local, nonLocal, listed(all), optionDigests, truncated);
+  }
+
+  /** Returns a copy with those of the given option digests whose volumes are listed. */
+  public VolumeInventory withOptionDigests(Map<String, String> all) {
+    return new VolumeInventory(local, nonLocal, stamps, listed(all), truncated);
+  }
+
+  private <T> Map<String, T> listed(Map<String, T> all) {
+    Map<String, T> listed = new HashMap<>(all);
     listed.keySet().retainAll(Set.copyOf(local));
-    return new VolumeInventory(local, nonLocal, listed, truncated);
+    return listed;
   }
 }

@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.SpecChange;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.Volume;
+import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.value.ImageName;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes the bound volumes whose data a change takes from a service. Such a change requires
- * force, because the tasks would start with an empty volume and still be healthy.
+ * force, because the tasks would start with an empty volume and still be healthy, or would stop and
+ * not start again.
  */
 public final class AbandonedVolumes {
   private AbandonedVolumes() {}
@@ -65,16 +67,57 @@ public final class AbandonedVolumes {
   public static List<String> ofUpdate(
       ClusterState state, Id service, ServiceSpec current, ServiceSpec next) {
     List<VolumeUse> after = usesAtFullScale(service, next);
-    return boundVolumes(state, service, current)
-        .flatMap(volume -> {
-          Optional<VolumeUse> use =
-              after.stream().filter(it -> it.name().equals(volume.name())).findFirst();
-          return (use.isPresent()
-                  ? ofUnpinning(next, volume, use.get())
-                  : ofUnmounting(state, service, current, next, volume))
-              .stream();
-        })
-        .toList();
+    Stream<String> abandoned =
+        boundVolumes(state, service, current)
+            .flatMap(volume -> {
+              Optional<VolumeUse> use =
+                  after.stream().filter(it -> it.name().equals(volume.name())).findFirst();
+              return (use.isPresent()
+                      ? ofUnpinning(next, volume, use.get())
+                      : ofUnmounting(state, service, current, next, volume))
+                  .stream();
+            });
+    return Stream.concat(abandoned, ofChangedOptions(state, service, current, next)).toList();
+  }
+
+  private static Stream<String> ofChangedOptions(
+      ClusterState state, Id service, ServiceSpec current, ServiceSpec next) {
+    if (current.task().container().mounts().equals(next.task().container().mounts())) {
+      return Stream.empty();
+    }
+    return state
+        .volumes()
+        .filter(volume -> mismatchedMounts(state, service, current, volume).findAny().isEmpty())
+        .flatMap(volume -> ofMismatch(state, service, next, volume).stream())
+        .sorted();
+  }
+
+  private static Optional<String> ofMismatch(
+      ClusterState state, Id service, ServiceSpec spec, Volume volume) {
+    return mismatchedMounts(state, service, spec, volume)
+        .findFirst()
+        .map(_ ->
+            ("service %s would not start, because volume %s exists on node %s with different"
+                    + " driver options, which cannot be changed; to keep its data, keep the options"
+                    + " or declare the volume as external. To use other storage, give it a new"
+                    + " name. Otherwise the data is lost to the service, and remains in the volume")
+                .formatted(spec.name(), volume.name(), volume.hostname()));
+  }
+
+  /** Returns the mounts that the bound node rejects, because its volume has other options. */
+  private static Stream<Mount> mismatchedMounts(
+      ClusterState state, Id service, ServiceSpec spec, Volume volume) {
+    return VolumeUse.mountsOf(service, spec, volume.name())
+        .filter(Mount::declaresVolume)
+        .filter(mount ->
+            Optional.ofNullable(volume.node())
+                .flatMap(state::node)
+                .map(node -> node.description().volumes())
+                .filter(inventory -> inventory.local().contains(volume.name()))
+                .map(inventory -> inventory.optionDigests().getOrDefault(volume.name(), ""))
+                .filter(actual ->
+                    !actual.equals(VolumeOptions.digest(mount.volumeOptions()).orElse("")))
+                .isPresent());
   }
 
   /**
@@ -91,6 +134,11 @@ public final class AbandonedVolumes {
       ServiceSpec old = state.spec(removed.id()).orElseThrow();
       for (Volume volume : boundVolumes(state, removed.id(), old).toList()) {
         String target = targetOf(removed.id(), old, volume);
+        after.forEach((id, created) -> {
+          if (state.spec(id).isEmpty()) {
+            ofMismatch(state, id, created, volume).ifPresent(messages::add);
+          }
+        });
         after.forEach((id, created) ->
             mountAt(created, target)
                 .filter(_ ->
@@ -110,7 +158,7 @@ public final class AbandonedVolumes {
                 .ifPresent(messages::add));
       }
     }
-    return messages.stream().sorted().toList();
+    return messages.stream().distinct().sorted().toList();
   }
 
   private static String repositoryOf(ServiceSpec spec) {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A task's use of a named volume whose data is stored on its node. This type defines which volumes
@@ -148,8 +149,13 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
 
   /** Returns whether a spec mounts a volume in any slot, regardless of the number of replicas. */
   public static boolean isMountedBy(Id service, ServiceSpec spec, String name) {
+    return mountsOf(service, spec, name).findAny().isPresent();
+  }
+
+  /** Returns the mounts of a spec that refer to a local volume in any slot. */
+  static Stream<Mount> mountsOf(Id service, ServiceSpec spec, String name) {
     return spec.task().container().mounts().stream()
-        .anyMatch(mount ->
+        .filter(mount ->
             candidateSlots(mount, name)
                 .anyMatch(
                     slot -> nameOf(mount, service, spec, slot).filter(name::equals).isPresent()));

@@ -94,7 +94,7 @@ final class MutationSize {
             + description.conflictingPorts().size();
     VolumeInventory volumes =
         Objects.requireNonNullElse(description.volumes(), VolumeInventory.EMPTY);
-    int names = volumes.local().size() + volumes.nonLocal().size();
+    int names = volumes.local().size() + volumes.nonLocal().size() + volumes.optionDigests().size();
     return DESCRIPTION + LABEL * (entries + names + 2 * volumes.stamps().size());
   }
 }

@@ -162,7 +162,8 @@ class SwarmHandlersTest {
     String container =
         """
         {"Id":"%s","Names":["/%s"],"State":"exited","Created":1,"Mounts":[],
-         "Labels":{"dev.skep.node":"%s","com.docker.swarm.task.name":"web.1.a"}}""";
+         "Labels":{"dev.skep.node":"%s","com.docker.swarm.task.name":"web.1.a"}}\
+        """;
     docker.setEngineContainers(
         List.of(
                 container.formatted("task", "web.1.a", node),

@@ -1,9 +1,14 @@
 package dev.skep.api.validation.engine;
 
+import dev.skep.api.Id;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Validates options of the built-in {@code local} volume driver in the same way as Docker Engine
@@ -38,6 +43,29 @@ public final class VolumeOptions {
         && (options.isEmpty()
             || !(NON_LOCAL_TYPE.matcher(options.getOrDefault(TYPE, "")).matches()
                 || ("," + options.getOrDefault(MOUNT_OPTIONS, "")).contains(",addr=")));
+  }
+
+  /**
+   * Returns options in a form for comparison: without empty values, and with sorted mount options.
+   */
+  public static SortedMap<String, String> normalize(Map<String, String> options) {
+    SortedMap<String, String> normalized = new TreeMap<>(options);
+    normalized.values().removeIf(String::isEmpty);
+    normalized.computeIfPresent(
+        MOUNT_OPTIONS,
+        (_, value) ->
+            Arrays.stream(value.split(","))
+                .map(String::strip)
+                .sorted()
+                .collect(Collectors.joining(",")));
+    return normalized;
+  }
+
+  /** Returns a short digest that is equal for equivalent options, or empty if there are none. */
+  public static Optional<String> digest(Map<String, String> options) {
+    return Optional.of(normalize(options))
+        .filter(normalized -> !normalized.isEmpty())
+        .map(normalized -> Id.derive(new Id(0, 0), normalized.toString()).toString());
   }
 
   /**
