@@ -3323,7 +3323,7 @@ components:
     DiskUsageViewItem:
       description: Something that uses disk space.
       type: object
-      required: [kind, name, bytes, keptBecause]
+      required: [kind, name, bytes, inodes, keptBecause]
       properties:
         kind:
           type: string
@@ -3335,6 +3335,10 @@ components:
           type: integer
           format: int64
           description: The size. A layer counts for each image that has it.
+        inodes:
+          type: integer
+          format: int64
+          description: The number of inodes of a task's container or a volume, or 0 if they were not counted because they are not scarce. Items with more inodes are listed first.
         keptBecause:
           type: string
           description: Why skep does not remove it under disk pressure, or empty if it can.

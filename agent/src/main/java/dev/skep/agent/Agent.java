@@ -75,6 +75,7 @@ public final class Agent implements AutoCloseable {
   private final Optional<ImageGarbageCollector> images;
   private final Optional<DiskReclaimer> reclaimer;
   private final Optional<DiskMonitor> disks;
+  private final Optional<DiskEvictor> evictor;
   private final Optional<DiskUsageReporter> diskUsage;
   private final Optional<ProxyManager> proxy;
   private final VolumeReconciler volumes;
@@ -213,7 +214,14 @@ public final class Agent implements AutoCloseable {
     this.disks =
         storage.map(found ->
             new DiskMonitor(
-                found, diskLimit, scheduler, reclaimer.orElseThrow()::reclaim, outbox::wakeSender));
+                found,
+                diskLimit,
+                scheduler,
+                reclaimer.orElseThrow()::reclaim,
+                () -> {
+                  outbox.wakeSender();
+                  scheduleCacheSave();
+                }));
     this.diskUsage =
         storage.map(found ->
             new DiskUsageReporter(
@@ -234,6 +242,7 @@ public final class Agent implements AutoCloseable {
             this::hasUpdateImage,
             fetcher,
             reclaimer,
+            this::describeEvictionWait,
             settings);
     this.updateImages = new UpdateImagePuller(taskExecutor, scheduler, outbox::wakeSender);
     this.reconcilers =
@@ -245,6 +254,18 @@ public final class Agent implements AutoCloseable {
             scheduler,
             this::scheduleCacheSave,
             immediateSave::request);
+    this.evictor =
+        storage
+            .filter(_ -> diskLimit.isEnabled())
+            .map(found ->
+                new DiskEvictor(
+                    runtime,
+                    found,
+                    diskLimit,
+                    scheduler,
+                    reconcilers,
+                    reclaimer.orElseThrow()::reclaim,
+                    this::scheduleCacheSave));
   }
 
   /** Loads the cached assignments and starts watching the runtime. */
@@ -260,7 +281,8 @@ public final class Agent implements AutoCloseable {
     }
     proxy.ifPresent(manager -> manager.start(reconcilers::wakeAll));
     images.ifPresent(collector -> collector.start(cachedState.images()));
-    disks.ifPresent(DiskMonitor::start);
+    disks.ifPresent(monitor -> monitor.start(cachedState.pressure()));
+    evictor.ifPresent(it -> it.start(cachedState.holds()));
     watches =
         List.of(
             runtime.watch(new RuntimeEventHandler()),
@@ -373,7 +395,9 @@ public final class Agent implements AutoCloseable {
         reconcilers.statuses(),
         desired.revision() == 0 ? cachedState.networks() : desired,
         volumes.assigned(),
-        images.map(ImageGarbageCollector::pulled).orElse(Map.of()));
+        images.map(ImageGarbageCollector::pulled).orElse(Map.of()),
+        evictor.map(DiskEvictor::holds).orElse(List.of()),
+        disks.map(DiskMonitor::lastPressure).orElse(null));
   }
 
   /** Returns the tasks that are assigned to this node. */
@@ -504,6 +528,18 @@ public final class Agent implements AutoCloseable {
     return diskUsage
         .map(DiskUsageReporter::report)
         .orElseGet(() -> CompletableFuture.completedStage(DiskUsageView.unavailable("")));
+  }
+
+  /**
+   * Returns whether the disk of the data directory is about to be full, and the agent has not yet
+   * stopped the tasks that fill it. They would use up any space that is freed now.
+   */
+  public boolean isEvictionPending() {
+    return evictor.filter(DiskEvictor::isEvictionPending).isPresent();
+  }
+
+  private String describeEvictionWait(AssignedTask task) {
+    return evictor.map(it -> it.describeWait(task)).orElse("");
   }
 
   private ReclaimRules reclaimRules() {

@@ -1,6 +1,8 @@
 package dev.skep.agent;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.DiskPressure;
+import dev.skep.api.model.DiskPressure.Content;
 import dev.skep.api.model.Task;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.api.util.CoalescingTask;
@@ -23,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +59,9 @@ public final class AssignmentCache {
    */
   private static final int MAX_SECTION_BYTES = 1 << 28;
 
+  /** The image name that ends the image section. */
+  private static final String END_OF_IMAGES = "";
+
   /** Maximum delay before a change is written to disk. */
   private static final Duration SAVE_DELAY = Duration.ofSeconds(1);
 
@@ -70,6 +76,8 @@ public final class AssignmentCache {
    * @param networks the node's networks as last received from a manager
    * @param volumes the instructions for the node's volumes
    * @param images the last-used time of each image that skep pulled
+   * @param holds the services whose tasks are delayed after an eviction
+   * @param pressure the node's disk pressure, or null if it has none
    */
   record CachedState(
       String epoch,
@@ -77,8 +85,21 @@ public final class AssignmentCache {
       Map<Id, Task.Status> statuses,
       NodeNetworks networks,
       List<AssignedVolume> volumes,
-      Map<String, Instant> images) {
+      Map<String, Instant> images,
+      List<EvictionHold> holds,
+      @Nullable DiskPressure pressure) {
+    CachedState(
+        String epoch,
+        List<AssignedTask> tasks,
+        Map<Id, Task.Status> statuses,
+        NodeNetworks networks,
+        List<AssignedVolume> volumes,
+        Map<String, Instant> images) {
+      this(epoch, tasks, statuses, networks, volumes, images, List.of(), null);
+    }
+
     CachedState {
+      holds = List.copyOf(holds);
       tasks = List.copyOf(tasks);
       statuses = Map.copyOf(statuses);
       volumes = List.copyOf(volumes);
@@ -120,8 +141,18 @@ public final class AssignmentCache {
             reports.tasks().stream()
                 .collect(Collectors.toMap(TaskReport::task, TaskReport::status));
         NodeNetworks networks = networks(input);
+        Map<String, Instant> images = images(input);
+        @Nullable DiskPressure pressure = pressure(input);
         return Optional.of(
-            new CachedState(epoch, assignments.put(), statuses, networks, volumes, images(input)));
+            new CachedState(
+                epoch,
+                assignments.put(),
+                statuses,
+                networks,
+                volumes,
+                images,
+                holds(input),
+                pressure));
       }
       throw new IOException("unexpected message type in cache file");
     } catch (IOException | IllegalArgumentException e) {
@@ -156,9 +187,35 @@ public final class AssignmentCache {
   private static Map<String, Instant> images(DataInputStream input) throws IOException {
     Map<String, Instant> images = new HashMap<>();
     while (input.available() > 0) {
-      images.put(input.readUTF(), Instant.ofEpochSecond(input.readLong()));
+      String name = input.readUTF();
+      if (name.equals(END_OF_IMAGES)) {
+        break;
+      }
+      images.put(name, Instant.ofEpochSecond(input.readLong()));
     }
     return images;
+  }
+
+  private static @Nullable DiskPressure pressure(DataInputStream input) throws IOException {
+    return input.available() > 0 && input.readBoolean()
+        ? new DiskPressure(Content.valueOf(input.readUTF()), input.readBoolean(), input.readInt())
+        : null;
+  }
+
+  private static List<EvictionHold> holds(DataInputStream input) throws IOException {
+    List<EvictionHold> holds = new ArrayList<>();
+    while (input.available() > 0) {
+      if (!(SessionCodec.decode(section(input)) instanceof Assignments evicted)
+          || evicted.put().isEmpty()) {
+        throw new IOException("unexpected message type in cache file");
+      }
+      int count = input.readInt();
+      Instant at = Instant.ofEpochSecond(input.readLong());
+      String disk = input.readUTF();
+      @Nullable Content fullDisk = disk.isEmpty() ? null : Content.valueOf(disk);
+      holds.add(new EvictionHold(evicted.put().getFirst(), count, at, fullDisk, input.readUTF()));
+    }
+    return holds;
   }
 
   /**
@@ -216,6 +273,21 @@ public final class AssignmentCache {
     for (Map.Entry<String, Instant> image : state.images().entrySet()) {
       out.writeUTF(image.getKey());
       out.writeLong(image.getValue().getEpochSecond());
+    }
+    out.writeUTF(END_OF_IMAGES);
+    @Nullable DiskPressure pressure = state.pressure();
+    out.writeBoolean(pressure != null);
+    if (pressure != null) {
+      out.writeUTF(pressure.content().name());
+      out.writeBoolean(pressure.inodes());
+      out.writeInt(pressure.limitPercent());
+    }
+    for (EvictionHold hold : state.holds()) {
+      section(out, new Assignments(0, true, List.of(hold.evicted()), List.of(), List.of()));
+      out.writeInt(hold.count());
+      out.writeLong(hold.at().getEpochSecond());
+      out.writeUTF(hold.fullDisk() == null ? "" : hold.fullDisk().name());
+      out.writeUTF(hold.cause());
     }
     return bytes.toByteArray();
   }

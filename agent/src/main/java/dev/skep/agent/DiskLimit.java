@@ -18,6 +18,9 @@ record DiskLimit(int percent) {
   /** Percentage points below the limit at which pressure ends, so that it does not oscillate. */
   private static final int HYSTERESIS = 5;
 
+  /** Cleanup leaves archived logs of 1% of the disk, up to this size. */
+  private static final long MAX_KEPT_LOG_BYTES = 16L << 20;
+
   boolean isEnabled() {
     return percent > 0;
   }
@@ -38,9 +41,17 @@ record DiskLimit(int percent) {
                 disk.contents().getFirst(), disk.usage().percent() < percent, percent));
   }
 
-  /** Returns whether the disk with some content is too full for disk pressure to end. */
-  boolean isAboveRecovery(List<Disk> disks, Content content) {
-    return usages(disks, content).anyMatch(usage -> fullest(usage) > recoveryPercent());
+  /**
+   * Returns how many bytes of archived logs can be deleted to end the pressure. Logs cannot be
+   * restored, so a small archive is kept, and a lack of inodes is no reason to delete any.
+   */
+  long expendableLogBytes(List<Disk> disks, long archiveBytes) {
+    return usages(disks, Content.STATE)
+        .filter(usage -> usage.percent() > recoveryPercent())
+        .mapToLong(usage ->
+            archiveBytes - Math.min(MAX_KEPT_LOG_BYTES, (usage.used() + usage.free()) / 100))
+        .map(bytes -> Math.max(0, bytes))
+        .sum();
   }
 
   /** Returns whether the disk with some content is above the usage at which reclaiming stops. */

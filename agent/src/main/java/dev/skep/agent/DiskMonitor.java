@@ -60,8 +60,16 @@ final class DiskMonitor {
     this.reclaimAction = scheduler.coalescing(reclaim);
   }
 
-  void start() {
+  /**
+   * Starts the measurements.
+   *
+   * @param previous the condition before the agent was restarted, or null if there was none
+   */
+  synchronized void start(@Nullable DiskPressure previous) {
     if (limit.isEnabled()) {
+      if (previous != null && previous.limitPercent() == limit.percent()) {
+        pressure = previous;
+      }
       scheduler.schedulePeriodically(CHECK_INTERVAL, checkAction::request);
     }
   }
@@ -75,6 +83,11 @@ final class DiskMonitor {
       described = true;
       pressure = limit.evaluate(storage.disks(), pressure).orElse(null);
     }
+    return pressure;
+  }
+
+  /** Returns the latest condition without measuring, or null if there is none. */
+  synchronized @Nullable DiskPressure lastPressure() {
     return pressure;
   }
 

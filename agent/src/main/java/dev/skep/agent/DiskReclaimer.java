@@ -38,6 +38,9 @@ final class DiskReclaimer {
   /** Number of bytes of archived logs to delete between measurements. */
   private static final long LOG_STEP_BYTES = 4L << 20;
 
+  /** Free space that suffices to archive the end of a log. */
+  private static final long ARCHIVE_BYTES = 1L << 20;
+
   private static final Logger LOG = LoggerFactory.getLogger(DiskReclaimer.class);
 
   private final ContainerRuntime runtime;
@@ -92,8 +95,9 @@ final class DiskReclaimer {
         .ifPresent(logs -> {
           long total = 0;
           long freed = 1;
-          while (freed > 0 && limit.isAboveRecovery(storage.disks(), Content.STATE)) {
-            freed = logs.free(LOG_STEP_BYTES);
+          while (freed > 0) {
+            long expendable = limit.expendableLogBytes(storage.disks(), logs.sizeBytes());
+            freed = expendable == 0 ? 0 : logs.free(Math.min(LOG_STEP_BYTES, expendable));
             total += freed;
           }
           if (total > 0) {
@@ -133,7 +137,8 @@ final class DiskReclaimer {
         .removeIf(at -> Duration.between(at, now).abs().compareTo(REGISTRY_RETRY_DELAY) >= 0);
     try {
       removeImages(needsSpace);
-      List<StoredContainer> containers = storage.containers(false);
+      boolean cannotArchive = cannotArchive();
+      List<StoredContainer> containers = storage.containers(cannotArchive);
       ReclaimRules current = rules.get();
       Set<String> removableImages =
           images().stream()
@@ -142,8 +147,11 @@ final class DiskReclaimer {
               .collect(Collectors.toSet());
       for (StoredContainer container : containers) {
         boolean holdsImage = removableImages.contains(container.image());
+        boolean freesSpace =
+            holdsImage || container.bytes() + container.logBytes() >= ARCHIVE_BYTES;
         if (!scheduler.isStopped()
             && current.whyKept(container).isEmpty()
+            && (!cannotArchive || freesSpace)
             && (needsSpace.test(Content.CONTAINERS)
                 || (holdsImage && needsSpace.test(Content.IMAGES)))) {
           removeContainer(Objects.requireNonNull(container.task()), current);
@@ -159,9 +167,18 @@ final class DiskReclaimer {
     onReclaimed.run();
   }
 
+  /** Returns whether a log is lost unless the removal of its container frees space for it. */
+  private boolean cannotArchive() {
+    return storage.disks().stream()
+        .filter(disk -> disk.contents().contains(Content.STATE))
+        .map(NodeStorage.Disk::usage)
+        .anyMatch(usage -> usage.percent() == 100 && usage.free() < ARCHIVE_BYTES);
+  }
+
   private void removeContainer(ContainerHandle handle, ReclaimRules current) throws RuntimeFailure {
     try {
-      runtime.remove(handle, Objects.requireNonNull(current.statuses().get(handle.task())).error());
+      runtime.reclaim(
+          handle, Objects.requireNonNull(current.statuses().get(handle.task())).error());
       LOG.info("removed stopped container {} to free disk space", handle.name());
     } catch (RuntimeFailure.Rejected e) {
       LOG.info("cannot remove container {}: {}", handle.name(), e.message());

@@ -5,9 +5,11 @@ import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.ImageStore.StoredImage;
 import dev.skep.agent.runtime.NodeStorage;
+import dev.skep.agent.runtime.NodeStorage.Footprints;
 import dev.skep.agent.runtime.NodeStorage.StoredContainer;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.DiskPressure.Content;
+import dev.skep.api.model.Volume;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.DiskUsageView.Item;
@@ -38,10 +40,14 @@ final class DiskUsageReporter {
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
   private static final Comparator<Item> LARGEST_FIRST =
-      Comparator.comparingLong(Item::bytes)
+      Comparator.comparingLong(Item::inodes)
+          .thenComparingLong(Item::bytes)
           .reversed()
           .thenComparing(Item::kind)
           .thenComparing(Item::name);
+
+  /** Inodes are counted if a disk has used this percentage of them, and less of its space. */
+  private static final int SCARCE_INODES_PERCENT = 50;
 
   private final ContainerRuntime runtime;
   private final NodeStorage storage;
@@ -106,27 +112,48 @@ final class DiskUsageReporter {
         .ifPresent(logs -> items.add(new Item("archived logs", "", logs.sizeBytes(), "")));
     String error = "";
     try {
-      addContainersAndImages(items);
+      Footprints files = areInodesScarce() ? storage.footprints() : Footprints.NONE;
+      addContainersAndImages(items, files);
+      Map<String, Long> inodes = new HashMap<>();
+      files
+          .volumes()
+          .forEach((name, size) ->
+              inodes.merge(Volume.isAnonymous(name) ? "" : name, size.inodes(), Long::sum));
       storage
           .volumeSizes()
           .forEach((name, bytes) ->
               items.add(
                   new Item(
-                      "volume", name.isEmpty() ? "(anonymous)" : name, bytes, "it holds data")));
+                      "volume",
+                      name.isEmpty() ? "(anonymous)" : name,
+                      bytes,
+                      inodes.getOrDefault(name, 0L),
+                      "it holds data")));
     } catch (RuntimeFailure e) {
       error = "the sizes are incomplete: " + e.message();
     }
-    items.removeIf(item -> item.bytes() <= 0);
+    items.removeIf(item -> item.bytes() <= 0 && item.inodes() <= 0);
     return new Measurement(context.clock().instant(), items, error);
   }
 
-  private void addContainersAndImages(List<Item> items) throws RuntimeFailure {
+  private boolean areInodesScarce() {
+    return storage.disks().stream()
+        .map(NodeStorage.Disk::usage)
+        .anyMatch(it -> it.inodesPercent() >= Math.max(SCARCE_INODES_PERCENT, it.percent()));
+  }
+
+  private void addContainersAndImages(List<Item> items, Footprints files) throws RuntimeFailure {
     List<StoredContainer> containers = storage.containers(true);
     ReclaimRules current = rules.get();
     for (StoredContainer container : containers) {
       String name = container.task() == null ? "(not a task)" : container.task().name();
       String reason = current.whyKept(container);
-      items.add(new Item("container", name, container.bytes(), reason));
+      long inodes =
+          Optional.ofNullable(container.task())
+              .flatMap(handle -> files.find(handle.task()))
+              .map(task -> task.layer().inodes())
+              .orElse(0L);
+      items.add(new Item("container", name, container.bytes(), inodes, reason));
       items.add(new Item("log", name, container.logBytes(), reason));
     }
     Optional<ImageStore> store = runtime.images();

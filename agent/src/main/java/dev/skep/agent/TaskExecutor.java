@@ -43,6 +43,7 @@ final class TaskExecutor {
   private final Predicate<AssignedTask> pulledForUpdate;
   private final ImageFetcher fetcher;
   private final Optional<DiskReclaimer> reclaimer;
+  private final Function<AssignedTask, String> evictionWait;
   private final RuntimeReachability reachability = new RuntimeReachability();
   private final FairSemaphore taskPermits;
   private final FairSemaphore pullPermits;
@@ -63,6 +64,7 @@ final class TaskExecutor {
    * @param pulledForUpdate returns whether a task's image was pulled for its service's update
    * @param fetcher obtains the images that are not in a registry
    * @param reclaimer frees space for an image, or is empty if the runtime has no disks
+   * @param evictionWait returns what a task waits for because of an eviction, or an empty string
    * @param settings the concurrency limits
    */
   TaskExecutor(
@@ -75,6 +77,7 @@ final class TaskExecutor {
       Predicate<AssignedTask> pulledForUpdate,
       ImageFetcher fetcher,
       Optional<DiskReclaimer> reclaimer,
+      Function<AssignedTask, String> evictionWait,
       Agent.Settings settings) {
     this.runtime = runtime;
     this.payloads = payloads;
@@ -83,6 +86,7 @@ final class TaskExecutor {
     this.proxy = proxy;
     this.fetcher = fetcher;
     this.reclaimer = reclaimer;
+    this.evictionWait = evictionWait;
     this.onImagePulled = onImagePulled;
     this.pulledForUpdate = pulledForUpdate;
     this.taskPermits = new FairSemaphore(settings.parallelTasks());
@@ -147,6 +151,7 @@ final class TaskExecutor {
    */
   String describeMissing(AssignedTask task) {
     return Stream.of(
+            evictionWait.apply(task),
             payloads.describeMissing(task),
             networks.describeMissing(task),
             volumes.describeMissing(task.id()),
@@ -165,9 +170,10 @@ final class TaskExecutor {
     return volumes.stampBeforeStart(task);
   }
 
-  /** Returns why the task's volumes delay its start, or an empty string if they do not. */
-  String volumeHoldReason(Id task) {
-    return volumes.holdReason(task);
+  /** Returns why an eviction or the task's volumes delay its start, or an empty string. */
+  String holdReason(AssignedTask task) {
+    String wait = evictionWait.apply(task);
+    return wait.isEmpty() ? volumes.holdReason(task.id()) : "waiting for " + wait;
   }
 
   /** Returns whether the node has the task's image. */

@@ -304,8 +304,9 @@ final class TaskReconciler {
   private TaskContext buildContext() {
     AssignedTask task = record.assigned();
     record.updateLeaseStatus(updateLease(task));
-    return record.toContext(
-        task == null ? "" : taskExecutor.describeMissing(task), taskExecutor.volumeHoldReason(id));
+    return task == null
+        ? record.toContext("", "")
+        : record.toContext(taskExecutor.describeMissing(task), taskExecutor.holdReason(task));
   }
 
   private LeaseStatus updateLease(@Nullable AssignedTask task) {

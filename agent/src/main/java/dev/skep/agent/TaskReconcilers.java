@@ -408,6 +408,11 @@ final class TaskReconcilers {
     return scanned && reconcilers.isEmpty();
   }
 
+  /** Returns the state of a task, or empty if the agent does not track it. */
+  Optional<TaskRecord> record(Id task) {
+    return Optional.ofNullable(reconcilers.get(task)).map(TaskReconciler::record);
+  }
+
   /** Returns the assigned tasks. */
   List<AssignedTask> assigned() {
     return reconcilers.values().stream()

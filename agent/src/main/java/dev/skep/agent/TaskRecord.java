@@ -403,10 +403,10 @@ final class TaskRecord {
    *
    * @param waitingFor the dependencies that must arrive before the container can be created, or an
    *     empty string if there are none
-   * @param volumeHold why the task's volumes delay its start, or an empty string
+   * @param nodeHold why an eviction or the task's volumes delay its start, or an empty string
    */
-  synchronized TaskContext toContext(String waitingFor, String volumeHold) {
-    String hold = volumeHold.isEmpty() ? leaseStatus.holdReason() : volumeHold;
+  synchronized TaskContext toContext(String waitingFor, String nodeHold) {
+    String hold = nodeHold.isEmpty() ? leaseStatus.holdReason() : nodeHold;
     return new TaskContext(
         assigned == null ? TaskGoal.DISCARD : TaskGoal.of(assigned.desired()),
         effectiveStatus(),

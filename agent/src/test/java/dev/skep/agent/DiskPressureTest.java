@@ -92,6 +92,21 @@ class DiskPressureTest {
   }
 
   @Test
+  void restartDoesNotEndThePressureAboveTheRecoveryThreshold(@TempDir Path directory) {
+    AssignmentCache cache = AssignmentCache.inFile(directory.resolve("cache"));
+    node.replaceAgent(cache);
+    node.agent.assign(Tasks.fullAssignment());
+    disk.volumeBytes = 920;
+    assertThat(reportAfterTwoChecks()).contains(new DiskReport(SPACE));
+    disk.volumeBytes = 880;
+
+    node.replaceAgent(cache);
+
+    assertThat(node.agent.describe().diskPressure()).isEqualTo(SPACE);
+    assertThat(reportAfterTwoChecks()).isEmpty();
+  }
+
+  @Test
   void removesOnlyAsManyOldImagesAsNeededAndThenReportsNothing() {
     for (int i = 0; i < 4; i++) {
       release();
@@ -114,6 +129,39 @@ class DiskPressureTest {
 
     assertThat(reportAfterTwoChecks()).isEmpty();
     assertThat(disk.logBytes).isEqualTo(100);
+  }
+
+  @Test
+  void keepsASmallArchiveAndDeletesNoLogsForInodes() {
+    disk.logBytes = 100;
+    disk.usedInodes = 95;
+    assertThat(reportAfterTwoChecks()).isPresent();
+    assertThat(disk.logBytes).isEqualTo(100);
+
+    disk.volumeBytes = 880;
+    node.advance(DiskMonitor.RECLAIM_INTERVAL);
+    assertThat(disk.logBytes).isEqualTo(10);
+  }
+
+  @Test
+  void keepsASmallContainerWhileItsLogCannotBeArchived() throws RuntimeFailure {
+    restart(0, 90);
+    AssignedTask task = release();
+    node.agent.assign(Tasks.fullAssignment(task.withDesired(TaskState.SHUTDOWN)));
+    disk.foreignBytes = 900;
+
+    assertThat(reportAfterTwoChecks()).contains(new DiskReport(SPACE));
+    assertThat(disk.containers(false)).hasSize(1);
+  }
+
+  @Test
+  void listsTheUsersOfScarceInodesFirst() {
+    AssignedTask task = release();
+    disk.layerInodes.put(task.id(), 90L);
+    disk.usedInodes = 92;
+
+    assertThat(node.agent.diskUsage().toCompletableFuture().join().largest())
+        .startsWith(new Item("container", task.name(), 0, 90, "its task has not ended"));
   }
 
   @Test

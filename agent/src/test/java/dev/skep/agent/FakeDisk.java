@@ -29,6 +29,16 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   final Set<String> images = new LinkedHashSet<>();
   final Set<String> deletedFromRegistry = new HashSet<>();
   final Set<Id> withAnonymousVolume = new HashSet<>();
+
+  /** The size of each task's writable layer. It counts while the container exists. */
+  final Map<Id, Long> layerBytes = new HashMap<>();
+
+  final Map<Id, Long> layerInodes = new HashMap<>();
+
+  /** The tasks that mount the only volume. */
+  final Set<Id> volumeUsers = new HashSet<>();
+
+  long foreignBytes;
   long volumeBytes;
   long logBytes;
   long usedInodes;
@@ -50,7 +60,8 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   }
 
   private DiskUsage usage() {
-    long used = volumeBytes + logBytes + images.size() * IMAGE_BYTES;
+    long used = foreignBytes + volumeBytes + logBytes + images.size() * IMAGE_BYTES;
+    used += layerBytes.values().stream().mapToLong(Long::longValue).sum();
     return new DiskUsage(used, SIZE - used, usedInodes, 100 - usedInodes);
   }
 
@@ -69,9 +80,28 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
                 imageOfTask.getOrDefault(summary.handle().task(), ""),
                 summary.phase() == ContainerSummary.Phase.RUNNING,
                 withAnonymousVolume.contains(summary.handle().task()),
-                0,
+                layerBytes.getOrDefault(summary.handle().task(), 0L),
                 0))
         .toList();
+  }
+
+  @Override
+  public Footprints footprints() throws RuntimeFailure {
+    return new Footprints(
+        runtime.list().stream()
+            .map(summary -> {
+              Id task = summary.handle().task();
+              return new TaskFootprint(
+                  summary.handle(),
+                  // The engine cannot record an exit on a full disk.
+                  summary.phase() == ContainerSummary.Phase.RUNNING || usage().free() == 0,
+                  new Size(
+                      layerBytes.getOrDefault(task, 0L), layerInodes.getOrDefault(task, 0L), true),
+                  Size.ZERO,
+                  volumeUsers.contains(task) ? List.of("data") : List.of());
+            })
+            .toList(),
+        Map.of("data", new Size(volumeBytes, 0, true)));
   }
 
   @Override

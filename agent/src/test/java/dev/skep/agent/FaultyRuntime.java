@@ -357,6 +357,9 @@ final class FaultyRuntime implements ContainerRuntime {
   @Override
   public void remove(ContainerHandle handle) throws RuntimeFailure {
     available().remove(handle);
+    if (disk != null) {
+      disk.layerBytes.remove(handle.task());
+    }
   }
 
   @Override

@@ -10,6 +10,7 @@ import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.wire.rest.NodeLog;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -35,6 +36,9 @@ public final class ContainerLogs {
           new Attempt("", Duration.ofSeconds(10)),
           new Attempt("&tail=10000", Duration.ofSeconds(3)),
           new Attempt("&tail=100", Duration.ofSeconds(2)));
+
+  /** The lines that are kept in memory while a disk is full. The engine splits lines at 16 KiB. */
+  private static final Attempt LAST_RESORT = new Attempt("&tail=50", Duration.ofSeconds(2));
 
   /** Maximum length of an error or a health check's output, which the archive keeps in memory. */
   private static final int MAX_TEXT_LENGTH = 500;
@@ -76,32 +80,62 @@ public final class ContainerLogs {
   }
 
   /**
-   * Archives a container's log, unless it is empty and the task did not fail. A failure is only
-   * logged, because nothing may prevent the removal of the container, least of all a full disk.
+   * Archives a container's log. A failure is only logged, because nothing may prevent the removal
+   * of the container, least of all a full disk.
    *
    * @param error the task's error, or an empty string
+   * @param keepEmpty whether to archive an empty log even if the task did not fail
+   * @return an action to run after the removal has freed space, if the log could not be written
    */
-  static void archive(
-      DockerEngine engine, InspectContainerResponse container, String error, LogArchive archive) {
+  static Optional<Runnable> archive(
+      DockerEngine engine,
+      InspectContainerResponse container,
+      String error,
+      boolean keepEmpty,
+      LogArchive archive) {
     boolean started = !"created".equals(container.getState().getStatus());
     if ((!started && error.isEmpty()) || archive.find(container.getId()).isPresent()) {
-      return;
+      return Optional.empty();
     }
-    String problem = "";
+    boolean keep = keepEmpty || !error.isEmpty();
     for (Attempt attempt : ATTEMPTS) {
       try {
         archive.add(
             describe(container, error, !attempt.tail().isEmpty()),
-            out -> copy(engine, container.getId(), attempt, out) || !error.isEmpty());
-        return;
+            out -> copy(engine, container.getId(), attempt, out) || keep);
+        return Optional.empty();
       } catch (IOException | RuntimeFailure | RuntimeException e) {
-        problem = String.valueOf(e.getMessage());
+        LOG.debug("cannot archive the log of container {}: {}", container.getId(), e.getMessage());
       }
     }
+    ByteArrayOutputStream tail = new ByteArrayOutputStream();
+    try {
+      if (!copy(engine, container.getId(), LAST_RESORT, tail) && !keep) {
+        return Optional.empty();
+      }
+    } catch (IOException | RuntimeFailure | RuntimeException e) {
+      warn(container, e);
+      return Optional.empty();
+    }
+    return Optional.of(() -> {
+      try {
+        archive.add(
+            describe(container, error, true),
+            out -> {
+              tail.writeTo(out);
+              return true;
+            });
+      } catch (IOException | RuntimeFailure | RuntimeException e) {
+        warn(container, e);
+      }
+    });
+  }
+
+  private static void warn(InspectContainerResponse container, Exception failure) {
     LOG.warn(
         "cannot archive the log of container {}: {}",
         DockerRuntime.stripLeadingSlash(orEmpty(container.getName())),
-        problem);
+        failure.getMessage());
   }
 
   /**

@@ -10,6 +10,7 @@ import com.github.dockerjava.api.model.Image;
 import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.ConfigErrorClassifier;
 import dev.skep.api.value.ImageName;
 import java.nio.file.Path;
 import java.util.List;
@@ -81,11 +82,31 @@ record DockerImageStore(DockerEngine engine, @Nullable Path directory) implement
 
   @Override
   public void remove(StoredImage image) throws RuntimeFailure {
+    RuntimeFailure.@Nullable Rejected noSpace = null;
     for (String name : image.names()) {
-      // Removing the last tag also removes the digest references.
-      // docker-java does not encode names.
-      engine.run(docker -> docker.removeImageCmd(EnginePaths.image(name)), HTTP_NOT_FOUND);
+      try {
+        // Removing the last tag also removes the digest references.
+        remove(name);
+      } catch (RuntimeFailure.Rejected e) {
+        if (!ConfigErrorClassifier.isOutOfSpace(e.message())) {
+          throw e;
+        }
+        noSpace = e;
+      }
     }
+    if (noSpace != null) {
+      // On a full disk, the engine drops a name but keeps the image, which skep could then no
+      // longer recognize as its own.
+      if (list().stream().anyMatch(it -> it.id().equals(image.id()) && !it.names().isEmpty())) {
+        throw noSpace;
+      }
+      remove(image.id());
+    }
+  }
+
+  private void remove(String reference) throws RuntimeFailure {
+    // docker-java does not encode names.
+    engine.run(docker -> docker.removeImageCmd(EnginePaths.image(reference)), HTTP_NOT_FOUND);
   }
 
   /** Inspects an image on an engine. A name without a tag or digest has the default tag. */

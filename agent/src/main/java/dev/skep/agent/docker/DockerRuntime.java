@@ -77,6 +77,7 @@ public final class DockerRuntime implements ContainerRuntime {
   private final TaskValidator validator;
   private final VolumeGuard guard;
   private final DefaultLogLimit logLimit;
+  private final WritableLayers layers;
   private final Optional<LogArchive> logs;
   private final String epoch;
   private volatile Node.@Nullable Description host;
@@ -134,6 +135,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.guard = new VolumeGuard(engine);
     this.directories = Map.of(Content.STATE, settings.directory());
     this.logLimit = new DefaultLogLimit(engine);
+    this.layers = new WritableLayers(engine, settings.procRoot());
     this.epoch = BootEpoch.of(settings.taskSocket().apiSocket());
   }
 
@@ -309,7 +311,7 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public Optional<NodeStorage> storage() {
-    return Optional.of(new DockerStorage(engine, () -> directories, this::taskHandle));
+    return Optional.of(new DockerStorage(engine, layers, () -> directories, this::taskHandle));
   }
 
   @Override
@@ -324,7 +326,7 @@ public final class DockerRuntime implements ContainerRuntime {
     ObservedContainer created =
         createContainer(task, request(limited, written, endpoints).command(initialCount));
     if (created instanceof ObservedContainer.Created && logLimit.isMissingFrom(limited)) {
-      removeContainer(task.name());
+      removeContainer(task.name(), true);
       created =
           createContainer(
               task,
@@ -492,14 +494,27 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public void remove(ContainerHandle handle, String error) throws RuntimeFailure {
+    remove(handle, error, false);
+  }
+
+  @Override
+  public void reclaim(ContainerHandle handle, String error) throws RuntimeFailure {
+    remove(handle, error, true);
+  }
+
+  private void remove(ContainerHandle handle, String error, boolean reclaiming)
+      throws RuntimeFailure {
     Optional<InspectContainerResponse> found = inspect(handle);
     if (found.isEmpty()) {
       return;
     }
-    logs.ifPresent(archive -> ContainerLogs.archive(engine, found.get(), error, archive));
+    Optional<Runnable> afterRemoval =
+        logs.flatMap(
+            archive -> ContainerLogs.archive(engine, found.get(), error, reclaiming, archive));
     // Scripts delete the volumes of a removed stack as soon as its containers are gone.
     guard.awaitChange();
-    removeContainer(handle.name());
+    removeContainer(handle.name(), !reclaiming);
+    afterRemoval.ifPresent(Runnable::run);
   }
 
   @Override
@@ -507,10 +522,10 @@ public final class DockerRuntime implements ContainerRuntime {
     return logs.map(LogStore.class::cast);
   }
 
-  private void removeContainer(String name) throws RuntimeFailure {
+  private void removeContainer(String name, boolean withVolumes) throws RuntimeFailure {
     // The container may already be deleted, or another client may be removing it.
     engine.run(
-        docker -> docker.removeContainerCmd(name).withRemoveVolumes(true).withForce(true),
+        docker -> docker.removeContainerCmd(name).withRemoveVolumes(withVolumes).withForce(true),
         HTTP_NOT_FOUND,
         HTTP_CONFLICT);
   }

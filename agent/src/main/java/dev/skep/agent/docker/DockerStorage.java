@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 record DockerStorage(
     DockerEngine engine,
+    WritableLayers layers,
     Supplier<Map<Content, Path>> directories,
     Function<Container, Optional<ContainerHandle>> owner)
     implements NodeStorage {
@@ -89,6 +91,41 @@ record DockerStorage(
                 orZero(container.getSizeRw()),
                 measure ? logBytes(container.getId()) : 0))
         .toList();
+  }
+
+  @Override
+  public Footprints footprints() throws RuntimeFailure {
+    Map<String, Size> volumes = new HashMap<>();
+    @Nullable Path parent = directories.get().get(Content.VOLUMES);
+    if (parent != null) {
+      // A volume with driver options is another file system, which is mounted below its directory.
+      for (File volume : orEmpty(parent.toFile().listFiles(File::isDirectory))) {
+        volumes.put(volume.getName(), DirectorySize.of(volume.toPath()));
+      }
+    }
+    // In this order, the list has each task that has written to the measured volumes.
+    List<Container> containers =
+        engine.query(docker -> docker.listContainersCmd().withShowAll(true));
+    layers.retain(containers.stream().map(Container::getId).collect(Collectors.toSet()));
+    List<TaskFootprint> tasks = new ArrayList<>();
+    for (Container container : containers) {
+      Optional<ContainerHandle> task = owner.apply(container);
+      if (task.isPresent() && !"created".equals(container.getState())) {
+        tasks.add(
+            new TaskFootprint(
+                task.get(),
+                !STOPPED.contains(orEmpty(container.getState())),
+                layers.measure(container.getId()),
+                new Size(logBytes(container.getId()), 0, true),
+                orEmpty(container.getMounts()).stream()
+                    .filter(mount -> Boolean.TRUE.equals(mount.getRw()))
+                    .map(mount -> orEmpty(mount.getName()))
+                    .filter(name -> !name.isEmpty())
+                    .distinct()
+                    .toList()));
+      }
+    }
+    return new Footprints(tasks, volumes);
   }
 
   /** Returns the size of the files of the json-file and local logging drivers. */

@@ -53,10 +53,13 @@ public final class LogArchive implements LogStore {
   /** One log can use at most a quarter of the archive. */
   private static final int LOG_DIVISOR = 4;
 
-  /** The free space that archiving never uses is a tenth of the file system, up to this size. */
+  /** The free space that only small logs can use is a tenth of the file system, up to this size. */
   private static final long MAX_RESERVE_BYTES = 1L << 30;
 
   private static final int RESERVE_DIVISOR = 10;
+
+  /** The compressed size of a log that is archived even if the disk is nearly full. */
+  private static final long SMALL_LOG_BYTES = 64 * 1024;
 
   /** A smaller file counts as this size, which limits the archive to 8,192 files. */
   static final long MIN_CHARGE_BYTES = 32 * 1024;
@@ -125,10 +128,8 @@ public final class LogArchive implements LogStore {
     createDirectory();
     Space disk = space.measure(directory);
     long limit = Math.min(MAX_BYTES, disk.total() / DISK_DIVISOR);
-    long available = disk.usable() - Math.min(MAX_RESERVE_BYTES, disk.total() / RESERVE_DIVISOR);
-    if (available <= 0) {
-      throw new IOException("the disk is nearly full");
-    }
+    long reserve = Math.min(MAX_RESERVE_BYTES, disk.total() / RESERVE_DIVISOR);
+    long available = Math.max(SMALL_LOG_BYTES, disk.usable() - reserve);
     // The new file has the permissions rw-------.
     Path temporary = Files.createTempFile(directory, "", TEMPORARY_SUFFIX);
     try {

@@ -215,6 +215,16 @@ public interface ContainerRuntime extends AutoCloseable {
   }
 
   /**
+   * Removes the container of a task that is still assigned, to free disk space. Its anonymous
+   * volumes are kept, and even an empty log is archived, so that it is not reported as deleted.
+   *
+   * @param error the task's error, or an empty string if it did not fail
+   */
+  default void reclaim(ContainerHandle handle, String error) throws RuntimeFailure {
+    remove(handle, error);
+  }
+
+  /**
    * Returns the logs of removed containers, or empty if this runtime archives none. A removal
    * archives the container's log first, and continues if that fails.
    */

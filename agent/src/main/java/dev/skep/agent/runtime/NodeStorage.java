@@ -3,6 +3,7 @@ package dev.skep.agent.runtime;
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.agent.runtime.ImageStore.StoredImage;
 import dev.skep.api.Bytes;
+import dev.skep.api.Id;
 import dev.skep.api.model.DiskPressure.Content;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +39,57 @@ public interface NodeStorage {
       boolean hasAnonymousVolumes,
       long bytes,
       long logBytes) {}
+
+  /**
+   * The disk usage of some files.
+   *
+   * @param complete false if the measurement failed or timed out, so that these are lower bounds
+   */
+  record Size(long bytes, long inodes, boolean complete) {
+    public static final Size ZERO = new Size(0, 0, true);
+  }
+
+  /**
+   * The files that a task's container has written.
+   *
+   * @param volumes the names of the volumes that it can write to, including anonymous ones
+   */
+  record TaskFootprint(
+      ContainerHandle task, boolean running, Size layer, Size log, List<String> volumes) {
+    public TaskFootprint {
+      volumes = List.copyOf(volumes);
+    }
+  }
+
+  /**
+   * The files of all tasks.
+   *
+   * @param volumes the size of each volume on the disk for volumes by name, even if it is unused
+   */
+  record Footprints(List<TaskFootprint> tasks, Map<String, Size> volumes) {
+    public static final Footprints NONE = new Footprints(List.of(), Map.of());
+
+    public Footprints {
+      tasks = List.copyOf(tasks);
+      volumes = Map.copyOf(volumes);
+    }
+
+    /** Returns the files of a task, or empty if it has no container. */
+    public Optional<TaskFootprint> find(Id task) {
+      return tasks.stream().filter(it -> it.task().task().equals(task)).findFirst();
+    }
+
+    /** Returns the size of a volume, which is zero if it does not exist. */
+    public Size volume(String name) {
+      return volumes.getOrDefault(name, Size.ZERO);
+    }
+  }
+
+  /**
+   * Measures the files of all tasks and volumes, also on a full disk. The time for each container
+   * and each volume is limited.
+   */
+  Footprints footprints() throws RuntimeFailure;
 
   /**
    * Measures the accessible file systems without calling the engine. The engine's directories are

@@ -2,10 +2,30 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.agent.runtime.ImageStore.StoredImage;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class DockerImageStoreTest {
+  @Test
+  void imageThatLosesItsNameOnAFullDiskIsRemovedById(@TempDir Path directory) throws Exception {
+    try (FakeEngine fake = new FakeEngine(directory.resolve("engine.sock"));
+        DockerEngine engine = new DockerEngine(fake.address(), DockerEngine.Timeouts.defaults())) {
+      fake.stub("/images/app", 500, "write .tmp-repositories.json: no space left on device")
+          .stub("/containers/json", 200, "[]")
+          .stub("/images/json", 200, "[{\"Id\":\"abc\"}]");
+
+      new DockerImageStore(engine, directory)
+          .remove(new StoredImage("abc", List.of("app:1"), 1, false));
+
+      assertThat(fake.takePaths()).last().asString().contains("/images/abc");
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
     "Backing Filesystem, extfs, /run/containerd/containerd.sock, /data/docker",

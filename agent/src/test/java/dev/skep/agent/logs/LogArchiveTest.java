@@ -105,9 +105,18 @@ class LogArchiveTest {
     byte[] noise = new byte[(int) (3 * LogArchive.MIN_CHARGE_BYTES)];
     new Random(1).nextBytes(noise);
     assertThatThrownBy(() -> add(log("shop", "a", ""), noise)).hasMessageContaining("exceeds");
-    usable = DISK_BYTES / 10;
-    assertThatThrownBy(() -> add(log("shop", "b", ""))).hasMessage("the disk is nearly full");
     assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void nearlyFullDiskTakesOnlySmallLogs() throws Exception {
+    byte[] noise = new byte[70 * 1024];
+    new Random(1).nextBytes(noise);
+    usable = DISK_BYTES / 10;
+
+    assertThatThrownBy(() -> add(log("shop", "a", ""), noise)).hasMessageContaining("exceeds");
+    add(log("shop", "b", "exit 5"), (byte) 1);
+    assertThat(containers()).containsExactly("b");
   }
 
   @Test

@@ -158,12 +158,20 @@ public final class DescribeFormatter {
           usage.totals().stream()
               .map(total -> total.kind() + " " + DockerFormat.bytes(total.bytes()))
               .collect(Collectors.joining(", ", " Total by kind: ", "")));
+      boolean counted = usage.largest().stream().anyMatch(item -> item.inodes() > 0);
       TextTable table = TextTable.of("KIND", "NAME", "SIZE", "KEPT BECAUSE");
-      usage
-          .largest()
-          .forEach(item ->
-              table.addRow(
-                  item.kind(), item.name(), DockerFormat.bytes(item.bytes()), item.keptBecause()));
+      if (counted) {
+        table = TextTable.of("KIND", "NAME", "SIZE", "INODES", "KEPT BECAUSE");
+      }
+      for (DiskUsageView.Item item : usage.largest()) {
+        String size = DockerFormat.bytes(item.bytes());
+        if (counted) {
+          String inodes = item.inodes() > 0 ? String.valueOf(item.inodes()) : "";
+          table.addRow(item.kind(), item.name(), size, inodes, item.keptBecause());
+        } else {
+          table.addRow(item.kind(), item.name(), size, item.keptBecause());
+        }
+      }
       out.add(table.toString().stripTrailing());
     }
   }

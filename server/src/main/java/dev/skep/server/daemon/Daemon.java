@@ -119,7 +119,8 @@ final class Daemon implements AutoCloseable {
           new EngineMonitor(runtime.probe(), networks, HostRuntime.unknownHost());
       resources.push(engineMonitor);
       if (!settings.simulated()) {
-        RaftReserve reserve = new RaftReserve(new MemberFiles(settings.dataDir()).store());
+        RaftReserve reserve =
+            new RaftReserve(new MemberFiles(settings.dataDir()).store(), runtime.evictionPending());
         resources.push(reserve);
         reserve.start();
       }

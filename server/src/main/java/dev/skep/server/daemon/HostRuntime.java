@@ -27,7 +27,10 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 
 /**
  * The components that run containers on this host.
@@ -36,12 +39,15 @@ import java.util.Optional;
  * @param agents creates the agents that use this runtime
  * @param images resolves image tags to digests
  * @param engineAddress the address of this host's container engine, or empty if there is no engine
+ * @param evictionPending returns whether the current agent has yet to stop the tasks that fill the
+ *     disk of the data directory
  */
 record HostRuntime(
     ContainerRuntime probe,
     NodeAgent.Factory agents,
     ImageLookup images,
-    Optional<EngineAddress> engineAddress) {
+    Optional<EngineAddress> engineAddress,
+    BooleanSupplier evictionPending) {
   /** A placeholder node ID for the probe runtime, which never creates containers. */
   private static final Id PROBE_NODE_ID = new Id(0, 0);
 
@@ -69,6 +75,7 @@ record HostRuntime(
   /** Runs containers on a Docker Engine. */
   private static HostRuntime docker(
       Settings settings, HostNetwork.Factory networks, PrometheusRegistry metrics) {
+    AtomicReference<BooleanSupplier> evictionPending = new AtomicReference<>(() -> false);
     NodeAgent.Factory agents =
         (node, assignments, dataPath, reportsAvailable) -> {
           HostNetwork network = networks.open(dataPath.address());
@@ -76,19 +83,22 @@ record HostRuntime(
           Optional<LogArchive> logs =
               Optional.of(
                   new LogArchive(assignments.resolveSibling("logs"), InstantSource.system()));
-          return new LocalAgent(
-              Agent.Settings.defaults()
-                  .withImageGcThreshold(settings.imageLimit())
-                  .withDiskLimit(settings.diskLimit()),
-              dockerRuntime(settings, node, network, logs),
-              true,
-              new CgroupUsageSource(),
-              assignments,
-              LeaseManager.withWatchdogIn(watchdogDirectory(settings)),
-              network,
-              dataPath,
-              new AgentMetrics(metrics),
-              reportsAvailable);
+          LocalAgent agent =
+              new LocalAgent(
+                  Agent.Settings.defaults()
+                      .withImageGcThreshold(settings.imageLimit())
+                      .withDiskLimit(settings.diskLimit()),
+                  dockerRuntime(settings, node, network, logs),
+                  true,
+                  new CgroupUsageSource(),
+                  assignments,
+                  LeaseManager.withWatchdogIn(watchdogDirectory(settings)),
+                  network,
+                  dataPath,
+                  new AgentMetrics(metrics),
+                  reportsAvailable);
+          evictionPending.set(agent::isEvictionPending);
+          return agent;
         };
     return new HostRuntime(
         probeRuntime(settings),
@@ -96,7 +106,8 @@ record HostRuntime(
         new DigestResolver(
             new DockerImageResolver(settings.engine(), DigestResolver.QUERY_TIMEOUT),
             InstantSource.system()),
-        Optional.of(EngineAddress.parse(settings.engine())));
+        Optional.of(EngineAddress.parse(settings.engine())),
+        () -> Objects.requireNonNull(evictionPending.get()).getAsBoolean());
   }
 
   /** Returns a runtime for the Docker Engine that has a placeholder node ID. */
@@ -138,7 +149,7 @@ record HostRuntime(
                 dataPath,
                 new AgentMetrics(metrics),
                 reportsAvailable);
-    return new HostRuntime(runtime, agents, ImageLookup.none(), Optional.empty());
+    return new HostRuntime(runtime, agents, ImageLookup.none(), Optional.empty(), () -> false);
   }
 
   private static Node.Description simulatedHost() {

@@ -181,6 +181,11 @@ final class LocalAgent implements NodeAgent {
     return usage;
   }
 
+  /** See {@link Agent#isEvictionPending}. */
+  boolean isEvictionPending() {
+    return agent.isEvictionPending();
+  }
+
   @Override
   public CompletionStage<DiskUsageView> diskUsage() {
     return agent.diskUsage();

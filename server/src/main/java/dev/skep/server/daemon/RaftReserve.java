@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,6 +28,10 @@ final class RaftReserve implements AutoCloseable {
   static final long CREATE_ABOVE_BYTES = BYTES + 2 * RELEASE_BELOW_BYTES;
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
+
+  /** Maximum number of checks for which an eviction delays the release, which is one minute. */
+  static final int MAX_DELAYED_CHECKS = 120;
+
   private static final Logger LOG = LoggerFactory.getLogger(RaftReserve.class);
 
   private final Path store;
@@ -34,14 +39,19 @@ final class RaftReserve implements AutoCloseable {
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofVirtual().name("skep-raft-reserve").factory());
+  private final BooleanSupplier evictionPending;
+  private int delayedChecks;
   private boolean failed;
 
   /**
    * Creates an inactive reserve.
    *
    * @param store the store's directory, which exists only while the node is a manager
+   * @param evictionPending returns whether a task may still be filling the disk, and would use up
+   *     the released space
    */
-  RaftReserve(Path store) {
+  RaftReserve(Path store, BooleanSupplier evictionPending) {
+    this.evictionPending = evictionPending;
     this.store = store;
     this.file = store.resolveSibling("raft-reserve");
   }
@@ -57,6 +67,12 @@ final class RaftReserve implements AutoCloseable {
 
   /** Creates or deletes the file, given the free space of the store's disk in bytes. */
   void update(long freeBytes) {
+    if (freeBytes >= RELEASE_BELOW_BYTES) {
+      delayedChecks = 0;
+    } else if (delayedChecks < MAX_DELAYED_CHECKS && evictionPending.getAsBoolean()) {
+      delayedChecks++;
+      return;
+    }
     try {
       if (!Files.isDirectory(store)) {
         Files.deleteIfExists(file);

@@ -105,7 +105,8 @@ final class LogFrames implements LogSink {
    */
   @Override
   public void gap(LogGap gap) {
-    if (!query.follow()) {
+    // Swarm skips the log of a removed container.
+    if (!query.follow() && !(gap instanceof LogGap.Deleted)) {
       gaps.add(gap);
       return;
     }
@@ -117,6 +118,7 @@ final class LogFrames implements LogSink {
           LogGap.TooManyLogs _,
           LogGap.Unlisted _,
           LogGap.TooManyListed _,
+          LogGap.Deleted _,
           LogGap.Truncated _ -> {
         // There is no task yet to attribute the warning to.
       }
@@ -160,7 +162,11 @@ final class LogFrames implements LogSink {
           node(interrupted.task().node()) + "disconnected unexpectedly";
       case LogGap.Unreadable unreadable ->
           "task " + unreadable.task().id() + ": " + unreadable.reason();
-      case LogGap.TooManyLogs _, LogGap.Unlisted _, LogGap.TooManyListed _, LogGap.Truncated _ ->
+      case LogGap.TooManyLogs _,
+          LogGap.Unlisted _,
+          LogGap.TooManyListed _,
+          LogGap.Deleted _,
+          LogGap.Truncated _ ->
           gap.message();
     };
   }

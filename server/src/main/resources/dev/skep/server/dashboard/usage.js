@@ -44,6 +44,7 @@ const DISK_COLUMNS = [
   { title: 'Size', text: (item) => formatBytes(item.bytes), sortKey: (item) => -item.bytes },
   { title: 'Kind', text: (item) => item.kind },
   { title: 'Name', text: (item) => item.name },
+  { title: 'Inodes', text: (item) => (item.inodes > 0 ? String(item.inodes) : ''), sortKey: (item) => -item.inodes, optional: true },
   { title: 'Kept because', text: (item) => item.keptBecause, optional: true },
 ];
 

@@ -15,11 +15,26 @@ class RaftReserveTest {
   @TempDir Path directory;
 
   @Test
+  void pendingEvictionDelaysTheReleaseForALimitedTime() throws IOException {
+    Path store = Files.createDirectory(directory.resolve("store"));
+    Path file = Files.createFile(directory.resolve("raft-reserve"));
+    try (RaftReserve reserve = new RaftReserve(store, () -> true)) {
+      for (int check = 0; check < RaftReserve.MAX_DELAYED_CHECKS; check++) {
+        reserve.update(0);
+      }
+      assertThat(file).exists();
+
+      reserve.update(0);
+      assertThat(file).doesNotExist();
+    }
+  }
+
+  @Test
   void onlyAManagerHoldsTheReserveAndReleasesItBeforeTheStoreStopsWriting() throws IOException {
     Path store = directory.resolve("store");
     Path file = directory.resolve("raft-reserve");
     long storeMinimum = RaftSettings.defaults("a", store).reserveBytes();
-    try (RaftReserve reserve = new RaftReserve(store)) {
+    try (RaftReserve reserve = new RaftReserve(store, () -> false)) {
       reserve.update(PLENTY);
       assertThat(file).doesNotExist();
 

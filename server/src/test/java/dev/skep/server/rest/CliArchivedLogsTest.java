@@ -162,6 +162,26 @@ class CliArchivedLogsTest {
   }
 
   @Test
+  void deletedLogOfAnEndedTaskIsReportedAsMissing() {
+    cli.runOk("service", "update", "--force", "shop_queue");
+    Polling.until(() ->
+        cli.manager()
+            .store()
+            .state()
+            .tasksOfService(service)
+            .anyMatch(it -> it.state().isTerminal()));
+    cli.containers().remove(running);
+
+    CliResult result = cli.skep("logs", "shop");
+    assertThat(result.code()).isZero();
+    assertThat(result.err()).contains("(" + running + ") is missing");
+
+    CliResult search = cli.skep("logs", "--grep", "recovered", "shop");
+    assertThat(search.code()).isEqualTo(1);
+    assertThat(search.err()).contains("is missing", "the search is incomplete");
+  }
+
+  @Test
   void patternOverALimitIsAUsageError() {
     CliResult result = cli.skep("logs", "--grep", "(a{999}){999}", "shop");
 

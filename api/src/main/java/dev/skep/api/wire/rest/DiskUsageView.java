@@ -58,9 +58,16 @@ public record DiskUsageView(List<Disk> disks, List<Item> totals, List<Item> larg
    *     logs}
    * @param name the name of the image, task or volume
    * @param bytes the size; a layer counts for each image that has it
+   * @param inodes the number of inodes of a task's container or a volume, or 0 if they were not
+   *     counted because they are not scarce; items with more inodes are listed first
    * @param keptBecause why skep does not remove it under disk pressure, or empty if it can
    */
-  public record Item(String kind, String name, long bytes, String keptBecause) {
+  public record Item(String kind, String name, long bytes, long inodes, String keptBecause) {
+    /** Creates an item whose inodes were not counted. */
+    public Item(String kind, String name, long bytes, String keptBecause) {
+      this(kind, name, bytes, 0, keptBecause);
+    }
+
     public Item {
       kind = line(kind);
       name = line(name);

@@ -74,11 +74,20 @@ public sealed interface LogGap {
     }
   }
 
+  /** A task's container has been removed, and its log is not in the node's archive. */
+  record Deleted(LoggedTask task) implements LogGap {
+    @Override
+    public String message() {
+      return "the log of %s (%s) is missing, because its container and any archived copy were deleted from %s"
+          .formatted(task.name(), task.id(), task.host());
+    }
+  }
+
   /** A log was too large to be archived completely. */
   record Truncated(LoggedTask task) implements LogGap {
     @Override
     public String message() {
-      return "only the last lines of %s (%s) were archived on %s, because its log was too large"
+      return "only the last lines of %s (%s) were archived on %s, because its log was too large for the available space"
           .formatted(task.name(), task.id(), task.host());
     }
   }

@@ -6,6 +6,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.value.ContainerId;
+import dev.skep.api.value.TaskState;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -147,6 +148,9 @@ public final class LogSession implements AutoCloseable {
             // A task that has not reported its container yet is picked up in follow mode.
             .filter(entry -> entry.log().archived() || !taskIds.contains(entry.task().id()))
             .toList();
+    listing.entries().stream()
+        .filter(entry -> entry.log().truncated() && containers.contains(entry.log().container()))
+        .forEach(entry -> sink.gap(new LogGap.Truncated(entry.task())));
     int omitted = entries.size() - budget.reserve(entries.size());
     unopened.addAll(entries.subList(omitted, entries.size()));
     if (omitted > 0) {
@@ -231,7 +235,21 @@ public final class LogSession implements AutoCloseable {
       LoggedTask task, LogQuery taskQuery, ContainerId container, boolean archived) {
     TaskLog log = newLog(task, true, taskQuery, firstPass, this::gap);
     logs.put(task.id(), log);
-    log.openOnDaemon(loop, daemons, container.toString(), archived);
+    log.openOnDaemon(loop, daemons, container.toString(), archived, () -> reportDeleted(task));
+  }
+
+  /** Reports a missing log, unless its task is being removed or has no lines in the time range. */
+  private void reportDeleted(LoggedTask task) {
+    store
+        .state()
+        .task(task.id())
+        .filter(it -> it.state().isTerminal() && it.desired() != TaskState.REMOVE)
+        .filter(it ->
+            it.status().runningSince() != null
+                || it.state() == TaskState.FAILED
+                || it.state() == TaskState.COMPLETE)
+        .filter(it -> query.since().filter(it.status().at()::isBefore).isEmpty())
+        .ifPresent(_ -> gap(new LogGap.Deleted(task)));
   }
 
   /**
@@ -270,7 +288,7 @@ public final class LogSession implements AutoCloseable {
                 true,
                 archived ? this::archiveGap : this::gap);
         listedLogs.add(log);
-        log.openOnDaemon(loop, daemons, entry.log().container(), archived);
+        log.openOnDaemon(loop, daemons, entry.log().container(), archived, () -> {});
       }
     }
   }

@@ -100,9 +100,15 @@ final class TaskLog implements ContainerLogStream.Listener {
    * Requests the log from the node's daemon, which searches it and can read its archive.
    *
    * @param archived whether the container is known to have been removed
+   * @param onMissing called before this log ends if the node has neither the container nor its log
    */
   void openOnDaemon(
-      Context loop, EngineAddressResolver daemons, String container, boolean archived) {
+      Context loop,
+      EngineAddressResolver daemons,
+      String container,
+      boolean archived,
+      Runnable onMissing) {
+    this.onRemoved = onMissing;
     this.archived = archived;
     fromDaemon = true;
     connect(loop, daemons, daemon -> log.openOnDaemon(daemon, query.nodePath(container)));

@@ -28,6 +28,7 @@ public final class FakeLogsEngine {
   private final Map<String, List<Follower>> followers = new HashMap<>();
 
   private final Set<String> unreadable = new HashSet<>();
+  private final Set<String> removed = new HashSet<>();
   private boolean down;
 
   private record LogRecord(int stream, String time, String text) {}
@@ -64,6 +65,11 @@ public final class FakeLogsEngine {
     unreadable.add(container);
   }
 
+  /** Removes a container without archiving its log. */
+  public synchronized void remove(String container) {
+    removed.add(container);
+  }
+
   /** Makes all requests fail as they do on a node whose engine is down. */
   public synchronized void stop() {
     down = true;
@@ -77,6 +83,10 @@ public final class FakeLogsEngine {
     }
     String id = context.pathParam("id");
     List<LogRecord> lines = logs.getOrDefault(id, List.of());
+    if (removed.contains(id)) {
+      context.response().setStatusCode(404).end("{\"message\":\"No such container\"}");
+      return;
+    }
     if (unreadable.contains(id)) {
       context.response().setStatusCode(501).end("{\"message\":\"no reading here\"}");
       return;

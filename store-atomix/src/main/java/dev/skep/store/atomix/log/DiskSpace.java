@@ -36,7 +36,7 @@ public record DiskSpace(Path directory, long reserveBytes) {
     }
     return Optional.of(
         ("only %d MiB are available on the disk that holds %s, but the store requires %d MiB; free"
-                + " up at least %d MiB")
+                + " up at least %d MiB ('skep describe node NAME --stale' shows what uses the disk)")
             .formatted(free >> 20, directory, needed >> 20, 1 + ((needed - free - 1) >> 20)));
   }
 }

@@ -1,0 +1,60 @@
+package dev.skep.agent.docker;
+
+import dev.skep.agent.runtime.NodeStorage.Size;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Measures a directory with find(1). Unlike the engine and Java's file API, it reports the blocks
+ * that a sparse file really uses, and handles paths of any length.
+ */
+final class DirectorySize {
+  /** Enough for several million files. */
+  private static final long TIMEOUT_SECONDS = 20;
+
+  private static final int BLOCK_BYTES = 512;
+  private static final Logger LOG = LoggerFactory.getLogger(DirectorySize.class);
+
+  private DirectorySize() {}
+
+  /** Returns the size of a directory's files on its own file system. Blocks. */
+  static Size of(Path directory) {
+    // The status is 1 whenever a file is deleted during the search, so it is ignored.
+    ProcessBuilder command =
+        new ProcessBuilder("find", directory.toString(), "-xdev", "-printf", "%y %n %b\\n")
+            .redirectError(ProcessBuilder.Redirect.DISCARD);
+    try {
+      Process find = command.start();
+      CompletableFuture<Boolean> timedOut =
+          new CompletableFuture<Boolean>()
+              .completeOnTimeout(true, TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      var _ = timedOut.thenRun(find.toHandle()::destroyForcibly);
+      try (BufferedReader lines = find.inputReader(StandardCharsets.US_ASCII)) {
+        double blocks = 0;
+        double inodes = 0;
+        for (String line; (line = lines.readLine()) != null; ) {
+          String[] fields = line.split(" ", -1);
+          // The last line is incomplete after a timeout.
+          if (fields.length == 3 && !fields[2].isEmpty()) {
+            // A file with several hard links is listed once for each.
+            double links = fields[0].equals("d") ? 1 : Math.max(1, Long.parseLong(fields[1]));
+            blocks += Long.parseLong(fields[2]) / links;
+            inodes += 1 / links;
+          }
+        }
+        return new Size(Math.round(blocks) * BLOCK_BYTES, Math.round(inodes), !timedOut.isDone());
+      } finally {
+        timedOut.complete(false);
+      }
+    } catch (IOException | NumberFormatException e) {
+      LOG.warn("cannot measure {}: {}", directory, e.getMessage());
+      return new Size(0, 0, false);
+    }
+  }
+}

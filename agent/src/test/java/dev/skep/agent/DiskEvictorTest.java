@@ -1,0 +1,161 @@
+package dev.skep.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Id;
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Task.StatusCause;
+import dev.skep.api.wire.agent.AssignedTask;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests an agent whose tasks fill its disk. No manager reacts to its reports. */
+class DiskEvictorTest {
+  private static final Duration A_FEW_CHECKS = Duration.ofSeconds(10);
+
+  private final SimulatedNode node = new SimulatedNode();
+  private final FakeDisk disk = new FakeDisk(node.runtime);
+  private final List<AssignedTask> tasks = new ArrayList<>();
+  private AssignmentCache cache;
+  private AssignedTask neighbor;
+  private AssignedTask writer;
+
+  @BeforeEach
+  void start(@TempDir Path directory) {
+    cache = AssignmentCache.inFile(directory.resolve("cache"));
+    node.runtime.disk = disk;
+    disk.images.add("app:1");
+    restart(90);
+    neighbor = assign(task(1).withService(new Id(7, 7)));
+    writer = assign(task(2));
+  }
+
+  private static AssignedTask task(int number) {
+    return Tasks.task(number, container -> Tasks.withFixedImage(container, "app:1"));
+  }
+
+  private void restart(int diskLimit) {
+    node.settings = Agent.Settings.defaults().withDiskLimit(diskLimit);
+    node.replaceAgent(cache);
+    node.agent.assign(Tasks.fullAssignment(tasks.toArray(AssignedTask[]::new)));
+  }
+
+  private AssignedTask assign(AssignedTask task) {
+    tasks.add(task);
+    node.agent.assign(Tasks.fullAssignment(tasks.toArray(AssignedTask[]::new)));
+    node.advance(A_FEW_CHECKS);
+    return task;
+  }
+
+  private void fillLayer(AssignedTask task) {
+    disk.layerBytes.put(task.id(), 900L);
+    node.advance(A_FEW_CHECKS);
+  }
+
+  @Test
+  void writerIsEvictedAndItsReplacementsWaitLongerEachTime() {
+    fillLayer(writer);
+
+    assertThat(node.state(writer))
+        .startsWith("failed: task: evicted because it filled the disk for images, containers")
+        .contains("900B to its container");
+    assertThat(node.status(writer).container()).isNotNull();
+    assertThat(disk.layerBytes).isEmpty();
+    assertThat(node.state(neighbor)).isEqualTo("running");
+
+    AssignedTask second = assign(task(3));
+    assertThat(node.status(second).cause()).isEqualTo(StatusCause.START_DELAYED);
+    assertThat(node.status(second).message()).startsWith("waiting for a delay of 1 min, because");
+    node.advance(Duration.ofMinutes(1));
+    assertThat(node.state(second)).isEqualTo("running");
+
+    fillLayer(second);
+    assertThat(node.status(assign(task(4))).message()).startsWith("waiting for a delay of 2 min");
+  }
+
+  @Test
+  void updateOrRollbackDoesNotWaitForTheBackoff() {
+    fillLayer(writer);
+    AssignedTask fixed = Tasks.task(3, container -> Tasks.withFixedImage(container, "app:2"));
+
+    assertThat(node.state(assign(fixed))).isEqualTo("running");
+  }
+
+  @Test
+  void writerOfAVolumeIsStoppedBeforeTheReserveIsReleasedAndWaitsForSpaceAcrossRestarts()
+      throws RuntimeFailure {
+    disk.volumeUsers.add(writer.id());
+    node.advance(Duration.ofHours(7));
+    disk.volumeBytes = 900;
+    assertThat(node.agent.isEvictionPending()).isTrue();
+    node.advance(A_FEW_CHECKS);
+
+    assertThat(node.state(writer)).contains("evicted", "900B to the volume data");
+    assertThat(node.agent.isEvictionPending()).isFalse();
+    assertThat(disk.containers(false)).hasSize(2);
+
+    restart(90);
+    AssignedTask second = assign(task(3));
+    node.advance(Duration.ofMinutes(5));
+    assertThat(node.status(second).message()).startsWith("waiting for free disk space");
+    assertThat(node.state(neighbor)).isEqualTo("running");
+
+    disk.volumeBytes = 100;
+    node.advance(A_FEW_CHECKS);
+    assertThat(node.state(second)).isEqualTo("running");
+  }
+
+  @Test
+  void containerOfAWriterThatHasExitedIsRemovedAndKeepsItsOutcome() {
+    node.runtime.exit(writer.id(), 0);
+    fillLayer(writer);
+
+    assertThat(disk.layerBytes).isEmpty();
+    assertThat(node.state(writer)).isEqualTo("complete");
+  }
+
+  @Test
+  void foreignFileEvictsNothingAndDoesNotHoldTheReserve() {
+    disk.layerBytes.put(writer.id(), 600L);
+    node.advance(A_FEW_CHECKS);
+    disk.foreignBytes = 300;
+    node.advance(DiskEvictor.CHECK_INTERVAL);
+
+    assertThat(node.agent.isEvictionPending()).isFalse();
+    node.advance(Duration.ofMinutes(1));
+    assertThat(node.state(writer)).isEqualTo("running");
+  }
+
+  @Test
+  void nothingIsEvictedIfTheCleanupHelps() {
+    disk.logBytes = 300;
+    node.advance(A_FEW_CHECKS);
+    disk.layerBytes.put(writer.id(), 600L);
+    node.advance(A_FEW_CHECKS);
+
+    assertThat(node.state(writer)).isEqualTo("running");
+  }
+
+  @Test
+  void proxyIsNotEvicted() {
+    AssignedTask proxy = assign(task(3).withServiceName(ProxyService.NAME));
+    fillLayer(proxy);
+
+    assertThat(node.state(proxy)).isEqualTo("running");
+  }
+
+  @Test
+  void diskLimitOfZeroDisablesEviction() {
+    restart(0);
+    fillLayer(writer);
+
+    assertThat(node.status(writer).error()).isEmpty();
+    assertThat(node.agent.isEvictionPending()).isFalse();
+  }
+}
