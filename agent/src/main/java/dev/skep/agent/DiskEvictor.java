@@ -223,7 +223,7 @@ final class DiskEvictor {
                 task.service(),
                 (_, previous) -> EvictionHold.after(previous, task, victim, scheduler.now())));
     onHoldsChanged.run();
-    // A task that has ended by itself keeps its outcome.
+    // A task that has already exited keeps its outcome.
     if (runtime.observe(handle) instanceof ObservedContainer.Running) {
       String advice = victim.inVolumes() ? VOLUME_ADVICE : CONTAINER_ADVICE;
       Failure failure = new Failure("task: evicted because it " + victim.cause() + advice, "");

@@ -43,7 +43,7 @@ record DiskLimit(int percent) {
 
   /**
    * Returns how many bytes of archived logs can be deleted to end the pressure. Logs cannot be
-   * restored, so a small archive is kept, and a lack of inodes is no reason to delete any.
+   * restored, so a small archive is kept, and none are deleted for lack of inodes.
    */
   long expendableLogBytes(List<Disk> disks, long archiveBytes) {
     return usages(disks, Content.STATE)

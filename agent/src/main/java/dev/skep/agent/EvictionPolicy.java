@@ -210,7 +210,7 @@ record EvictionPolicy(DiskLimit limit) {
 
     private long ofLayer(TaskFootprint task, Footprints earlier) {
       Size before = earlier.find(task.task().task()).map(TaskFootprint::layer).orElse(Size.ZERO);
-      // Both image stores keep the writable layers beside the images.
+      // Both image stores keep the writable layers on the disk for images.
       return gauge.growth(Content.IMAGES, before, task.layer());
     }
 

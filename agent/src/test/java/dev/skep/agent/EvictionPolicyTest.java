@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Tests the choice of a victim on a disk of 100 GiB. Each task has a volume of its own name. */
+/** Tests the choice of a victim on a disk of 100 GiB. Each volume is named after its task. */
 class EvictionPolicyTest {
   private static final long GIB = 1L << 30;
 
