@@ -159,7 +159,7 @@ final class PolicyForm {
         : path + version;
   }
 
-  /** The primary group of root is root, so naming it changes nothing. */
+  /** User 0 is root with any group. The engine also uses it if only a group is given. */
   private String user(String value) {
     String root = text.contains("root") ? "root" : "0";
     String normalized =
@@ -170,7 +170,7 @@ final class PolicyForm {
               return id.equals("0") || id.equals("root") ? root : id;
             })
             .collect(Collectors.joining(":"));
-    return normalized.equals(root + ":" + root) ? root : normalized;
+    return normalized.startsWith(root + ":") || normalized.startsWith(":") ? root : normalized;
   }
 
   private static Tree capabilities(Tree added) {
