@@ -51,6 +51,7 @@ public final class BackupCoverage {
     return Stream.of(
             findLocalRepository(state, backup).stream(),
             findDeferredRetention(backup).stream(),
+            findAddedTargets(state, backup).stream(),
             omissions(state, backup.spec(), backups, servicesOf(state)).stream())
         .flatMap(warnings -> warnings)
         .toList();
@@ -96,6 +97,23 @@ public final class BackupCoverage {
             ("the repository is on the same disk as volume %s%s, so a failure of that disk or node"
                     + " destroys both; use S3, SFTP, or a network file system")
                 .formatted(volume, others));
+  }
+
+  /** Names the targets that were added after the last run, whose success does not apply to them. */
+  private static Optional<String> findAddedTargets(ClusterState state, ScheduledBackup backup) {
+    if (backup.lastSnapshots().isEmpty() || backup.running().isPresent()) {
+      return Optional.empty();
+    }
+    List<String> added =
+        BackupTargets.of(state, backup.spec()).stream()
+            .filter(target -> !backup.hasResult(target) && backup.lastSnapshot(target).isEmpty())
+            .toList();
+    String others = added.size() > 1 ? " (and " + (added.size() - 1) + " more)" : "";
+    return added.stream()
+        .findFirst()
+        .map(target ->
+            "%s%s has no snapshot to restore or verify, because it was added after the last run"
+                .formatted(target, others));
   }
 
   private static Optional<String> findDeferredRetention(ScheduledBackup backup) {

@@ -207,6 +207,18 @@ class CliLostVolumeTest {
   }
 
   @Test
+  void volumeThatWasAddedAfterTheLastRunGetsAWarning() throws IOException {
+    saveSnapshot();
+    cli.write("backup.yml", BACKUP.replace("NAME", "nightly").replace("[data]", "[data, other]"));
+    run("apply -f backup.yml");
+    String warning = "other has no snapshot to restore or verify";
+
+    assertThat(cli.skep("backup", "run", "--verify", "--wait", "nightly").err()).contains(warning);
+    assertThat(run("describe backup nightly")).contains(warning);
+    assertThat(cli.skep("status").out()).contains(warning);
+  }
+
+  @Test
   void statusLeadsFromALostNodeToTheRestoredDatabase() throws IOException {
     saveSnapshot();
     failOtherNode();
