@@ -4639,7 +4639,7 @@ components:
     VolumeViewOutcome:
       type: object
       description: The result of a request that changes a volume.
-      required: [volume, warnings]
+      required: [volume, warnings, blocked]
       properties:
         volume:
           description: The volume after the change, without sizes.
@@ -4648,6 +4648,9 @@ components:
           description: The consequences that the user should know about.
           type: array
           items: { type: string }
+        blocked:
+          description: Whether a service cannot start on the target node of a move, which a warning explains.
+          type: boolean
     AuditRecord:
       description: An entry of the audit log.
       type: object
@@ -5800,7 +5803,7 @@ components:
     VolumeRestoreRequestStarted:
       type: object
       description: A restore that has started.
-      required: [id, backup, node, snapshot, warnings]
+      required: [id, backup, node, snapshot, warnings, blocked]
       properties:
         id:
           description: The ID of the restore.
@@ -5818,6 +5821,9 @@ components:
           description: The consequences that the user should know about.
           type: array
           items: { type: string }
+        blocked:
+          description: Whether a service cannot start on the node, which a warning explains.
+          type: boolean
     JobView:
       type: object
       description: A job that runs on a schedule or on request.

@@ -81,7 +81,17 @@ class PolicyFormTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, root, root", "root:0, '', 0", "00, 0:0, 0:0", ":0, root, root", ":1000, root, root", "0:1, root, root", "root:1000, '', 0", "1000:0, '', 1000:0", "1000:1000, '', 1000:1000"})
+  @CsvSource({
+    "0, root, root",
+    "root:0, '', 0",
+    "00, 0:0, 0:0",
+    ":0, root, root",
+    ":1000, root, root",
+    "0:1, root, root",
+    "root:1000, '', 0",
+    "1000:0, '', 1000:0",
+    "1000:1000, '', 1000:1000"
+  })
   void userHasOneSpelling(String user, String literal, String expected) {
     assertThat(form(literal, it -> it.withUser(user)).at("user").text()).isEqualTo(expected);
   }

@@ -140,12 +140,14 @@ public final class BackupOperations {
                   VolumeRestoreAdmission.start(latest, request, volume, selection))
               .toCompletableFuture()
               .join();
+      List<String> obstacles = VolumeImpact.ofMove(state, volume, node);
       return new VolumeRestoreRequest.Started(
           result.admitted().transaction().id().toString(),
           name,
           node.meta().name(),
           snapshot,
-          VolumeImpact.ofMove(state, volume, node));
+          ImpactReview.unconfirmedWarnings(result.admitted(), obstacles),
+          !obstacles.isEmpty());
     });
   }
 

@@ -140,6 +140,12 @@ final class ImpactReview {
         : Stream.concat(messages.stream(), Stream.of("this change requires --force")).toList();
   }
 
+  /** Returns the warnings that the user has not already confirmed with force, and then others. */
+  static List<String> unconfirmedWarnings(AdmittedRequest admitted, List<String> others) {
+    List<String> own = truncate(admitted.warnings().stream().filter(it -> !it.requiresForce()));
+    return Stream.concat(own.stream(), others.stream()).toList();
+  }
+
   private static List<String> truncate(Stream<AdmissionWarning> warnings) {
     return AdmissionWarning.truncate(warnings.map(AdmissionWarning::message).toList());
   }

@@ -17,6 +17,7 @@ import dev.skep.api.store.Store;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.cluster.store.SubmitResult;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.ops.volumes.VolumeImpact;
 import dev.skep.server.ops.volumes.VolumeSizes;
@@ -97,8 +98,13 @@ public final class VolumeOperations {
         };
     return blocking(() -> {
       checkEngines(latest(change.cluster().store()), name, start);
-      ClusterState state = commit(change, start);
-      return outcome(state, name, VolumeImpact.ofMove(state, name, ObjectLookup.node(state, node)));
+      SubmitResult result = change.submitConfirmed(start).toCompletableFuture().join();
+      ClusterState state = result.committed().state();
+      List<String> obstacles = VolumeImpact.ofMove(state, name, ObjectLookup.node(state, node));
+      return new VolumeView.Outcome(
+          new VolumeViews(state, VolumeSizes.NONE).of(name),
+          ImpactReview.unconfirmedWarnings(result.admitted(), obstacles),
+          !obstacles.isEmpty());
     });
   }
 
@@ -203,7 +209,8 @@ public final class VolumeOperations {
 
   private static VolumeView.Outcome outcome(
       ClusterState state, String name, List<String> warnings) {
-    return new VolumeView.Outcome(new VolumeViews(state, VolumeSizes.NONE).of(name), warnings);
+    return new VolumeView.Outcome(
+        new VolumeViews(state, VolumeSizes.NONE).of(name), warnings, false);
   }
 
   private static ClusterState commit(ChangeRequest change, AdmissionFunction admission) {

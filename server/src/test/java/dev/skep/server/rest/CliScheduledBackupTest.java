@@ -305,7 +305,8 @@ class CliScheduledBackupTest {
     respondOnce(
         "/volumes/db_data/restore",
         200,
-        new VolumeRestoreRequest.Started(RESTORE.toString(), "nightly", "a", snapshot, List.of()));
+        new VolumeRestoreRequest.Started(
+            RESTORE.toString(), "nightly", "a", snapshot, List.of(), false));
     store(volume());
     storeRestore(outcome, "the final message");
 

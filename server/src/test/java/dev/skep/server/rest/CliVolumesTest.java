@@ -18,6 +18,7 @@ import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.rest.CliFixture.CliResult;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -137,6 +138,27 @@ class CliVolumesTest {
     Polling.until(
         () -> manager.volumes(OTHER).measure().isEmpty() && !manager.volumes(SELF).hasHelpers());
     assertThat(manager.volumes(SELF).get("data")).isEqualTo(ROWS);
+  }
+
+  @Test
+  void moveWarnsAboutARunningJob() throws IOException {
+    cli.write(
+        "stack.yml",
+        """
+        name: shop
+        volumes: {data: {external: true}}
+        services:
+          migrate:
+            image: "migrate:1"
+            volumes: ["data:/data"]
+            deploy: {restart_policy: {condition: on-failure}}
+          web: {image: "web:1", depends_on: {migrate: {condition: service_completed_successfully}}}
+        """);
+    cli.runOk("apply", "-f", "stack.yml");
+    Polling.until(() -> state().tasks().filter(it -> it.state() == TaskState.RUNNING).count() == 2);
+
+    assertThat(exitsWith(0, "volume", "move", "--detach", "data", "node-2"))
+        .contains("warning: job shop_migrate is using volume data");
   }
 
   @Test

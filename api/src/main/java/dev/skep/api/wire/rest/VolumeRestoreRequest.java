@@ -34,9 +34,15 @@ public record VolumeRestoreRequest(
    * @param node the hostname of the node that receives the data
    * @param snapshot the selected snapshot
    * @param warnings the consequences that the user should know about
+   * @param blocked whether a service cannot start on the node, which a warning explains
    */
   public record Started(
-      String id, String backup, String node, BackupSnapshotView snapshot, List<String> warnings) {
+      String id,
+      String backup,
+      String node,
+      BackupSnapshotView snapshot,
+      List<String> warnings,
+      boolean blocked) {
     public Started {
       warnings = Immutable.list(warnings);
     }

@@ -100,8 +100,10 @@ public record VolumeView(
    *
    * @param volume the volume after the change, without sizes
    * @param warnings the consequences that the user should know about
+   * @param blocked whether a service cannot start on the target node of a move, which a warning
+   *     explains
    */
-  public record Outcome(VolumeView volume, List<String> warnings) {
+  public record Outcome(VolumeView volume, List<String> warnings, boolean blocked) {
     public Outcome {
       warnings = Immutable.list(warnings);
     }

@@ -85,7 +85,7 @@ final class VolumeMoveCommand extends ClientCommand {
       println(
           "The previous copy remains on %s. To delete it, run: skep volume rm --node %s %s"
               .formatted(volume.node(), volume.node(), name));
-      if (outcome.warnings().isEmpty()) {
+      if (!outcome.blocked()) {
         String hint =
             ("The original copy on %s is unchanged. To overwrite it with the current data and"
                     + " move the service back, run: skep volume move --replace %s %s")

@@ -92,7 +92,7 @@ final class VolumeRestoreCommand extends ClientCommand {
       waiter.await(
           Waiter.continuation("The restore", "skep describe backup " + started.backup()),
           _ -> check(started));
-      if (started.warnings().isEmpty()) {
+      if (!started.blocked()) {
         String hint = "To find another snapshot, run: skep backup snapshots " + started.backup();
         new ServiceStartCheck(this, waiter, name, "restored", hint).await();
       }
